@@ -93,7 +93,7 @@ extension ProcessTests {
             let page = try host.run("electctl", ["timing"])
             #expect(page.status == 0)
             #expect(
-                page.text.hasPrefix("Settings  lease 20000 ms, heartbeat 60 ms, drift 1000 ppm\n")
+                page.text.hasPrefix("Settings  lease 20000 ms, heartbeat 60 ms\n")
             )
         }
 

@@ -320,7 +320,7 @@ struct LookingTests {
     func timing() throws {
         #expect(
             try run("timing", Samples.timing) == """
-                Settings  lease 500 ms, heartbeat 100 ms, drift 1000 ppm
+                Settings  lease 500 ms, heartbeat 100 ms
 
                 MEASURED    COUNT   TYPICAL     WORST
                 round_trip      2  0.212 ms  1.500 ms

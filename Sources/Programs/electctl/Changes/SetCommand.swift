@@ -18,12 +18,17 @@ struct SetCommand: ParsableCommand {
             """,
         discussion: """
             With the name of a member first, the values are for that member:
-              role=voter|observer|witness  priority=0...1000
-              address=HOST:PORT[,...]      label=KEY=VALUE (may be repeated;
-                                           label=KEY= removes one, label= all)
+              role=voter|observer|witness
+                  A witness votes but never leads, and an observer does neither.
+              priority=0...1000
+                  Elections prefer a higher priority; 0 never leads.
+              address=HOST:PORT[,...]
+                  Where the other members reach it.
+              label=KEY=VALUE
+                  Text for your programs. label=KEY= removes one, and label= all.
 
             Otherwise the values are settings of the cluster:
-            \(settingsHelp)
+            \(Setting.allCases.compactMap(\.help).joined(separator: "\n"))
             """
     )
 
@@ -51,7 +56,11 @@ struct SetCommand: ParsableCommand {
         }
         let began = Instant.now()
         try options.make(change, force: risk.force, done: "set \(what)")
-        if case .set(let settings) = change, settings.jobs == false { try waitForJob(since: began) }
+        guard case .set(let settings) = change else { return }
+        if settings.values[.drift] != nil, isOutputTerminal {
+            standardError("electctl: drift= has no effect; electd always allows for 10%")
+        }
+        if settings.jobs == false { try waitForJob(since: began) }
     }
 
     /// Waits until the leader reports that the job has ended. The leader may change meanwhile.
@@ -199,24 +208,35 @@ extension MemberSettings {
 
 private let settingNames = Setting.allCases.map(\.name)
 
-private let settingsHelp: String = {
-    // drift= is accepted only for compatibility.
-    let texts = Setting.allCases.filter { $0 != .drift }.map { setting in
+extension Setting {
+    /// The entry in `electctl help set`; nil for a setting that is accepted only for compatibility.
+    fileprivate var help: String? {
         let value =
-            switch setting.unit {
+            switch unit {
             case .milliseconds: "TIME"
-            case .partsPerMillion: "PPM"
-            case .count: "NUMBER"
-            case .yesOrNo: "\(setting.text(1))|\(setting.text(0))"
+            case .partsPerMillion, .count: "NUMBER"
+            case .yesOrNo: "\(text(1))|\(text(0))"
             case .admission: Admission.allCases.map(\.rawValue).joined(separator: "|")
             }
-        return "\(setting.name)=\(value)"
+        return purpose.map { "  \(name)=\(value)\n      \($0)" }
     }
-    let rows = stride(from: 0, to: texts.count, by: 2).map { at in
-        ["", texts[at], at + 1 < texts.count ? texts[at + 1] : ""]
+
+    private var purpose: String? {
+        switch self {
+        case .lease: "About the time of a failover; usually 2s. Raise it if hosts stall."
+        case .heartbeat: "How often the lease is renewed; at most a third of the lease."
+        case .drift: nil
+        case .autoPromote: "Whether hosts that join get a vote automatically."
+        case .autoReplace: "Whether a reinstalled host gets its old place back automatically."
+        case .maxVoters: "How many hosts get a vote automatically; 5 tolerates two failures."
+        case .downAfter: "When a silent member is listed as down. Failover is not affected."
+        case .admission: "With approve, each new host also needs 'electctl add'."
+        case .preemptAfter: "Fail back to a host with a higher priority after this; 0 is never."
+        case .protocolVersion: "The version of the network protocol; so far there is only 1."
+        case .jobs: "Set off to stop the job on all hosts, for maintenance."
+        }
     }
-    return table(rows, isNumber: []).joined(separator: "\n")
-}()
+}
 
 extension ClusterSettings {
     fileprivate mutating func set(_ name: String, _ text: String) throws(Failure) {

@@ -34,10 +34,12 @@ func standardError(_ line: String) {
     write(Instance.current.qualify(line), to: .standardError)
 }
 
+/// Whether a person, and not a script, reads standard output.
+var isOutputTerminal: Bool { FileDescriptor.standardOutput.isTerminal }
+
 /// The user can disable colour (no-color.org).
 func wantsColour() -> Bool {
-    FileDescriptor.standardOutput.isTerminal && variable("NO_COLOR").isEmpty
-        && variable("TERM") != "dumb"
+    isOutputTerminal && variable("NO_COLOR").isEmpty && variable("TERM") != "dumb"
 }
 
 /// Ends as a write would, if the reader of standard output has exited, as after `| head -n 1`.

@@ -162,15 +162,15 @@ extension TimingReply {
         let below = table(sums, isNumber: [1])
         let lines: [String] =
             [
-                "Settings  lease \(lease) ms, heartbeat \(heartbeat) ms, drift \(drift) ppm", "",
+                "Settings  lease \(lease) ms, heartbeat \(heartbeat) ms", "",
                 paint.head(above[0]),
             ] + above.dropFirst() + ["", paint.head(below[0])] + below.dropFirst()
         guard let job else { return lines }
         let rows = [
             ["THE JOB", "TIME", "MEANING"],
             [
-                "silence", milliseconds(job.silence),
-                "outage tolerance: the longest network outage it survives",
+                "tolerance", milliseconds(job.silence),
+                "the longest network outage that the job survives",
             ],
             [
                 "stop", milliseconds(job.timeToStop),

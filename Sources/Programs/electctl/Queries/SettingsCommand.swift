@@ -25,8 +25,10 @@ struct SettingsCommand: ParsableCommand {
             throw Failure.olderDaemon(cannot: "read the settings")
         }
         if json { return standardOutput(settings.json) }
+        // drift= has no effect, but scripts may expect its line.
+        let shown = Setting.allCases.filter { $0 != .drift || !isOutputTerminal }
         standardOutput(
-            lines: Setting.allCases.compactMap { settings.values[$0].map($0.assignment) }
+            lines: shown.compactMap { settings.values[$0].map($0.assignment) }
         )
     }
 }
