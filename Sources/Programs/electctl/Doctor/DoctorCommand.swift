@@ -169,7 +169,10 @@ extension DoctorReport {
         snapshot.outdated = setup?.outdated ?? []
         snapshot.findAbsent()
         if status.answer.role != .leader { snapshot.findVirtualIPs() }
-        return snapshot.examined()
+        var examination = snapshot.examined()
+        let listen = setup?.listen.compactMap { try? Endpoint($0) } ?? configuration?.listen ?? []
+        examination.findings += ClosedPort.all(listeningOn: listen) as [any Finding]
+        return examination
     }
 
     private static func paths(

@@ -5,10 +5,10 @@ import ElectTypes
 import Linux
 
 /// The rules of this host, as `nft list ruleset` prints them. They only explain why datagrams do
-/// not arrive, so a rule that this parser does not understand leads to no finding.
+/// not arrive, so a rule that this parser does not understand leads to no finding. That includes
+/// jumps to other chains, which firewalld and ufw use: `ClosedPort` asks those programs instead.
 struct Firewall {
     private struct Chain {
-        var table: String
         var name: String
         var isInput = false
         var dropsByPolicy = false
@@ -25,12 +25,11 @@ struct Firewall {
     private var chains: [Chain] = []
 
     init(_ ruleset: String) {
-        var table = ""
         for line in ruleset.split(separator: "\n") {
             let words = line.split(whereSeparator: { $0 == " " || $0 == "\t" }).map(String.init)
             switch words.first {
-            case "table": table = words.dropFirst().prefix(2).joined(separator: " ")
-            case "chain": chains.append(Chain(table: table, name: words.count > 1 ? words[1] : ""))
+            case "table": continue
+            case "chain": chains.append(Chain(name: words.count > 1 ? words[1] : ""))
             case "type" where words.contains("hook"):
                 guard let last = chains.indices.last else { continue }
                 chains[last].isInput =
@@ -48,7 +47,7 @@ struct Firewall {
     /// Returns nil if no rule drops these UDP datagrams, or if that is unclear.
     func rule(dropping source: SocketAddress?, port: UInt16) -> String? {
         for chain in chains where chain.isInput {
-            if case .dropped(let rule) = verdict(of: chain, source, port, depth: 0) { return rule }
+            if case .dropped(let rule) = verdict(of: chain, source, port) { return rule }
         }
         return nil
     }
@@ -56,11 +55,10 @@ struct Firewall {
     private func verdict(
         of chain: Chain,
         _ source: SocketAddress?,
-        _ port: UInt16,
-        depth: Int
+        _ port: UInt16
     ) -> Verdict {
         for rule in chain.rules {
-            switch verdict(of: rule, in: chain, source, port, depth: depth) {
+            switch verdict(of: rule, source, port) {
             case .passed: continue
             case let verdict: return verdict
             }
@@ -70,10 +68,8 @@ struct Firewall {
 
     private func verdict(
         of rule: String,
-        in chain: Chain,
         _ source: SocketAddress?,
-        _ port: UInt16,
-        depth: Int
+        _ port: UInt16
     ) -> Verdict {
         var words = Words(rule)
         while let word = words.next() {
@@ -81,12 +77,6 @@ struct Firewall {
             case "accept": return .accepted
             case "drop", "reject": return .dropped(by: rule)
             case "return": return .passed
-            case "jump", "goto":
-                let name = words.next()
-                guard depth < 8,
-                    let next = chains.first(where: { $0.table == chain.table && $0.name == name })
-                else { return .unclear }
-                return verdict(of: next, source, port, depth: depth + 1)
             case "tcp", "icmp", "icmpv6", "igmp", "sctp": return .passed
             case "udp", "th":
                 guard words.next() != nil, let ports = words.set() else { return .unclear }

@@ -13,6 +13,11 @@ extension HostSetup {
     ///
     /// - Parameter members: the addresses at which this host asks to join.
     func startAndWait(asking members: [Endpoint] = []) throws(Failure) -> String {
+        // Read the files again, because this command may have added Listen=.
+        let listen = ((try? options.file.read()) ?? configuration).listen
+        for port in ClosedPort.all(listeningOn: listen) {
+            standardError("warning: \(port.message); \(port.remedy)")
+        }
         if let service = Service(reading: options.file) {
             try service.systemctl("enable")
             // electd-switch reads `[Switch]` only when it starts.
