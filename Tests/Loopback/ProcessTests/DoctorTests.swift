@@ -24,7 +24,7 @@ extension ProcessTests {
             for host in cluster.hosts {
                 let (status, text) = try doctor(host)
                 #expect(
-                    text.contains("ways           6 network paths, with round trips of "),
+                    text.contains("network        6 network paths, with round trips of "),
                     "\(text)"
                 )
                 #expect(text.contains(" ppm of 2 other hosts, ±"), "\(text)")
@@ -67,7 +67,7 @@ extension ProcessTests {
             #expect(status == 1, "\(text)")
             #expect(text.contains(#""word":"no-leader","fault":true,"#), "\(text)")
             #expect(
-                text.contains("waiting for n2, n3, to found the cluster together\","),
+                text.contains("waiting for n2, n3, to create the cluster together\","),
                 "\(text)"
             )
             for host in cluster.hosts.dropFirst() { try host.start() }

@@ -36,15 +36,8 @@ extension ProcessTests {
             let status = try left.wait("no quorum") { $0.cause == "no_quorum" }
             #expect(status.answer.role == .unsure)
             #expect(status.answer.epoch >= old.epoch)
-            let start = "no quorum: needed 2, reachable 1: n2, n3 silent for "
+            let start = "no quorum on this host: n2, n3 do not answer; the others may still have"
             #expect(status.text.hasPrefix(start), "\(status.text)")
-            #expect(
-                status.text.hasSuffix(
-                    "s; next: start them, or repair the network to them; if they stay down, "
-                        + "see 'electctl recover --help'"
-                ),
-                "\(status.text)"
-            )
             let page = try left.run("electctl", ["status"])
             #expect(page.status == 4 && page.text.contains(start), "\(page.text)")
             #expect(try left.run("electctl", ["members"]).status == 0)

@@ -190,6 +190,14 @@ struct ServiceManagerTests {
         #expect(line == "leader=db2 epoch=418 role=follower voters=3/3 quorum=ok")
     }
 
+    @Test("a fault is explained after the fields")
+    func fault() {
+        let line = status {
+            $0.diagnosis = Diagnosis(Problem(.noQuorum, "a", caveat: "b", remedy: "c"))
+        }
+        #expect(line.hasSuffix("quorum=ok: a; b; c"))
+    }
+
     @Test("a host that hears no majority, or knows no voters, has no quorum")
     func noQuorum() {
         let alone = status { status in

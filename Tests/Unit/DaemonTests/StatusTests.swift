@@ -62,7 +62,7 @@ struct StatusReportTests {
         )
     }
 
-    @Test("if all reachable voters are drained, the status names them and which host to start")
+    @Test("if all reachable voters are drained, the status says which host to start")
     mutating func allDrained() {
         var state = decree.state
         for index in state.members.indices {
@@ -72,7 +72,7 @@ struct StatusReportTests {
         let drained = Decree(state, digest: SHA256Digest.self)
         let status = report.status(answer(.unsure, drained), view(drained), sequence: 1, at: .zero)
         #expect(status.cause == "electing")
-        #expect(status.text.hasSuffix("drained or has priority 0: db1, db2; next: start db3"))
+        #expect(status.text.hasSuffix("priority 0; next: start db3, or repair the network"))
     }
 
     @Test("a follower names the leader, its address and its labels")
@@ -126,9 +126,8 @@ struct StatusReportTests {
         #expect(founding.cause == "genesis")
         #expect(
             founding.text == """
-                waiting for db2, db3, to found the cluster together; next: start electd there, with the \
-                same list and the same key, and let UDP through between all hosts, or see 'electctl \
-                doctor'
+                waiting for db2, db3, to create the cluster together; next: run 'electctl init' there \
+                with the same members and cluster key, start electd, and allow UDP between all hosts
                 """
         )
         #expect(founding.cluster == "configured")
@@ -154,15 +153,16 @@ struct StatusReportTests {
         }
         #expect(
             seen(from: SocketAddress(ipv4: (10, 0, 0, 3), port: 7377)) == """
-                no quorum: the host at 10.0.0.3:7377 has another cluster key; next: copy the key file from \
+                no quorum on this host: the host at 10.0.0.3:7377 has another cluster key; the others \
+                may still have a leader; next: copy the key file from \
                 there, and run 'electctl key rotate' here
                 """
         )
         #expect(seen(from: SocketAddress(ipv4: (192, 0, 2, 66), port: 7377)) == alone.text)
         #expect(
             alone.text == """
-                no quorum: needed 2, reachable 1: db3 not heard since electd started here; next: start \
-                them, or repair the network to them; if they stay down, see 'electctl recover --help'
+                no quorum on this host: db3 does not answer; the others may still have a leader that \
+                runs the job; next: check with 'electctl status' there, then start them or repair the network
                 """
         )
 
@@ -182,7 +182,9 @@ struct StatusReportTests {
         joining.refusal = "db4 was not announced"
         let late = report.status(answer(.unsure, decree), joining, sequence: 0, at: .zero)
         #expect(
-            late.text == "this host is not a member, and asks to join: db4 was not announced"
+            late.text.hasPrefix(
+                "this host is not a member, and asks to join: db4 was not announced;"
+            )
         )
     }
 
@@ -195,8 +197,8 @@ struct StatusReportTests {
         #expect(status.cause == "no_quorum")
         #expect(
             status.text.hasPrefix(
-                "no quorum: needed 2, reachable 1: db3 heard but not answering: what this host sends "
-                    + "is lost on the way; next: "
+                "no quorum on this host: db3 does not answer (packets from db3 arrive, but this "
+                    + "host's are lost); "
             ),
             "\(status.text)"
         )
@@ -239,7 +241,8 @@ struct StatusReportTests {
         #expect(unsure.cause == "paused")
         #expect(
             unsure.text == """
-                paused for another 13s: only db2, which led last, may lead; next: start it, or run 'electctl resume'
+                the leader db2 does not answer, and failover is paused for another 13s; it may still \
+                lead if only this host is cut off; next: if it is down, start it, or run 'electctl resume'
                 """
         )
         paused.pauseLeft = nil

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Control
+import ElectTypes
 import FakeElectd
 import Testing
 
@@ -10,9 +11,12 @@ import Testing
 struct ClusterFindingTests {
     private var status = Samples.status(Samples.answer())
 
+    private var problems: [Problem] { Diagnosis(of: status, at: .zero).problems }
+
     init() {
         for index in status.members.indices {
             status.members[index].role = .voter
+            status.members[index].reachable = true
             status.members[index].priority = 100
             status.members[index].drained = false
         }
@@ -20,22 +24,38 @@ struct ClusterFindingTests {
 
     @Test("a member in another cluster is a fault, with a leader and without one")
     mutating func split() {
-        #expect(examine(clusterOf: status, nil).isEmpty)
+        #expect(problems.isEmpty)
         status.inOtherCluster = ["db3"]
-        #expect(examine(clusterOf: status, nil).map(\.isFault) == [true])
+        #expect(problems.map(\.isFault) == [true])
         status.answer.role = .unsure
-        #expect(examine(clusterOf: status, nil) == [.split(["db3"])])
+        #expect(problems.map(\.kind) == [.noLeader, .split])
+    }
+
+    @Test("each finding stays in the group in which scripts look for it")
+    mutating func groups() {
+        status.answer.role = .unsure
+        status.cause = "no_quorum"
+        status.inOtherCluster = ["db3"]
+        var report = DoctorReport(
+            examinations: ["leader", "ways"].map { Examination($0, summary: "") }
+        )
+        report.add(Diagnosis(of: status, at: .zero))
+        #expect(
+            report.examinations.map { $0.findings.map(\.code) } == [
+                ["cluster-split"], ["no-quorum"],
+            ]
+        )
     }
 
     @Test("fewer than three voters, or one host that may lead, cannot fail over")
     mutating func noFailover() {
         for index in status.members.indices.dropFirst() { status.members[index].drained = true }
-        let alone = examine(clusterOf: status, nil)
+        let alone = problems
         #expect(alone.map(\.message) == ["the cluster cannot fail over: only one host may lead"])
         #expect(alone.map(\.isFault) == [false])
         status.members[1].drained = false
-        #expect(examine(clusterOf: status, nil).isEmpty)
+        #expect(problems.isEmpty)
         status.quorum.voters = 2
-        #expect(examine(clusterOf: status, nil) == [.noFailover(voters: 2)])
+        #expect(problems.map(\.message) == ["the cluster cannot fail over: it has 2 voters"])
     }
 }

@@ -302,7 +302,7 @@ struct DoctorHereTests {
         #expect(again == nil)
     }
 
-    @Test("the page shows each part, its findings, the advice and the totals")
+    @Test("the page shows the faults first, then each part and the totals")
     func page() {
         let report = DoctorReport(examinations: [
             Examination("key", summary: "/etc/electd/cluster.key"),
@@ -317,13 +317,14 @@ struct DoctorHereTests {
         ])
         #expect(
             report.page(Paint(isOn: false)) == [
-                "key   /etc/electd/cluster.key", "ways  2 network paths",
-                "      fault: db3 does not answer this host",
-                "        run 'electctl doctor' on db3; if electd runs there, check that the firewalls in between "
+                "fault: db3 does not answer this host",
+                "  run 'electctl doctor' on db3; if electd runs there, check that the firewalls in between "
                     + "allow UDP, and search 'journalctl -u electd' for another cluster key",
-                "      fault: the firewall of this host drops what db2 sends to UDP port 7377: "
+                "fault: the firewall of this host drops what db2 sends to UDP port 7377: "
                     + "udp dport 7377 drop",
-                "        allow UDP port 7377 from the other members", "", "2 faults, no remark",
+                "  allow UDP port 7377 from the other members", "",
+                "key      /etc/electd/cluster.key", "network  2 network paths", "",
+                "2 faults, no remark",
             ]
         )
         #expect(

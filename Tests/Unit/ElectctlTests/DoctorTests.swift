@@ -150,11 +150,10 @@ struct DoctorTests {
         return MeasuredHost(name: name, answered: answered, release: "0.1.0", ways: ways)
     }
 
-    private func ways(_ hosts: MeasuredHost..., reachable: Int = 3) -> PathSnapshot {
+    private func ways(_ hosts: MeasuredHost...) -> PathSnapshot {
         PathSnapshot(
             selfName: "db1",
             hosts: hosts,
-            quorum: Status.Quorum(needed: 2, reachable: reachable, voters: 3),
             lease: 500,
             port: 7377,
             rules: nil
@@ -184,7 +183,7 @@ struct DoctorTests {
         #expect(examined(true, full: true, before: true, lacks: 9) == ["fault way-behind"])
     }
 
-    @Test("silent members, broken or slow connections, and a lost quorum are found")
+    @Test("silent members, and broken or slow connections are found")
     func pathFindings() {
         let all = ways(
             host("db1", to: "db2", "db3"),
@@ -198,16 +197,11 @@ struct DoctorTests {
         let silent = ways(
             host("db1", to: "db2"),
             host("db2", to: "db1"),
-            host("db3", answered: false),
-            reachable: 1
+            host("db3", answered: false)
         ).examined()
-        #expect(codes(silent) == ["no-quorum", "way-silent"])
-        #expect(
-            silent.findings[0].message
-                == "no host can lead, because a quorum needs 2 voters and this host reaches 1"
-        )
-        #expect(silent.findings[1].message == "db3 does not answer this host")
-        #expect(silent.findings[1].remedy.contains("for another cluster key"))
+        #expect(codes(silent) == ["way-silent"])
+        #expect(silent.findings[0].message == "db3 does not answer this host")
+        #expect(silent.findings[0].remedy.contains("for another cluster key"))
         let parted = ways(
             host("db1", to: "db2", "db3"),
             host("db2", to: "db1"),
@@ -260,51 +254,6 @@ struct DoctorTests {
         status.members[0].role = .observer
         status.members[0].waitsFor = .voter
         #expect(examine(.success(try file("Role=voter")), status: status).findings.isEmpty)
-    }
-
-    @Test("without a leader, the reason and the advice are shown")
-    func leader() {
-        var status = FakeElectd.Samples.status()
-        let good = examine(leaderOf: status, hasQuorum: true)
-        #expect(
-            good.findings.map(\.message) == [
-                "the voter db3 is down; if another voter fails, the cluster may be left without a leader"
-            ]
-        )
-        #expect(good.summary == "db2, epoch 418")
-        status.answer = FakeElectd.Samples.answer(.unsure)
-        status.text = "waiting for db3; next: start it, or see 'electctl doctor'"
-        let causes = ["genesis", "no_decree", "paused", "electing"].map { cause in
-            status.cause = cause
-            return examine(leaderOf: status, hasQuorum: true)
-        }
-        for cause in causes {
-            #expect(codes(cause) == ["no-leader"])
-            #expect(cause.findings[0].isFault)
-            #expect(cause.findings[0].message == "waiting for db3")
-            #expect(cause.summary == "none, epoch 418 at least")
-        }
-        #expect(Set(causes.map { $0.findings[0].remedy }).count == 4, "each has a step of its own")
-        #expect(causes[0].findings[0].remedy.contains("another cluster key"))
-        #expect(causes[1].findings[0].remedy.contains("electctl join"))
-        status.answer.epoch = 0
-        #expect(examine(leaderOf: status, hasQuorum: true).summary == "none, and no decree yet")
-        // Then the finding is that too few voters answer.
-        #expect(examine(leaderOf: status, hasQuorum: false).findings.isEmpty)
-    }
-
-    @Test("a voter that has just answered counts as reachable")
-    func answeringVoters() {
-        var status = FakeElectd.Samples.status(FakeElectd.Samples.answer(.unsure))
-        status.quorum.reachable = 1
-        func reachable(_ hosts: MeasuredHost...) -> Int {
-            DaemonSnapshot(hosts: hosts, status: status, timing: FakeElectd.Samples.timing)
-                .quorum.reachable
-        }
-        #expect(reachable(host("db1"), host("db2", answered: false)) == 1)
-        #expect(reachable(host("db1"), host("db2"), host("db3")) == 3)
-        status.members[2].role = .observer
-        #expect(reachable(host("db1"), host("db2"), host("db3")) == 2)
     }
 
     @Test("only a missing path between two running observers is measured again")

@@ -15,6 +15,9 @@ struct JobTests {
     /// db2 leads, and db1 can take over.
     private func status(_ job: JobState?, _ change: (inout Status) -> Void = { _ in }) -> Status {
         var status = Samples.status()
+        status.members[2].reachable = true
+        status.quorum.reachable = 3
+        status.answer.validUntil = UInt64(now + .seconds(1000))
         change(&status)
         status.job = JobStatus(job, in: status)
         return status
@@ -24,20 +27,26 @@ struct JobTests {
         status(job, change).page(at: UInt64(now), Paint(isOn: false))[0]
     }
 
+    private func problems(_ status: Status, after time: Span = .zero) -> [Problem] {
+        Diagnosis(of: status, at: now + time).problems
+    }
+
     @Test("the first line says where the job has failed, why, and what happens next")
     func failure() {
         var job = JobState(.failed, unit: "app.service", reason: "signal")
-        let failed = "app.service failed on db2 12s ago (signal); "
-        #expect(line(job) == failed + "it stays there without MoveAfter=")
-        #expect(line(job) { $0.unready = ["db2"] } == failed + "the job moves")
+        func failed(_ next: String) -> String {
+            "app.service failed on db2 12s ago (signal); \(next); see 'journalctl -u app.service' on db2"
+        }
+        #expect(line(job) == failed("it stays there without MoveAfter="))
+        #expect(line(job) { $0.unready = ["db2"] } == failed("the job moves"))
         let stuck = JobState(.failed, unit: "a.mount", reason: JobState.cannotEnd)
         #expect(line(stuck).contains("; the job cannot move"))
         job.movesAt = now + .seconds(18)
-        #expect(line(job) == failed + "the job moves in 18s")
-        #expect(line(job) { $0.pausedUntil = .max } == failed + "the pause keeps it there")
-        #expect(line(job) { $0.unready = ["db1", "db3"] } == failed + "no other host is ready")
+        #expect(line(job) == failed("the job moves in 18s"))
+        #expect(line(job) { $0.pausedUntil = .max } == failed("the pause keeps it there"))
+        #expect(line(job) { $0.unready = ["db1", "db3"] } == failed("no other host is ready"))
         #expect(
-            line(job) { $0.withoutJob = ["db1", "db3"] } == failed + "no other host can take over"
+            line(job) { $0.withoutJob = ["db1", "db3"] } == failed("no other host can take over")
         )
     }
 
@@ -51,21 +60,21 @@ struct JobTests {
 
     @Test("a cluster without a job reads as healthy, but only while it is")
     func withoutJob() {
-        var status = status(JobState(.none)) { $0.quorum.reachable = 3 }
+        var status = status(JobState(.none))
         let paint = Paint(isOn: true)
         let healthy = "the leader is db2, and all 3 voters are reachable (electd runs no job)"
         #expect(status.page(at: UInt64(now), paint)[0] == paint.good(healthy))
         #expect(!status.page(at: status.answer.validUntil, paint)[0].contains("the leader is"))
-        status.quorum.reachable = 2
-        #expect(status.page(at: UInt64(now), paint)[0].hasPrefix("the leader is db2, and 2 of 3 "))
+        status.members[2].reachable = false
+        #expect(status.page(at: UInt64(now), paint)[0].contains(", but db3 is down"))
     }
 
     @Test("the doctor's faults are a job that is down unasked, and a silent companion")
     func findings() {
         func faults(_ job: JobState?, after time: Span = .zero) -> [Bool]? {
-            examine(jobOf: status(job), at: now + time)?.findings.map(\.isFault)
+            problems(status(job), after: time).map(\.isFault)
         }
-        #expect(faults(JobState(.none)) == nil)
+        #expect(faults(JobState(.none)) == [])
         #expect(faults(JobState(.running)) == [])
         for kind in [JobState.Kind.failed, .stopped, .unknown] {
             #expect(faults(JobState(kind, unit: "a.service")) == [true])
@@ -75,7 +84,7 @@ struct JobTests {
         }
         #expect(faults(JobState(.absent), after: .seconds(600)) == [true])
         let lacking = status(JobState(.running)) { $0.withoutJob = ["db1"] }
-        #expect(examine(jobOf: lacking, at: now)?.findings.map(\.code) == ["job-not-installed"])
+        #expect(problems(lacking).map(\.kind) == [.jobNotInstalled])
     }
 
     @Test("a missing unit is a remark, and a fault on a follower that runs it anyway")
@@ -85,20 +94,21 @@ struct JobTests {
                 $0.selfName = host
                 $0.missingUnits = [MissingUnit(unit: "a.service", hosts: ["db1", "db2"])]
             }
-            return examine(jobOf: status, at: now) { _ in isActive }?.findings.map(\.isFault)
+            #expect(problems(status).map(\.isFault) == [false])
+            return examine(jobOf: status) { _ in isActive }?.findings.map(\.isFault)
         }
         #expect(faults(on: "db1", isActive: true) == [true])
-        #expect(faults(on: "db1", isActive: false) == [false])
-        for host in ["db2", "db3"] { #expect(faults(on: host, isActive: true) == [false]) }
+        #expect(faults(on: "db1", isActive: false) == [])
+        for host in ["db2", "db3"] { #expect(faults(on: host, isActive: true) == []) }
     }
 
     @Test("nobody is told to start a voter that runs, and only waits to be declared up")
     func returningVoter() {
-        var status = status(nil) { $0.members[0].up = false }
-        status.members[0].reachable = true
-        #expect(!status.downVoters.contains { $0.name == "db1" })
-        status.members[0].reachable = false
-        #expect(status.downVoters.contains { $0.name == "db1" })
+        var status = status(nil) { $0.members[2].up = false }
+        status.members[2].reachable = true
+        #expect(!problems(status).contains { $0.kind == .voterDown })
+        status.members[2].reachable = false
+        #expect(problems(status).contains { $0.kind == .voterDown })
     }
 
     @Test("the JSON keeps every field, and a time before the boot")
@@ -114,6 +124,8 @@ struct JobTests {
             endedBoottime: 2,
             text: "d"
         )
+        status.applicants = ["db4"]
+        status.diagnosis = Diagnosis(of: status, at: now)
         #expect(try JSONDecoder().decode(Status.self, from: Data(status.json)) == status)
     }
 }

@@ -109,8 +109,8 @@ struct MaintenanceTests {
             $0.status.members[0].reachable = false
         }
         let step = "if db1 was reinstalled, run 'electctl replace db1 --by db1' on another member"
-        #expect(survey.status.downVoters.map(\.remedy) == [step])
-        #expect(examine(clusterOf: survey.status, nil).map(\.remedy) == [step])
+        let problems = Diagnosis(of: survey.status, at: .zero).problems
+        #expect(problems.map(\.remedy) == [step])
         #expect(survey.isBack().reason.hasSuffix(step))
     }
 

@@ -37,7 +37,7 @@ struct StatusPageTests {
                 Leader   db2, epoch 418, the lease has 412ms left
                 Quorum   2 of 3 voters reachable, 2 needed; no host may fail
                 Since    2026-11-21T01:20:01Z (3min): db2 leads under epoch 418: the lease of db3 expired
-                Repair   db3 is down: start it, or if it is lost, run 'electctl join' on a new host
+                Repair   db3 is down or cut off, so no other host may fail: start db3 or repair its network; if it is lost, run 'electctl join' on a new host
 
                   MEMBER  ROLE     STATE                     PRIORITY  ADDRESSES
                   db1     voter    up, this host                  100  10.0.0.1:7377
@@ -93,6 +93,10 @@ struct StatusPageTests {
                 "transfer", "", "unready: a",
                 "db2 took over because the previous leader was not ready: a"
             ),
+            (
+                "transfer", "", "unready: Program=a: the cache is c...",
+                "db2 took over because the previous leader was not ready: Program=a (its journal has the details)"
+            ),
             ("of_a_later_release", "db3 up, db1 up", "", "the cluster changed: db3 up, db1 up"),
         ]
     )
@@ -108,9 +112,8 @@ struct StatusPageTests {
         #expect(line().hasSuffix("\(sentence) (at 2026-11-20T09:00:00Z)"))
         entry.time = status.since
         #expect(line() == "Since    2026-11-21T01:20:01Z (3min): \(sentence)")
-        let request = "; db4 asks to join: run 'electctl add db4' on a member to admit it"
-        status.text += request
-        #expect(line().hasSuffix(sentence + request))
+        status.applicants = ["db4"]
+        #expect(page(status, at: now).contains("db4 asks to join: run 'electctl add db4'"))
         entry.decree += 1
         #expect(line().hasSuffix(status.text), "the history is ahead of the status")
     }
@@ -140,8 +143,8 @@ struct StatusPageTests {
             lines[5]
                 == "Paused   for another 1min 1s: no other member becomes leader automatically; see 'electctl resume --help'"
         )
-        #expect(lines[7] == "")
-        #expect(lines[9].hasPrefix("  db1     voter    up, drained, this host "))
+        #expect(lines[8] == "")
+        #expect(lines[10].hasPrefix("  db1     voter    up, drained, this host "))
         let later = status.page(at: now + 61 * second, Paint(isOn: false))
         #expect(!later.contains { $0.hasPrefix("Paused") })
     }
@@ -172,7 +175,7 @@ struct StatusPageTests {
             page(status, at: now) == """
                 Cluster  prod-db
                 Host     db1, unsure
-                Leader   unsure, and no decree yet
+                Leader   unsure, and no cluster yet
                 Quorum   none: no voter is known yet
                 Since    2026-11-21T01:20:01Z (3min): waiting for db2, to found the cluster together
 

@@ -19,7 +19,8 @@ struct RecoverCommand: ParsableCommand {
 
             Stop electd first. 'recover inspect' shows which survivor has the newest state: run \
             'recover --keep db1,db2,db3' there, and start electd. When the others are back, run \
-            'electctl join' on each, with a new token. See also electd-troubleshooting(7).
+            'electctl join' on each, with a new token. See 'A majority is lost' in \
+            electd-troubleshooting(7).
             """,
         subcommands: [Inspect.self]
     )
