@@ -33,7 +33,7 @@ def set_ready(host, *statements):
 
 
 @contextlib.contextmanager
-def attended():
+def attended(names=None):
     """A cluster and its leader. Each daemon gets the signs of life that it expects of electd-switch."""
     done = threading.Event()
     alive = {"name": "electd:companion", "ready": True}
@@ -44,7 +44,7 @@ def attended():
                 with contextlib.suppress(OSError):
                     set_ready(host, alive, alive)
 
-    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
+    with Cluster(PROGRAMS, election=LONG_LEASE, names=names) as cluster:
         thread = threading.Thread(target=report)
         thread.start()
         try:

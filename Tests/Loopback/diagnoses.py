@@ -1,0 +1,234 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Takes real daemons from healthy to hopeless, and compares what each host says with diagnoses.txt.
+
+With ELECTD_TRANSCRIPTS=DIRECTORY, the whole output of each host is saved there. Read it after changing a message.
+"""
+
+import contextlib
+import json
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+from fnmatch import fnmatchcase
+
+import pytest
+from commands import started
+from hosts import LONG_LEASE, Cluster, Failed, eventually
+from inventories import ADDRESS, PROGRAMS, attended
+from switch_files import write
+
+NAMES = ["db1", "db2", "db3"]
+SHORT_LEASE = "Lease=3s\nHeartbeat=200ms"
+NO_DAEMON = 69
+TRANSCRIPTS = os.environ.get("ELECTD_TRANSCRIPTS")
+
+
+def rows(situation):
+    """For each host's name, the two exit statuses and the pattern of the first line."""
+    table = pathlib.Path(__file__).with_suffix(".txt").read_text()
+    block = table.split(f"\n{situation}\n")[1].split("\n\n")[0]
+    fields = [line.split(maxsplit=3) for line in block.splitlines()]
+    return {name: (int(status), int(job), line) for names, status, job, line in fields for name in names.split(",")}
+
+
+def published(host):
+    file = host.runtime / "status.json"
+    return json.loads(file.read_text()) if file.exists() else {}
+
+
+def await_line(host, pattern):
+    def line():
+        return published(host).get("diagnosis", {}).get("text", "")
+
+    with contextlib.suppress(Failed):
+        return eventually(pattern, lambda: fnmatchcase(line(), pattern))
+    raise Failed(f"{host.name} says '{line()}' instead of '{pattern}'")
+
+
+def check(cluster, situation):
+    expected = rows(situation)
+    for host in cluster.hosts:
+        status, _, pattern = expected[host.name]
+        if status != NO_DAEMON:
+            await_line(host, pattern)
+
+    def ask(host):
+        status, job, pattern = expected[host.name]
+        outputs = {command: host.electctl(command) for command in ("status", "job")}
+        assert (outputs["status"][0], outputs["job"][0]) == (status, job), outputs
+        assert all(fnmatchcase(text.splitlines()[0], pattern) for _, text in outputs.values()), outputs
+        # The doctor is expensive, so it is usually asked only on the first host of the table.
+        if TRANSCRIPTS or host.name == next(iter(expected)):
+            code, text = outputs["doctor"] = host.electctl("doctor", "--config", host.configuration)
+            opening = text.removeprefix("fault: ").replace("\n  ", "; ").splitlines()[0]
+            assert status == NO_DAEMON or fnmatchcase(opening, pattern), text
+            assert code != 0 or published(host)["diagnosis"]["severity"] != "fault", text
+        for _, text in outputs.values():
+            assert "electctl recover" not in text or ("only if" in text and "split brain" in text), text
+        return "".join(f"{host.name}# electctl {verb}\n{text}\n[exit {n}]\n\n" for verb, (n, text) in outputs.items())
+
+    with ThreadPoolExecutor() as pool:
+        transcript = "".join(pool.map(ask, cluster.hosts))
+    if TRANSCRIPTS:
+        pathlib.Path(TRANSCRIPTS, situation).write_text(transcript)
+
+
+def command(host, line):
+    eventually(line, lambda: host.electctl(*line.split())[0] == 0)
+
+
+def lead_on_db1(cluster):
+    command(cluster.agreed(), "transfer db1 --wait")
+    return cluster.hosts
+
+
+def program(stack, host, name="run"):
+    return stack.enter_context(started(host, "run", "--forever", "--as", name, "sleep", "600"))
+
+
+@pytest.mark.case
+def a_new_cluster_with_a_cron_job():
+    with Cluster(PROGRAMS, election=LONG_LEASE, names=NAMES) as cluster:
+        db1, db2, db3 = cluster.hosts
+        cluster.prepare()
+        db1.start()
+        db2.start()
+        check(cluster, "a host has not started since init")
+        db3.start()
+        lead_on_db1(cluster)
+        check(cluster, "healthy, without a job")
+        for _ in range(2):
+            with started(db1, "run", "--no-wait", "cat") as run:
+                await_line(db2, "the job runs on db1 (a one-off run)")
+                assert "\nelectd_job_permanent 0\n" in db1.electctl("metrics")[1]
+                run.stdin.close()
+                assert run.wait() == 0
+            await_line(db2, "the leader is db1*")
+        check(cluster, "between two runs of a cron job")
+        assert not any("the job did not run" in host.journal for host in cluster.hosts)
+
+        command(db1, "set db3 role=witness")
+        with started(db3, "wait-leader", "--self") as waiter:
+            assert b"db3 is a witness, so it cannot lead" in waiter.stdout.readline()
+
+
+@pytest.mark.case
+def two_programs():
+    election = f"{LONG_LEASE}\n[Ready]\nProgram=web\nProgram=mail"
+    with Cluster(PROGRAMS, election=election, names=NAMES) as cluster, contextlib.ExitStack() as stack:
+        cluster.start()
+        mail = {}
+        for host in cluster.hosts:
+            program(stack, host, "web")
+            mail[host] = program(stack, host, "mail")
+        db1, db2, db3 = lead_on_db1(cluster)
+        check(cluster, "healthy, with two programs")
+        assert "\nelectd_job_permanent 1\n" in db1.electctl("metrics")[1]
+        command(db1, "set jobs=off")
+        check(cluster, "the job is switched off")
+        command(db1, "set jobs=on")
+        mail[db2].terminate()
+        mail[db3].terminate()
+        check(cluster, "a program is missing on the standbys")
+        mail[db1].terminate()
+        check(cluster, "a program runs nowhere")
+
+
+@pytest.mark.case
+def leader_units():
+    """the case plays the part of electd-switch"""
+
+    def report(host, *units, failure=None):
+        lines = [f"target electd-leader.target {host.page().epoch}", *(f"member {unit}" for unit in units)]
+        lines += [f"missing app.service failed {failure}" if failure else "running app.service"]
+        write(host, "report", "\n".join(lines))
+
+    with attended(names=NAMES) as (cluster, _):
+        db1, *standbys = lead_on_db1(cluster)
+        report(db1, "app.service")
+        for unit, name in ("backup.timer", "a timer"), (ADDRESS, "the virtual IP"):
+            for host in standbys:
+                report(host, "app.service", unit)
+            check(cluster, f"only the standbys have {name}")
+        for failure in "signal", "crash-loop", "exit-code":
+            report(db1, "app.service", ADDRESS, failure=failure)
+            await_line(db1, f"*({failure})*")
+        check(cluster, "the service keeps crashing")
+        assert [host.journal.count("app.service failed") for host in cluster.hosts] == [1, 1, 1]
+
+
+@pytest.mark.case
+def a_lost_disk():
+    with Cluster(PROGRAMS, election=SHORT_LEASE, names=NAMES) as cluster, contextlib.ExitStack() as stack:
+        cluster.start()
+        db1, db2, db3 = lead_on_db1(cluster)
+        program(stack, db1)
+        db3.send(signal.SIGTERM)
+        db3.ended()
+        check(cluster, "a standby is down")
+        shutil.rmtree(db3.state)
+        db3.configuration.write_text(f"{db3.configuration.read_text()}[Cluster]\nJoin={db1.endpoint}\n")
+        db3.start()
+        check(cluster, "a standby has lost its disk")
+        command(db2, "replace db3 --by db3")
+        await_line(db3, "the job runs on db1")
+
+
+@pytest.mark.case
+def dying_hosts():
+    with Cluster(PROGRAMS, election=SHORT_LEASE, names=NAMES) as cluster:
+        cluster.start()
+        db1, db2, db3 = lead_on_db1(cluster)
+        command(db1, "pause 10min")
+        for host in db2, db3:
+            await_line(host, "*, but failover is paused")
+        db1.kill()
+        check(cluster, "the leader has died during a pause")
+        command(db3, "resume")
+        db2.kill()
+        check(cluster, "two of three hosts are lost")
+
+
+@contextlib.contextmanager
+def cut_off(address):
+    """Drops the packets between this loopback address and all others, in the namespace of the test."""
+
+    def change(verb):
+        rules = [
+            f"pref 1 from {address} to {address} lookup local",
+            f"pref 2 from {address} blackhole",
+            f"pref 3 to {address} blackhole",
+            "pref 4 lookup local",
+        ]
+        lines = [f"rule {verb} {rule}" for rule in rules]
+        # The standard rule for local addresses would come first.
+        lines = [*lines, "rule del pref 0"] if verb == "add" else ["rule add pref 0 lookup local", *lines]
+        subprocess.run(["ip", "-batch", "-"], input="\n".join(lines) + "\n", text=True, check=True)
+
+    change("add")
+    try:
+        yield
+    finally:
+        change("del")
+
+
+@pytest.mark.case
+def a_partition(own_namespaces):
+    endpoints = [f"127.0.0.{number}:7377" for number in (11, 12, 13)]
+    with Cluster(PROGRAMS, endpoints, election=SHORT_LEASE, names=NAMES) as cluster, contextlib.ExitStack() as stack:
+        cluster.start()
+        db1, _, _ = lead_on_db1(cluster)
+        for host in cluster.hosts:
+            program(stack, host)
+        with cut_off("127.0.0.11"):
+            check(cluster, "the leader is cut off")
+            eventually("the journal", lambda: "no quorum on this host" in db1.journal)
+            assert db1.journal.count("no quorum on this host") == 1
+            db1.kill()
+            recovery = ["recover", "--keep", ",".join(NAMES), "--yes", "--config", db1.configuration]
+            assert db1.electctl(*recovery, ask=False)[0] == 0
+            db1.start()
+        check(cluster, "a host that was only cut off has been recovered")
