@@ -284,6 +284,7 @@ same "man/electd-http.8: options"
 
 between docs/monitoring findings | grep -o '`[a-z-]*`' | plain >"$work/page"
 body electctl 'var code: String \{' | grep -v ' get }$' | grep -oE '"[a-z-]+"' | tr -d '"' >"$work/code"
+body Control 'struct Problem:' | sed -n 's/.* = "\([a-z]*-[a-z-]*\)"$/\1/p' >>"$work/code"
 same "docs/monitoring: findings"
 
 # --- Exit statuses, environment, signals, the socket.
@@ -407,8 +408,7 @@ code Control | sed -n 's/^ *line("\([A-Z_]*\)".*/ELECTD_\1/p' |
     sed 's/_$/_*/' >"$work/code"
 same "man/electd-status.5: variables of status.env"
 columns man/electd-status.5 unsure 1 >"$work/page"
-body Daemon 'func explanation' |
-    sed -n -e 's/.*("\([a-z_]*\)".*/\1/p' -e 's/^ *"\([a-z_]*\)",$/\1/p' >"$work/code"
+body Daemon '^    enum Cause: String' | sed -n 's/.* = "\([a-z_]*\)"$/\1/p' >"$work/code"
 same "man/electd-status.5: causes while unsure"
 columns man/electd-status.5 causes 1 >"$work/page"
 cases Sources/Consensus/Election Cause | cut -d@ -f2 >"$work/code"

@@ -421,7 +421,7 @@ def members_and_status():
     eventually("db3 is down", lambda: "down" in db1.run("electctl members")[1])
     expect_fit(text("electctl.1", "the leader is "), db1.does("electctl status"))
     clock = pathlib.Path("/sys/devices/system/clocksource/clocksource0/current_clocksource").read_text()
-    example = text("electctl.1", "ways ").replace("tsc", clock.strip())
+    example = text("electctl.1", "fault: ").replace("tsc", clock.strip())
     expect_fit(example, db1.run("electctl doctor")[1])
 
 
