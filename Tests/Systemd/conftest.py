@@ -16,6 +16,7 @@ PACKAGES = {
     "services": services.PACKAGES,
     "crashes": crashes.PACKAGES,
     "recipes": ("haproxy", "keepalived", "redis-server", "curl", "nginx-light", *container_cases.PACKAGES),
+    "firewalls": ("firewalld", "ufw"),
     "keepalived": ("keepalived",),
 }
 

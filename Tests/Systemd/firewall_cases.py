@@ -1,0 +1,28 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The advice about firewalld and ufw is followed on machines that run them."""
+
+import re
+
+import pytest
+from ready_cases import everywhere
+from recovery_cases import electctl
+from setup_cases import fresh_hosts
+
+pytestmark = pytest.mark.services(lab="firewalls")
+
+START = {"firewalld": "systemctl start firewalld; firewall-cmd --get-zones", "ufw": "ufw --force enable"}
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("manager", START)
+def the_printed_command_opens_the_port(manager):
+    """create, join and doctor print the same command, without which no host can join"""
+    with fresh_hosts() as (db1, db2, _):
+        everywhere(f"systemctl stop firewalld; ufw disable; {START[manager]}", [db1, db2])
+        said = electctl(db1, "create prod")
+        (command,) = re.findall(f"{manager} is active.* run '(.*)'", said)
+        token = electctl(db1, "token")
+        assert command in electctl(db2, "join --timeout 3s", token, code=124)
+        assert command in db1.run("electctl", "doctor").stdout
+        everywhere(command, [db1, db2])
+        assert manager not in electctl(db2, "join", token) + db1.run("electctl", "doctor").stdout
