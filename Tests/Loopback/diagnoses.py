@@ -74,6 +74,7 @@ def check(cluster, situation):
         transcript = "".join(pool.map(ask, cluster.hosts))
     if TRANSCRIPTS:
         pathlib.Path(TRANSCRIPTS, situation).write_text(transcript)
+    return transcript
 
 
 def command(host, line):
@@ -172,7 +173,7 @@ def a_lost_disk():
         shutil.rmtree(db3.state)
         db3.configuration.write_text(f"{db3.configuration.read_text()}[Cluster]\nJoin={db1.endpoint}\n")
         db3.start()
-        check(cluster, "a standby has lost its disk")
+        assert "firewall" not in check(cluster, "a standby has lost its disk")
         command(db2, "replace db3 --by db3")
         await_line(db3, "the job runs on db1")
 

@@ -108,7 +108,8 @@ extension Status {
             let name = voter.name
             if applicants.contains(name) {
                 let message = "\(name) has lost its state and cannot vote\(risk)"
-                return Problem(.voterDown, message, remedy: Problem.notAdmitted(name).remedy)
+                let remedy = Problem.notAdmitted(name).remedy
+                return Problem(.voterDown, isFault: true, message, remedy: remedy)
             }
             let index = waiting.firstIndex { $0.waitsFor == voter.role }
             let replacement =

@@ -180,9 +180,16 @@ extension DoctorReport {
         _ configuration: Configuration?
     ) -> Examination {
         let outdated = snapshot.setup?.outdated ?? []
+        // The diagnosis explains why these hosts do not answer, and the network is not to blame.
+        let explained = snapshot.status.applicants + snapshot.status.inOtherCluster
+        var hosts = snapshot.hosts.filter { !explained.contains($0.name) }
+        // The decree numbers of two clusters cannot be compared.
+        if !snapshot.status.inOtherCluster.isEmpty {
+            for index in hosts.indices { hosts[index].missingDecree = nil }
+        }
         return PathSnapshot(
             selfName: snapshot.status.selfName,
-            hosts: snapshot.hosts,
+            hosts: hosts,
             lease: snapshot.timing.lease,
             members: snapshot.status.members,
             own: snapshot.setup?.own.filter { !outdated.contains($0.address) } ?? [],
