@@ -73,6 +73,23 @@ class Outage:
 
 
 @dataclasses.dataclass
+class Problem:
+    code: str
+    fault: bool
+    message: str
+    remedy: str
+    caveat: str | None = None
+    last_resort: str | None = None
+
+
+@dataclasses.dataclass
+class Diagnosis:
+    severity: str
+    text: str
+    problems: list[Problem]
+
+
+@dataclasses.dataclass
 class Status:
     schema: int
     version: str
@@ -99,6 +116,7 @@ class Status:
     settings: Settings | None = None
     job: Job | None = None
     last_outage: Outage | None = None
+    diagnosis: Diagnosis | None = None
 
 
 class Answer(typing.TypedDict):

@@ -177,8 +177,9 @@ func survivors(_ records: [(path: String, record: Record)]) -> [String] {
         ? "\(equals[0]) has the newest state"
         : "\(equals.joined(separator: ", ")) have the same, newest state"
     return lines + [
-        "", "\(who): recover there if no majority of the voters can be started again.",
-        "If they are only cut off, a recovery causes split brain, so that the job runs twice.",
+        "",
+        "\(who): recover there if no majority of the voters can be started again. "
+            + "If they are only cut off, a recovery causes split brain, so that the job runs twice.",
     ]
 }
 
