@@ -150,7 +150,7 @@ extension MissingPart {
     fileprivate var remedy: String {
         switch self {
         case .programs: "start every program of Program= on each host that may lead"
-        case .virtualIP(let unit): "run 'systemctl enable --now \(unit)' there"
+        case .virtualIP(let unit): "enable and start \(unit) there, as on the other hosts"
         }
     }
 }

@@ -15,9 +15,9 @@ package struct Diagnosis: Hashable, Sendable, Decodable, JSONWritable {
 
     package let severity: Severity
     /// The line that an operator reads first.
-    package let text: String
+    package private(set) var text: String
     /// The most urgent one comes first.
-    package let problems: [Problem]
+    package private(set) var problems: [Problem]
 
     /// The problem that `text` states in full; nil if the cluster is in service.
     package var mainProblem: Problem? { problems.first { $0.kind.impact == .service } }
@@ -42,6 +42,16 @@ package struct Diagnosis: Hashable, Sendable, Decodable, JSONWritable {
         severity = risks.isEmpty ? .ok : .warning
         text =
             status.serviceSummary + (risks.isEmpty ? "" : ", but " + risks.joined(separator: "; "))
+    }
+
+    /// Rewrites the commands in the advice, so that they address this instance.
+    package mutating func qualify(for instance: Instance) {
+        text = instance.qualify(text)
+        for index in problems.indices {
+            problems[index].message = instance.qualify(problems[index].message)
+            problems[index].remedy = instance.qualify(problems[index].remedy)
+            problems[index].lastResort = problems[index].lastResort.map(instance.qualify)
+        }
     }
 
     package func write(to writer: inout JSONWriter) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Systemd
+internal import Config
 internal import Control
 internal import Election
 internal import Linux
@@ -38,6 +39,7 @@ extension Node: ControlHost {
         status.job = JobStatus(replica.jobState(at: now), in: status)
         status.lastOutage = jobReporter.lastOutage
         status.diagnosis = Diagnosis(of: status, at: now, showsTimes: false)
+        status.diagnosis?.qualify(for: .current)
         return status
     }
 

@@ -99,6 +99,7 @@ extension WaitingRun: ControlHost {
         status.prerequisite = missing.code
         status.job = JobStatus(nil, in: status)
         status.diagnosis = Diagnosis(missing.explanation.problem)
+        status.diagnosis?.qualify(for: .current)
         return status
     }
 
