@@ -76,7 +76,7 @@ extension World {
     /// Whether a host that publishes this state reports the reason.
     func isReported(_ excuse: Excuse, by state: JobState?) -> Bool {
         guard let state else { return excuse == .noLeader }
-        let isUnknown = state.kind == .unknown && state.unit == JobState.companion
+        let isUnknown = state.kind == .unknown && state.unit == Instance.default.unit(.companion)
         switch excuse {
         case .noLeader: return false
         case .noAbleHost where state.kind == .none:
