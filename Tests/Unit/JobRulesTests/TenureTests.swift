@@ -18,7 +18,12 @@ struct TenureTests {
     private func ms(_ count: Int64) -> Instant { .zero + .milliseconds(count) }
 
     private func renew(_ tenure: inout Tenure, at time: Int64, epoch: UInt64? = 7) {
-        tenure.see(leads: epoch, writtenAt: ms(time), validUntil: ms(time + 240), at: ms(time))
+        tenure.recordLease(
+            leaderEpoch: epoch,
+            writtenAt: ms(time),
+            validUntil: ms(time + 240),
+            at: ms(time)
+        )
     }
 
     @Test(
