@@ -111,6 +111,13 @@ def a_new_cluster_with_a_cron_job():
         check(cluster, "between two runs of a cron job")
         assert not any("the job did not run" in host.journal for host in cluster.hosts)
 
+        with started(db1, "watch", "--json") as watch:
+            statuses = (json.loads(line)["status"] for line in watch.stdout)
+            next(statuses)
+            command(db1, "transfer db2 --wait")
+            handover = next(status for status in statuses if status["role"] != "leader")
+            assert handover["diagnosis"]["severity"] != "fault", handover["diagnosis"]
+
         command(db1, "set db3 role=witness")
         with started(db3, "wait-leader", "--self") as waiter:
             assert b"db3 is a witness, so it cannot lead" in waiter.stdout.readline()

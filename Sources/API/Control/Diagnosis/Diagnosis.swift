@@ -25,7 +25,7 @@ package struct Diagnosis: Hashable, Sendable, Decodable, JSONWritable {
     /// The daemon's reason for having no leader. It cannot be derived from the other fields of the
     /// status, so it is stored there, and becomes the main problem of every later diagnosis.
     package init(_ noLeader: Problem) {
-        severity = .fault
+        severity = noLeader.isFault ? .fault : .warning
         text = noLeader.text
         problems = [noLeader]
     }

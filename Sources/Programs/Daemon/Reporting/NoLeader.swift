@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import Control
+internal import ElectTypes
 internal import Election
 internal import Paxos
 
@@ -59,6 +60,16 @@ struct NoLeader {
         } else {
             self = .leftBehind(by: recovered, "no quorum")
         }
+    }
+
+    /// The explanation for the first second after a leader has given up its lease early. That is no
+    /// fault, although the quorum may seem lost, because followers have not heard from each other.
+    static func handover(in status: Status, at now: Instant) -> Problem? {
+        let causes: [Cause?] = [.electing, .noQuorum, .paused]
+        guard causes.contains(Cause(rawValue: status.cause)),
+            now - Instant(status.sinceBoottime) < .seconds(1)
+        else { return nil }
+        return Problem(.noLeader, "the leader is changing", remedy: "ask again in a moment")
     }
 
     private static func withoutCluster(_ view: View, _ obstacle: Obstacle?) -> NoLeader {

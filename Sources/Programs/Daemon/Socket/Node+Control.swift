@@ -4,6 +4,7 @@ import Systemd
 internal import Config
 internal import Control
 internal import Election
+internal import JobRules
 internal import Linux
 internal import Paxos
 
@@ -38,6 +39,11 @@ extension Node: ControlHost {
         status.missingUnits = missingUnits
         status.job = JobStatus(replica.jobState(at: now), in: status)
         status.lastOutage = jobReporter.lastOutage
+        if now < reporter.sureUntil, !jobs.isStopping,
+            let handover = NoLeader.handover(in: status, at: now)
+        {
+            status.diagnosis = Diagnosis(handover)
+        }
         status.diagnosis = Diagnosis(of: status, at: now, showsTimes: false)
         status.diagnosis?.qualify(for: .current)
         return status
