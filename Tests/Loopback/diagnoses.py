@@ -195,7 +195,9 @@ def dying_hosts():
             await_line(host, "*, but failover is paused")
         db1.kill()
         check(cluster, "the leader has died during a pause")
+        eventually("the journal", lambda: "failover is paused" in db3.journal)
         command(db3, "resume")
+        assert db3.journal.count("failover is paused") == 1
         db2.kill()
         check(cluster, "two of three hosts are lost")
 

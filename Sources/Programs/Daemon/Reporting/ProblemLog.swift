@@ -32,6 +32,10 @@ struct ProblemLog {
         switch problem.kind {
         case .jobUnknown where !problem.isFault: nil
         case .noQuorum where now - Instant(status.sinceBoottime) < quorumDelay: nil
+        case .noLeader where now - Instant(status.sinceBoottime) < quorumDelay: nil
+        case .noLeader where status.cause == NoLeader.Cause.paused.rawValue:
+            // The message is left out, because it counts down.
+            Key(kind: problem.kind, subject: [status.cause])
         case .jobFailed, .jobStopped, .jobAbsent, .jobUnknown, .jobOff, .jobCannotMove:
             // The reason is left out, because it alternates during a crash loop.
             Key(
