@@ -150,7 +150,8 @@ extension MissingPart {
     fileprivate var remedy: String {
         switch self {
         case .programs: "start every program of Program= on each host that may lead"
-        case .virtualIP(let unit): "enable and start \(unit) there, as on the other hosts"
+        case .virtualIP(let unit):
+            "enable and start \(unit) there, or disable it on every host, even one that is down"
         }
     }
 }

@@ -26,9 +26,18 @@ struct ClusterFindingTests {
     mutating func split() {
         #expect(problems.isEmpty)
         status.inOtherCluster = ["db3"]
+        status.quorum.voters = 1
         #expect(problems.map(\.isFault) == [true])
         status.answer.role = .unsure
         #expect(problems.map(\.kind) == [.noLeader, .split])
+    }
+
+    @Test("an older daemon's advice to recover is not repeated")
+    mutating func olderDaemon() {
+        status.answer.role = .unsure
+        status.text =
+            "no quorum; next: start them; if they stay down, see 'electctl recover --help'"
+        #expect(problems.map(\.message) == ["no quorum; next: start them"])
     }
 
     @Test("each finding stays in the group in which scripts look for it")

@@ -38,10 +38,15 @@ extension Status {
     private var noLeader: Problem {
         if answer.role == .unsure, let problem = diagnosis?.mainProblem { return problem }
         // Either the answer has expired since the daemon gave it, or the daemon is of an older release.
+        // Those releases suggest a recovery without naming its risk.
+        let reason = text.firstRange(of: "; if they stay down").map {
+            String(text[..<$0.lowerBound])
+        }
         return Problem(
             cause == "no_quorum" ? .noQuorum : .noLeader,
             isFault: true,
-            answer.role == .unsure ? text : "the lease that this host knows has just expired",
+            answer.role == .unsure
+                ? reason ?? text : "the lease that this host knows has just expired",
             caveat: "other hosts may still have a leader",
             remedy: "run 'electctl status' there"
         )
@@ -57,9 +62,9 @@ extension Status {
             "\(inOtherCluster.subject("is", "are")) in another cluster, as after a recovery",
             caveat: "if both clusters have a leader, the job runs twice (split brain)",
             remedy:
-                "run 'electctl token' on the recovered host, and 'electctl join' on the others; "
-                + "if the recovery was a mistake, run 'electctl leave --force' and 'electctl join' "
-                + "on the recovered host instead"
+                "decide which side has the current data; to keep the old cluster, run 'electctl leave "
+                + "--force' and 'electctl join' on the recovered host; to keep the recovered one, run "
+                + "'electctl token' there, and 'electctl join' on the others"
         )
     }
 
@@ -153,6 +158,8 @@ extension Status {
     }
 
     private var noFailover: Problem? {
+        // After a split, adding hosts is wrong until the operator has chosen which cluster to keep.
+        guard inOtherCluster.isEmpty else { return nil }
         if quorum.voters < 3 {
             return Problem(
                 .noFailover,
