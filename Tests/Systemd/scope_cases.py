@@ -56,3 +56,24 @@ def own_scope_is_killed_without_its_guest():
         finally:
             for machine in fleet.machines:
                 machine.run("sh", "-c", "systemctl stop --no-block app; systemctl kill --signal=KILL snap.app.scope")
+
+
+@pytest.mark.case
+def large_scope_is_killed_in_time():
+    """800 processes of an ordinary user run neither electd-switch nor the guard into its watchdog"""
+    launcher = "systemd-run --quiet --scope --collect --uid=nobody --unit=many"
+    files = {
+        "/usr/local/bin/many": "trap '' TERM; for _ in $(seq 800); do sleep 999 & done; wait\n",
+        "many.service": f"[Service]\nExecStart={launcher} sh /usr/local/bin/many\n{INSTALL}",
+    }
+    processes = ("systemctl", "show", "-P", "MainPID", "electd-switch", "electd-guard")
+    with installed(files) as leader:
+        try:
+            before = leader.run(*processes).stdout
+            prints(leader, "cut -d ' ' -f 3- /run/electd-switch/containers | wc -w", "801")
+            cut_off(leader)
+            prints(leader, "systemctl is-active many.scope", "inactive")
+            expect(leader.run(*processes).stdout == before, "electd-switch or the guard was restarted")
+        finally:
+            for machine in fleet.machines:
+                machine.run("sh", "-c", "systemctl stop --no-block many; systemctl kill --signal=KILL many.scope")

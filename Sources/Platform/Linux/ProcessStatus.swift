@@ -7,7 +7,6 @@ internal import Glibc
 package struct ProcessStatus: Equatable, Sendable {
     package let process: Int32
     package let parent: Int32
-    package let session: Int32
     package let name: String
     /// Whether it waits in the kernel (state D), usually for a disk. Not even SIGKILL may end that.
     package let isInUninterruptibleSleep: Bool
@@ -28,7 +27,6 @@ package struct ProcessStatus: Equatable, Sendable {
         }
         process = Int32(value("Tgid")) ?? thread
         parent = Int32(value("PPid")) ?? 0
-        session = Int32(value("NSsid").prefix { $0 != "\t" }) ?? 0
         // A process chooses its name, and the kernel does not escape a terminal's control codes.
         name = value("Name").filter { (" "..."~").contains($0) }
         isInUninterruptibleSleep = value("State").hasPrefix("D")
@@ -41,6 +39,23 @@ package struct ProcessStatus: Equatable, Sendable {
 
     /// Whether a process has this ID, even one that /proc hides from this user.
     package static func exists(_ process: Int32) -> Bool { kill(process, 0) == 0 || errno == EPERM }
+
+    /// Reads only the parent and the session, for callers that examine thousands of processes before
+    /// a deadline. Returns nil if the process has ended or is hidden.
+    package static func ancestry(of process: Int32) -> (parent: Int32, session: Int32)? {
+        guard let bytes = try? File.contents("/proc/\(process)/status", limit: 1 << 20) else {
+            return nil
+        }
+        let text = String(decoding: bytes, as: UTF8.self)
+        // Splitting the text into lines of characters would cost far more than reading it.
+        func number(after label: String) -> Int32 {
+            unsafe text.withCString { start in
+                guard let line = unsafe strstr(start, label) else { return 0 }
+                return unsafe atoi(line + label.utf8.count)
+            }
+        }
+        return (number(after: "\nPPid:"), number(after: "\nNSsid:"))
+    }
 
     /// The process group; nil if the process has ended.
     package static func group(of process: Int32) -> Int32? {

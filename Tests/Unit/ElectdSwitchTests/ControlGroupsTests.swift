@@ -2,6 +2,7 @@
 
 import ElectTypes
 import Glibc
+import JobRules
 import Testing
 
 @testable import electd_switch
@@ -47,6 +48,22 @@ struct ControlGroupsTests {
         )
         #expect(ControlGroups(of: ["job.service"], below: [root]).kill() == ["job.service"])
         #expect(contents(of: "\(group)/cgroup.kill") == "1")
+    }
+
+    @Test("in a shared scope, a known process is not read, and others are judged by their ancestry")
+    func sharedScope() throws {
+        defer { shell("rm -r \(root)") }
+        group("a.scope/unreadable", .max)
+        group("a.scope/test", getpid())
+        func processes(known: pid_t) -> [pid_t] {
+            var work = EscapedWork()
+            work.moved = [MovedProcesses(scope: "a.scope", unit: "a.service", known: [known])]
+            return ControlGroups(of: ["a.service"], escapedWork: work, below: [root]).processes
+        }
+        #expect(processes(known: .max) == [.max])
+        #expect(processes(known: getppid()) == [getpid()])
+        let own = try #require(MovedProcesses.Process(reading: getpid()))
+        #expect(own.session == getsid(0))
     }
 
     @Test("without cgroup.kill every process is killed")

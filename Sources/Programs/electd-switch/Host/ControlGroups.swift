@@ -137,7 +137,10 @@ struct ControlGroups {
     }
 
     private func processes(of owner: MovedProcesses, below path: String) -> [pid_t] {
-        owner.select(from: processes(below: path).compactMap { .init(reading: $0) }).map(\.id)
+        // Only unknown processes are read, so that a large job does not delay its own kill.
+        let all = Set(processes(below: path))
+        let unknown = all.subtracting(owner.known).compactMap(MovedProcesses.Process.init(reading:))
+        return all.intersection(owner.known).sorted() + owner.select(from: unknown).map(\.id)
     }
 
     /// Helpers have names such as `umount.nfs`, and systemd's child is `(umount)` before its exec.

@@ -52,7 +52,7 @@ struct MainProcessWatch {
 extension MovedProcesses.Process {
     /// Returns nil if the process has ended.
     init?(reading id: Int32) {
-        guard let status = ProcessStatus(of: id) else { return nil }
-        self.init(id: id, parent: status.parent, session: status.session)
+        guard let ancestry = ProcessStatus.ancestry(of: id) else { return nil }
+        self.init(id: id, parent: ancestry.parent, session: ancestry.session)
     }
 }
