@@ -3,14 +3,14 @@
 package import Control
 package import Linux
 
-/// Keeps electd informed of statements about readiness, also across its restarts. It never waits,
+/// Keeps electd informed of reports about readiness, also across its restarts. It never waits,
 /// so a loop that must end a job in time can use it.
 package final class ReadyReporter {
     private var channel: ReportChannel
-    private var stated: [SetReady] = []
+    private var lastReports: [SetReady] = []
     /// When `state` must be called again.
     package private(set) var due = Instant.never
-    /// Why the last statements had no effect.
+    /// Why the last reports had no effect.
     package private(set) var failure: ClientError?
     /// When electd last read its configuration, by its replies to checks.
     package private(set) var configuredAt: UInt64?
@@ -19,31 +19,31 @@ package final class ReadyReporter {
 
     package init(socket: String) { channel = ReportChannel(socket: socket) }
 
-    /// Sends the statements if they have changed, and once a second.
-    package func state(_ statements: [SetReady]) {
+    /// Sends the reports if they have changed, and once a second.
+    package func state(_ reports: [SetReady]) {
         let now = Instant.now()
-        guard statements != stated || due <= now else { return }
-        stated = statements
-        due = statements.isEmpty ? .never : now + .seconds(1)
+        guard reports != lastReports || due <= now else { return }
+        lastReports = reports
+        due = reports.isEmpty ? .never : now + .seconds(1)
         readReplies()
-        if statements.isEmpty { return channel.close() }
-        do { try channel.send(statements.flatMap { $0.bytes() }) } catch { failure = error }
+        if reports.isEmpty { return channel.close() }
+        do { try channel.send(reports.flatMap { $0.bytes() }) } catch { failure = error }
     }
 
     package func renew() {
         // A program that fails within its first second needs the warning too.
         if warnIfUnlisted != nil { readReplies() }
-        state(stated)
+        state(lastReports)
     }
 
     /// Makes the host unready, without any configuration, until the reason is nil.
     package func report(_ reason: String?, of part: String) {
-        let statement = SetReady(
+        let request = SetReady(
             name: ReadySettings.ownPrefix + part,
             isReady: false,
             reason: reason
         )
-        state(reason == nil ? [] : [statement])
+        state(reason == nil ? [] : [request])
     }
 
     private func readReplies() {
@@ -52,7 +52,9 @@ package final class ReadyReporter {
                 let reply = try Reply<SetReadyReply>(message).content
                 configuredAt = reply.configuredAt
                 failure = nil
-                if !reply.counts, let name = stated.first?.name, let warn = warnIfUnlisted.take() {
+                if !reply.counts, let name = lastReports.first?.name,
+                    let warn = warnIfUnlisted.take()
+                {
                     warn(
                         "electd.conf does not list the program '\(name)', so no other host takes "
                             + "over if it fails; add Program=\(name) to [Ready] on each host"

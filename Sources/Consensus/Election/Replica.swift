@@ -235,7 +235,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
             commandLog.record(decided, after: nil)
             recentDecrees.remember(decided)
         }
-        commands.mayHaveLeft = recovered.hasAskedToLeave
+        commands.mayHaveRemovedSelf = recovered.hasAskedToLeave
         founding = Founding(record, Hash.self)
         recovery = RecoveryWatch(outlived: recovered.outlived)
         if record.decided?.state.isRecovered ?? false {

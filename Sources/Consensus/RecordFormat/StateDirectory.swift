@@ -58,7 +58,7 @@ extension StateDirectory where Self: ~Copyable {
             return .unreadable(error)
         }
         let (a, b) = try areas()
-        switch Recovery<Hash>(a: a, b: b, of: identity.publicKey) {
+        switch RecordReading<Hash>(a: a, b: b, of: identity.publicKey) {
         case .recovered(let record, let slots): return .whole(identity, record, slots)
         case .lost(let lost): return .lost(lost)
         case .unreadable(let reason): return .unreadable(reason)

@@ -44,7 +44,7 @@ package enum JobTimeout {
     package static let steadyRun = Span.seconds(10)
 
     /// How long a report of electd-switch is valid. It reports once a second.
-    package static let companionReport = Span.seconds(1) + ReadySettings.grace
+    package static let switchReport = Span.seconds(1) + ReadySettings.grace
 
     /// How long the daemon trusts a `GuardVerdict` after the guard has written it.
     static let guardVerdict = Span.seconds(2)

@@ -42,7 +42,7 @@ extension Placement {
     /// How long a leader without units waits for an installation or removal to reach all hosts.
     package static var installationGrace: Span { .seconds(10) }
     /// How long a host must have been ready before a job that runs in part is interrupted for it.
-    private static var completionDelay: Span { .seconds(2) }
+    private static var lostUnitDelay: Span { .seconds(2) }
     /// How often such a job is interrupted for a host that fails whenever it leads.
     private static var fruitlessReturnInterval: Span { .seconds(600) }
 
@@ -111,7 +111,7 @@ extension Placement {
             // Without its service or its virtual IP, the job has no clients to protect.
             let servesClients = self[me].hasService && (self[me].hasAddress || !host.hasAddress)
             return host.restores(leader.memory.lostUnits, missingOn: self[me])
-                && isSteady(host, for: Self.completionDelay, leader)
+                && isSteady(host, for: Self.lostUnitDelay, leader)
                 && !(hasFailedReturn && servesClients)
         }
     }

@@ -41,7 +41,7 @@ final class Node {
     var jobs: JobControl { didSet { jobsDueAt = .zero } }
     /// When `jobs` needs its next step. Any input for it or for the replica makes that step due.
     var jobsDueAt = Instant.zero
-    var companion: CompanionFiles
+    var switchReader: SwitchFileReader
     var jobReporter = JobReporter()
     var timerFile = TimerFile()
     private var requestIDs: SplitMix64
@@ -61,7 +61,7 @@ final class Node {
     ) {
         me = state.record.node
         self.settings = settings
-        companion = CompanionFiles(in: settings.switchDirectory)
+        switchReader = SwitchFileReader(in: settings.switchDirectory)
         jobs = JobControl(
             host: state.record.node.name,
             holdLimit: settings.holdLimit,
@@ -78,8 +78,8 @@ final class Node {
     func watch(_ loop: EventLoop) throws(SystemError) {
         try network.start(loop)
         try loop.add(writer.descriptor, .readable, token: Token.worker)
-        if let changes = companion.descriptor {
-            try loop.add(changes, .readable, token: Token.companionFiles)
+        if let changes = switchReader.descriptor {
+            try loop.add(changes, .readable, token: Token.switchFiles)
         }
     }
 
@@ -136,7 +136,7 @@ final class Node {
     }
 
     func handleFileChanges() {
-        companion.recordChange()
+        switchReader.recordChange()
         jobsDueAt = .zero
     }
 

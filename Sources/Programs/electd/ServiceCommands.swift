@@ -54,7 +54,7 @@ struct ServiceCommands: ParsableCommand {
         @Option var socket = Electd.socket
         @Option var interface = ""
         @Flag var remove = false
-        @Argument(transform: { try FloatingAddress(parsing: $0) }) var address: FloatingAddress
+        @Argument(transform: { try VirtualAddress(parsing: $0) }) var address: VirtualAddress
 
         func run() throws {
             if remove { return try address.removeLeftover(on: interface) }

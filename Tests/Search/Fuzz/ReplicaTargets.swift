@@ -339,14 +339,14 @@ extension FuzzTarget {
             let second = input.all()
             let key = Rehearsal.nodes[0].key
             guard
-                case .recovered(let record, var slots) = Recovery<RecordHash>(
+                case .recovered(let record, var slots) = RecordReading<RecordHash>(
                     a: first,
                     b: second,
                     of: key
                 )
             else { return }
             let (renewed, writes) = slots.renew(record)
-            let again = Recovery<RecordHash>(a: writes[0].bytes, b: writes[1].bytes, of: key)
+            let again = RecordReading<RecordHash>(a: writes[0].bytes, b: writes[1].bytes, of: key)
             guard case .recovered(let read, _) = again else { fatalError("\(renewed) is \(again)") }
             demand(read == renewed, "\(renewed) becomes \(read)")
         }

@@ -117,7 +117,7 @@ final class NodeUnderTest {
             switch one.token {
             case Token.worker: node.handleCompletions()
             case Token.resolver: node.handleResolvedAddresses()
-            case Token.companionFiles: node.handleFileChanges()
+            case Token.switchFiles: node.handleFileChanges()
             default: try node.receiveDatagrams(from: 0)
             }
         }

@@ -47,7 +47,7 @@ import Testing
     @Test("programs that are slow to let go are named once, but electd-switch is not")
     func slowHolders() {
         _ = holdByProgram()
-        host.facts.companion = 8
+        host.facts.switchConnection = 8
         host.change { for connection: UInt64 in [8, 9] { $0.jobs.hold(connection) } }
         host.change { $0.facts.election.handsOver = true }
         let waiting = "waiting for process 7 and 1 more to let go"

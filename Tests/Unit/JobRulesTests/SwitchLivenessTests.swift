@@ -35,7 +35,7 @@ import Testing
     func startedUnits() {
         let host = JobHost(leads: true, runsUnits: true)
         host.pass(86_400_000)
-        #expect(host.isReady && host.jobs.readiness.companion.isMissing)
+        #expect(host.isReady && host.jobs.readiness.switchLiveness.isMissing)
         host.facts.moveAfter = .seconds(30)
         host.report()
         host.fails(after: 34_000)

@@ -219,7 +219,7 @@ extension Record {
     }
 }
 
-/// The two areas of a file `record`, as `Recovery` gets them.
+/// The two areas of a file `record`, as `RecordReading` gets them.
 struct Areas {
     var a: [UInt8] = []
     var b: [UInt8] = []
@@ -232,8 +232,8 @@ struct Areas {
         if write.side == .a { a = over(a) } else { b = over(b) }
     }
 
-    func recovery(of key: PublicKey = Sample.db1.key) -> Recovery<ToyHash> {
-        Recovery(a: a, b: b, of: key)
+    func recovery(of key: PublicKey = Sample.db1.key) -> RecordReading<ToyHash> {
+        RecordReading(a: a, b: b, of: key)
     }
 
     /// The recovered record and its slots.
@@ -246,7 +246,7 @@ struct Areas {
     }
 
     struct NotRecovered: Error {
-        let recovery: Recovery<ToyHash>
+        let recovery: RecordReading<ToyHash>
     }
 
     /// Copies of these two records.

@@ -29,7 +29,7 @@ struct AddressTests {
         interface: String = "",
         among present: [InterfaceAddress]
     ) throws -> String {
-        let address = try FloatingAddress(parsing: text)
+        let address = try VirtualAddress(parsing: text)
         do {
             let place = try address.interfaceAddress(on: interface, among: present)
             return "\(place.address.host)/\(place.prefixLength) on \(place.interface)"
@@ -45,7 +45,7 @@ struct AddressTests {
             "10.0.0.1/24/24", "10.0.0/24", "fd00::1/129", "db1/24", "10.0.0.1/+4", "10.0.0.1/²",
         ]
     )
-    func malformed(_ text: String) { #expect((try? FloatingAddress(parsing: text)) == nil) }
+    func malformed(_ text: String) { #expect((try? VirtualAddress(parsing: text)) == nil) }
 
     @Test("on an interface of the same network the address gets its own prefix")
     func inNetwork() throws {

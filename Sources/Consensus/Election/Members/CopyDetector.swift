@@ -16,7 +16,7 @@ struct CopyDetector: Hashable, Sendable {
     /// or if it is not certain which run sent it.
     private(set) var writeRun: UInt64?
     /// When the session began in which the Hello of the peer's current run arrived.
-    private var helloSession = Instant.zero
+    private var helloSessionStart = Instant.zero
     /// The peer's current run. `runSince` is when it became the current one, and `replacedRuns` are
     /// the runs before it (R23b, copies and old images).
     private(set) var run: UInt64?
@@ -37,7 +37,7 @@ struct CopyDetector: Hashable, Sendable {
     }
 
     /// The run that sent the peer's last message; nil if that is not certain.
-    var sendingRun: UInt64? { session == helloSession ? run : nil }
+    var sendingRun: UInt64? { session == helloSessionStart ? run : nil }
 
     /// Records the session in which a message arrived. Two hosts with the same identity send no
     /// further Hello once they are detected, so the sign that both still run is that messages
@@ -57,14 +57,14 @@ struct CopyDetector: Hashable, Sendable {
         guard let last = run, last != hello.run else {
             if run == nil { runSince = now }
             run = hello.run
-            helloSession = session
+            helloSessionStart = session
             return false
         }
         // If the handshake is older than the present run, the greeting proves nothing: it may
         // have been delayed.
         guard session > runSince else {
             // Two runs can answer one handshake if a copy of its first message was late.
-            if session == helloSession { helloSession = .zero }
+            if session == helloSessionStart { helloSessionStart = .zero }
             return false
         }
         // A run returns that another run had replaced, over a later handshake: both are alive
@@ -78,7 +78,7 @@ struct CopyDetector: Hashable, Sendable {
         if replacedRuns.count > 8 { replacedRuns.removeFirst() }
         run = hello.run
         runSince = now
-        helloSession = session
+        helloSessionStart = session
         return isBack
     }
 
@@ -96,6 +96,6 @@ struct CopyDetector: Hashable, Sendable {
         runSince = .zero
         session = .zero
         writeHeardAt = .zero
-        helloSession = .zero
+        helloSessionStart = .zero
     }
 }

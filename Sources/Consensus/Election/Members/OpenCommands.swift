@@ -116,7 +116,7 @@ struct OpenCommands: Hashable, Sendable {
     /// Whether the process stops as soon as the last command has ended.
     var delaysExit = false
     /// Whether a command to remove this host has ended, and may have taken effect.
-    var mayHaveLeft = false
+    var mayHaveRemovedSelf = false
 
     var isEmpty: Bool { all.isEmpty }
 

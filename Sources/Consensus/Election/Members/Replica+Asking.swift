@@ -10,7 +10,7 @@ extension Replica {
     /// Whether this host has asked for its own removal. Such a host never joins again by itself, so
     /// the shell must keep this across restarts.
     public var hasAskedToLeave: Bool {
-        commands.mayHaveLeft || commands.all.contains(where: \.isLeave)
+        commands.mayHaveRemovedSelf || commands.all.contains(where: \.isLeave)
     }
 
     mutating func open(_ ask: Ask, members: [Member]? = nil, retriesIfPostponed: Bool = false) {
@@ -174,7 +174,7 @@ extension Replica {
         let outcome = outcome ?? command.outcomeSoFar
         var after: RecordID?
         if case .done = outcome { after = recordState.after(.decided) }
-        if command.isLeave, outcome.mayHaveTakenEffect { commands.mayHaveLeft = true }
+        if command.isLeave, outcome.mayHaveTakenEffect { commands.mayHaveRemovedSelf = true }
         if command.stage == .sent { retransmitOldest() }
         emit(.answered(command.id, outcome), after: after)
     }

@@ -31,7 +31,7 @@ extension JobControl {
         /// The last run of each persistent timer, on any host.
         package var timers: [Inventory.Item] = []
         /// The connection of electd-switch, which holds the leadership even if it has no units.
-        package var companion: UInt64?
+        package var switchConnection: UInt64?
         /// The longest network outage that the job survives.
         package var survivableOutage = Span.zero
         package var moveAfter = Span.zero

@@ -301,7 +301,7 @@ package struct JobControl {
     private mutating func nameSlowHolders(_ facts: Facts, at now: Instant) -> [Effect]? {
         let slowIfDueBy = now + holdLimit - JobTimeout.slowHolder
         let slow = claims.filter { $0.until ?? .never <= slowIfDueBy }.map(\.connection)
-            .filter { $0 != facts.companion }
+            .filter { $0 != facts.switchConnection }
         let known = slowHolders.connections
         guard slow != known else { return nil }
         let more = slow.count > 1 ? " and \(slow.count - 1) more" : ""
@@ -329,12 +329,12 @@ package struct JobControl {
         job.handsOver = wantsHandover(facts)
         job.slowHolders = slowHolders.names
         job.abortedHandover = abortedHandover
-        let holders = claims.filter { $0.delays && $0.connection != facts.companion }
+        let holders = claims.filter { $0.delays && $0.connection != facts.switchConnection }
         job.hasHolder = !holders.isEmpty
         job.areHoldersOneOff =
             job.hasHolder && holders.allSatisfy { oneOff.contains($0.connection) }
         job.awaitsHolders = former.reconnectBy != nil
-        job.silence = readiness.companion.trouble
+        job.silence = readiness.switchLiveness.trouble
         job.block = readiness.isBlocked ? readiness.reasons.first : nil
         hasSeenHolder = hasSeenHolder || job.hasHolder
         job.mayWorkUnseen = readiness.mayProgramsWork ?? !(hasSeenHolder || job.jobExists)
@@ -381,11 +381,11 @@ package struct JobControl {
     /// last report expires to come back. A stopping daemon does not wait for that, because systemd
     /// does not restart electd-switch then.
     private var isUnattended: Bool {
-        let companion = readiness.companion
+        let liveness = readiness.switchLiveness
         // On a host without a job, electd-switch need not report, so silence alone proves nothing.
         // However, it keeps a call of Hold open while it runs, so it is gone if no claim is left.
-        let isAway = companion.isSilent && (isStopping || claims.isEmpty)
-        return companion.trouble != nil || isAway || (isStopping && companion.hasLeft)
+        let isAway = liveness.isSilent && (isStopping || claims.isEmpty)
+        return liveness.trouble != nil || isAway || (isStopping && liveness.hasLeft)
     }
 
     /// Whether to kill units that do not stop in time. Otherwise the hand-over is aborted.

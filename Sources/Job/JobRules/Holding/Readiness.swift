@@ -17,14 +17,14 @@ package import ElectTypes
 /// follower, both count at once.
 package struct Readiness {
     /// What a program has last reported about one condition.
-    private struct Statement {
+    private struct Report {
         let name: String
-        /// The connection whose closing ends the statement; nil if it expires at `until` instead.
+        /// The connection whose closing ends the report; nil if it expires at `until` instead.
         var connection: UInt64?
         var until = Instant.never
         /// Nil means ready.
         var failure: String?
-        /// Whether the statement has expired, and `until` has been extended because this host
+        /// Whether the report has expired, and `until` has been extended because this host
         /// leads.
         var isLate = false
 
@@ -42,16 +42,16 @@ package struct Readiness {
 
     private var settings = ReadySettings()
     package private(set) var configuredAt = Instant.zero
-    private var statements: [Statement] = []
-    /// The statements of connected programs that no `Program=` names. A program reports only once, so
+    private var reports: [Report] = []
+    /// The reports of connected programs that no `Program=` names. A program reports only once, so
     /// they are kept for a reload that adds its name.
-    private var unlisted: [Statement] = []
+    private var unlisted: [Report] = []
     /// The names whose connections have closed since the last update.
     private var disconnected: [String] = []
     private var failing: [ReadySettings.Condition] = []
     /// The programs that have exited while they had no work to do, and are not ready again yet.
     private var restarting: [ReadySettings.Condition] = []
-    /// Since when at least one program of `Program=` has made no statement.
+    /// Since when at least one program of `Program=` has made no report.
     private var programSilentSince: Instant?
     private var phase = Phase.failing
     private var wait = Span.zero
@@ -60,7 +60,7 @@ package struct Readiness {
     /// shrinks while it is present, so a link that flaps can use up the tolerance too.
     private var carrier = (isLost: false, debt: Span.zero, seenAt: Instant.zero)
     private var carrierCountsAt = Instant.never
-    package private(set) var companion = SwitchLiveness()
+    package private(set) var switchLiveness = SwitchLiveness()
     /// Why this host is not ready; empty if it is ready.
     package private(set) var reasons: [String] = []
     /// The main one of `reasons`. A check comes last, because it may fail on all hosts alike. While
@@ -78,7 +78,7 @@ package struct Readiness {
     /// because clients cannot reach the virtual IP in the meantime.
     package static let carrierLimit = Span.seconds(2)
 
-    /// How many `unlisted` statements are kept for one connection, and the longest name among them.
+    /// How many `unlisted` reports are kept for one connection, and the longest name among them.
     private static let unlistedLimit = (count: 8, bytes: 255)
 
     /// A failure within this time after the last one is a relapse.
@@ -93,7 +93,7 @@ package struct Readiness {
         let programs = settings.conditions.filter { $0.kind == .program }
         if !programs.allSatisfy(failing.contains) { return true }
         let haveLeft = programs.allSatisfy { program in
-            !statements.contains { $0.name == program.name }
+            !reports.contains { $0.name == program.name }
         }
         return haveLeft && !programs.isEmpty ? false : nil
     }
@@ -105,13 +105,14 @@ package struct Readiness {
 
     private var silentPrograms: [String] {
         failing.filter { $0.kind == .program }.map(\.name).filter { name in
-            !statements.contains { $0.name == name }
+            !reports.contains { $0.name == name }
         }
     }
 
     /// When `update` must be called even if nothing happens.
     var deadline: Instant {
-        let expiry = statements.reduce(min(companion.deadline, carrierCountsAt, recent.deadline)) {
+        let expiry = reports.reduce(min(switchLiveness.deadline, carrierCountsAt, recent.deadline))
+        {
             min($0, $1.until)
         }
         if case .recovering(let until) = phase { return min(until, expiry) }
@@ -125,12 +126,12 @@ package struct Readiness {
         for condition in new.conditions where isWorking && !settings.conditions.contains(condition)
         {
             let grace = condition.kind == .program ? ReadySettings.grace : new.validity
-            statements.append(Statement(name: condition.name, until: now + grace))
+            reports.append(Report(name: condition.name, until: now + grace))
         }
         settings = new
         configuredAt = now
-        let all = statements + unlisted
-        statements = all.filter { counts($0.name) }
+        let all = reports + unlisted
+        reports = all.filter { counts($0.name) }
         unlisted = all.filter { !counts($0.name) && $0.isOfConnectedProgram }
     }
 
@@ -148,7 +149,7 @@ package struct Readiness {
 
     /// A call of SetReady.
     ///
-    /// - Parameter time: how long the statement lasts; nil for as long as its connection.
+    /// - Parameter time: how long the report lasts; nil for as long as its connection.
     package mutating func record(
         _ name: String,
         failure: String?,
@@ -157,27 +158,32 @@ package struct Readiness {
         at now: Instant
     ) {
         if name == SwitchLiveness.name {
-            return companion.record(failure: failure, moveAfter: time, from: connection, at: now)
+            return switchLiveness.record(
+                failure: failure,
+                moveAfter: time,
+                from: connection,
+                at: now
+            )
         }
-        statements.removeAll { $0.name == name && ($0.connection ?? connection) == connection }
-        var statement = Statement(name: name, connection: connection, failure: failure)
+        reports.removeAll { $0.name == name && ($0.connection ?? connection) == connection }
+        var report = Report(name: name, connection: connection, failure: failure)
         if let time {
-            statement.connection = nil
-            statement.until = now + time
+            report.connection = nil
+            report.until = now + time
         }
-        if counts(name) { return statements.append(statement) }
+        if counts(name) { return reports.append(report) }
         unlisted.removeAll { $0.connection == connection && $0.name == name }
         let hasRoom =
             name.utf8.count <= Self.unlistedLimit.bytes
             && unlisted.count { $0.connection == connection } < Self.unlistedLimit.count
-        if hasRoom, statement.isOfConnectedProgram { unlisted.append(statement) }
+        if hasRoom, report.isOfConnectedProgram { unlisted.append(report) }
     }
 
     mutating func close(_ connection: UInt64) {
-        disconnected += statements.filter { $0.connection == connection }.map(\.name)
-        statements.removeAll { $0.connection == connection }
+        disconnected += reports.filter { $0.connection == connection }.map(\.name)
+        reports.removeAll { $0.connection == connection }
         unlisted.removeAll { $0.connection == connection }
-        companion.close(connection)
+        switchLiveness.close(connection)
     }
 
     /// Recomputes whether this host is ready.
@@ -192,9 +198,9 @@ package struct Readiness {
         isBlocked = settings.isStrict && !reasons.isEmpty
         let tolerance = staysLeader ? min(facts.survivableOutage, Self.carrierLimit) : .zero
         let spared = toleratesCarrier(for: tolerance, at: now) ? Self.addressName : nil
-        reasons += statements.filter { $0.name.hasPrefix(ReadySettings.ownPrefix) }
+        reasons += reports.filter { $0.name.hasPrefix(ReadySettings.ownPrefix) }
             .compactMap { $0.name == spared ? nil : $0.failure }.sorted()
-        if let reason = companion.update(facts, staysLeader: staysLeader, at: now) {
+        if let reason = switchLiveness.update(facts, staysLeader: staysLeader, at: now) {
             reasons.append(reason)
         }
         let hasOwnFailure = reasons.count > failing.count
@@ -225,22 +231,22 @@ package struct Readiness {
         disconnected = []
     }
 
-    /// Removes expired statements. With a `tolerance`, a passing statement is first extended once.
+    /// Removes expired reports. With a `tolerance`, a passing report is first extended once.
     /// The extension starts now rather than at the expiry, because the whole host may have stalled,
     /// and the program then needs time to report again.
     private mutating func expire(tolerance: Span?, at now: Instant) {
-        for (index, old) in statements.enumerated() where old.until <= now && !old.isLate {
+        for (index, old) in reports.enumerated() where old.until <= now && !old.isLate {
             guard let tolerance, old.failure == nil else { continue }
-            statements[index].until = now + tolerance
-            statements[index].isLate = true
+            reports[index].until = now + tolerance
+            reports[index].isLate = true
         }
-        statements.removeAll { $0.until <= now || ($0.isLate && tolerance == nil) }
+        reports.removeAll { $0.until <= now || ($0.isLate && tolerance == nil) }
     }
 
     private mutating func toleratesCarrier(for tolerance: Span, at now: Instant) -> Bool {
         let passed = now - carrier.seenAt
         let debt = carrier.isLost ? carrier.debt + passed : carrier.debt - passed
-        let isLost = statements.contains { $0.name == Self.addressName && $0.failure != nil }
+        let isLost = reports.contains { $0.name == Self.addressName && $0.failure != nil }
         carrier = (isLost, min(max(debt, .zero), Self.carrierLimit), now)
         let left = tolerance - carrier.debt
         carrierCountsAt = isLost && left > .zero ? now + left : .never
@@ -271,11 +277,11 @@ package struct Readiness {
     /// it passes as long as one of them is ready.
     private func failure(of condition: ReadySettings.Condition) -> String? {
         let name = condition.name
-        if statements.contains(where: { $0.name == name && $0.failure == nil }) { return nil }
-        let stated = statements.filter { $0.name == name }.compactMap(\.failure).min()
+        if reports.contains(where: { $0.name == name && $0.failure == nil }) { return nil }
+        let reported = reports.filter { $0.name == name }.compactMap(\.failure).min()
         let silence =
             condition.kind == .program
             ? "no such program has reported" : "no result from 'electctl check'"
-        return "\(condition): \(stated ?? silence)"
+        return "\(condition): \(reported ?? silence)"
     }
 }

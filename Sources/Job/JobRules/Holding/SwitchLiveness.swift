@@ -45,7 +45,7 @@ package struct SwitchLiveness {
     /// electd-switch in a crash loop would otherwise look healthy.
     mutating func record(failure: String?, moveAfter: Span?, from sender: UInt64, at now: Instant) {
         self.moveAfter = moveAfter
-        if failure == nil, sender == connection { validUntil = now + JobTimeout.companionReport }
+        if failure == nil, sender == connection { validUntil = now + JobTimeout.switchReport }
         connection = sender
         self.failure = failure
         hasLeft = false
@@ -61,7 +61,7 @@ package struct SwitchLiveness {
 
     /// Returns why this host is not ready; nil if it is.
     mutating func update(_ facts: JobControl.Facts, staysLeader: Bool, at now: Instant) -> String? {
-        let end = validUntil ?? now + JobTimeout.companionReport
+        let end = validUntil ?? now + JobTimeout.switchReport
         validUntil = end
         isSilent = end <= now
         missingSince = facts.files.hasJob && isSilent ? missingSince ?? now : nil

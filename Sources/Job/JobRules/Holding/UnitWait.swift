@@ -39,7 +39,7 @@ struct UnitWait {
 
     let units: JobFiles.Units
     let isDaemonStopping: Bool
-    /// Whether electd-switch has not reported for `JobTimeout.companionReport`, or cannot reach systemd.
+    /// Whether electd-switch has not reported for `JobTimeout.switchReport`, or cannot reach systemd.
     let isUnattended: Bool
     /// Whether elections are paused. If the leader stepped down then, no successor could be
     /// elected.

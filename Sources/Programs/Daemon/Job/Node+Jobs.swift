@@ -20,14 +20,14 @@ extension Node {
 
     /// `finishTurn` does the work, because any input of the turn may concern the job.
     var jobTimer: Timer {
-        Timer("the job") { [unowned self] in earlier(jobs.deadline, companion.deadline) }
+        Timer("the job") { [unowned self] in earlier(jobs.deadline, switchReader.deadline) }
     }
 
     /// Most turns only answer a question of a local program, and leave nothing to do here.
     func stepJobControlIfDue(at now: Instant) {
         guard jobsDueAt <= now else { return }
         stepJobControl()
-        jobsDueAt = min(jobs.deadline, companion.pollAt)
+        jobsDueAt = min(jobs.deadline, switchReader.pollAt)
         if let memory = replica.jobMemory { reporter.publisher.save(memory) }
         reportReadiness()
         reportJobState()
@@ -55,14 +55,14 @@ extension Node {
             facts.leadership = .elsewhere
         }
         facts.election = replica.electionFacts(at: now)
-        companion.refresh(
+        switchReader.refresh(
             connections: jobs.connections,
             isEndingJob: facts.election.handsOver || jobs.isStopping,
             process: { control?.process(of: $0) },
             at: now
         )
-        facts.files = companion.files
-        facts.companion = companion.connection
+        facts.files = switchReader.files
+        facts.switchConnection = switchReader.connection
         facts.timers = updateTimerRuns()
         let warning: JobEnd.Warning = settings.stopGuard.map { .stopGuard($0) } ?? .standard
         let margin = JobMargin(lease: lease, heartbeat: clusterSettings.heartbeat, warning)

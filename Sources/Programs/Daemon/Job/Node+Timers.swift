@@ -16,7 +16,7 @@ extension Node {
     /// rules run afterwards, so the file is current when they let the units start.
     func updateTimerRuns() -> [Inventory.Item] {
         let known = timerFile.runs ?? reporter.publisher.timerRuns.times.map { .init($0, time: $1) }
-        let runs = companion.files.timerRuns(
+        let runs = switchReader.files.timerRuns(
             with: known + replica.heardTimerRuns,
             wallClock: UInt64(clamping: WallClock.seconds) * 1_000_000
         )

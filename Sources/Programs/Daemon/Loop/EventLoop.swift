@@ -41,7 +41,7 @@ enum Token {
     static let signals: UInt64 = 2
     static let worker: UInt64 = 3
     static let resolver: UInt64 = 4
-    static let companionFiles: UInt64 = 5
+    static let switchFiles: UInt64 = 5
     static let sockets: ClosedRange<UInt64> = 0x100...0xFFFE
     /// Tokens from here on belong to local programs.
     static let listener: UInt64 = 0xFFFF

@@ -110,7 +110,7 @@ final class Server {
         case Token.signals: try handleSignals()
         case Token.worker: node.handleCompletions()
         case Token.resolver: node.handleResolvedAddresses()
-        case Token.companionFiles: node.handleFileChanges()
+        case Token.switchFiles: node.handleFileChanges()
         case Token.sockets:
             let port = Int(ready.token - Token.sockets.lowerBound)
             if ready.error { node.receiveErrors(from: port) }

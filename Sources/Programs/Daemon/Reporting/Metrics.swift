@@ -314,7 +314,7 @@ extension Node {
             "Members that may lead, and lack the job that another member has.",
             .init(status.withoutJob.count)
         )
-        let report = companion.files.report
+        let report = switchReader.files.report
         let states = [
             ("running", report.all(.running)),
             ("missing", report.all(.missing)),

@@ -35,7 +35,7 @@ struct Startup {
         do throws(SystemError) {
             let ownBootID = try BootClock.bootID()
             let bootID = (environment.bootID ?? ownBootID).uuid
-            let run = WaitingRun(for: missing, configuration, bootID: bootID)
+            let run = PrerequisiteWait(for: missing, configuration, bootID: bootID)
             try run.run(signals, listener) {
                 // Ignore a file that is being edited.
                 guard let read = try? Configuration(options) else { return missing }

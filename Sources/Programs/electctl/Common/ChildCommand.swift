@@ -6,7 +6,7 @@ import Glibc
 import Linux
 
 /// The last `count` arguments as bytes, because a `String` replaces those that are not UTF-8.
-func exactCommand(count: Int) -> [[CChar]] {
+func rawCommandArguments(count: Int) -> [[CChar]] {
     Array(CurrentProcess.rawArguments.suffix(count))
 }
 

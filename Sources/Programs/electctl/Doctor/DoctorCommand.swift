@@ -167,7 +167,7 @@ extension DoctorReport {
         )
         snapshot.lookUpNames()
         snapshot.outdated = setup?.outdated ?? []
-        snapshot.findAbsent()
+        snapshot.findAbsentAddresses()
         if status.answer.role != .leader { snapshot.findVirtualIPs() }
         var examination = snapshot.examined()
         let listen = setup?.listen.compactMap { try? Endpoint($0) } ?? configuration?.listen ?? []

@@ -142,7 +142,7 @@ struct AddressSnapshot {
         }
     }
 
-    mutating func findAbsent() {
+    mutating func findAbsentAddresses() {
         let own = members.first { $0.name == selfName }?.addresses ?? []
         absent = own.filter { !outdated.contains($0) }.compactMap { try? Endpoint($0).host }
             .filter(InterfaceAddress.isAbsent)

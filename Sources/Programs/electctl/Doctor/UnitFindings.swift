@@ -200,10 +200,10 @@ extension UnitReport {
     /// Reads the report of electd-switch. It is empty if electd-switch does not run, because the
     /// file may then be outdated.
     init(runtime: String) {
-        let companion = HostProbe.file(SwitchFile.pid.path(runtime: runtime)).flatMap {
+        let switchPID = HostProbe.file(SwitchFile.pid.path(runtime: runtime)).flatMap {
             SwitchProcess(text: $0).id
         }
-        let isAlive = companion.map(ProcessStatus.exists) ?? false
+        let isAlive = switchPID.map(ProcessStatus.exists) ?? false
         let bytes = try? File.contents(SwitchFile.report.path(runtime: runtime), limit: 1 << 20)
         self.init(text: isAlive ? String(decoding: bytes ?? [], as: UTF8.self) : "")
     }
@@ -236,13 +236,13 @@ extension UnitReport {
 
 /// A stopped service of electd that the leader units depend on.
 enum UnitFinding: Finding, Equatable {
-    case noCompanion(state: String)
+    case switchInactive(state: String)
     /// The guard does not run. Only the guard kills a unit in time if electd-switch hangs.
     case slowToStop(unit: String, timeout: String, stopGuard: Span)
 
     var code: String {
         switch self {
-        case .noCompanion: "unit-companion"
+        case .switchInactive: "unit-companion"
         case .slowToStop: "unit-slow-to-stop"
         }
     }
@@ -251,7 +251,7 @@ enum UnitFinding: Finding, Equatable {
 
     var message: String {
         switch self {
-        case .noCompanion(let state):
+        case .switchInactive(let state):
             "\(Instance.current.unit(.companion)) is \(state), so leader units cannot start on this host"
         case .slowToStop(let unit, let timeout, let stopGuard):
             "\(Instance.current.unit(.guard)) does not run, so \(unit) may still run when another host leads: it may "
@@ -261,7 +261,7 @@ enum UnitFinding: Finding, Equatable {
 
     var remedy: String {
         switch self {
-        case .noCompanion: "run 'systemctl enable --now electd-switch'"
+        case .switchInactive: "run 'systemctl enable --now electd-switch'"
         case .slowToStop: "run 'systemctl start electd-guard'"
         }
     }
@@ -271,15 +271,15 @@ enum UnitFinding: Finding, Equatable {
 struct UnitSnapshot {
     var units: [String]
     var report: UnitReport
-    var companion: String
+    var switchState: String
     /// `Id=` and `TimeoutStopUSec=` of units without a guard, as systemctl(1) prints them.
     var unguarded = ""
     var stopGuard: Span
 
     func examined() -> Examination {
         var findings: [UnitFinding] = []
-        if companion != "active", !units.isEmpty {
-            findings.append(.noCompanion(state: companion))
+        if switchState != "active", !units.isEmpty {
+            findings.append(.switchInactive(state: switchState))
         }
         for part in unguarded.split(separator: "\n\n").map(String.init) {
             guard let unit = HostProbe.value("Id", in: part, "="),
@@ -298,7 +298,7 @@ struct UnitSnapshot {
     /// Returns nil if there is no systemctl(1), or no such target.
     static func here(runtime: String, stopGuard: Span) -> UnitSnapshot? {
         guard let members = show("ConsistsOf", of: Instance.current.target(.leader).text),
-            let companion = show("ActiveState", of: Instance.current.unit(.companion))?.first
+            let switchState = show("ActiveState", of: Instance.current.unit(.companion))?.first
         else { return nil }
         let report = UnitReport(runtime: runtime)
         let running = report.all(.running).map(\.unit.text)
@@ -307,10 +307,10 @@ struct UnitSnapshot {
         var snapshot = UnitSnapshot(
             units: units,
             report: report,
-            companion: companion,
+            switchState: switchState,
             stopGuard: stopGuard
         )
-        if companion == "active", !units.isEmpty,
+        if switchState == "active", !units.isEmpty,
             show("ActiveState", of: Instance.current.unit(.guard))?.first != "active"
         {
             // The daemon names the directory of the report, so a name may look like an option.

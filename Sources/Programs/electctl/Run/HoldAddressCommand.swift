@@ -25,9 +25,9 @@ struct HoldAddressCommand: ParsableCommand {
     @Flag(help: "Remove the address if an earlier run left it, and exit.") var remove = false
     @Argument(
         help: ArgumentHelp("The address and the length of its network prefix: 10.0.0.100/24."),
-        transform: { try FloatingAddress(parsing: $0) }
+        transform: { try VirtualAddress(parsing: $0) }
     )
-    var address: FloatingAddress
+    var address: VirtualAddress
 
     func run() throws {
         if remove { return try address.removeLeftover(on: interface) }

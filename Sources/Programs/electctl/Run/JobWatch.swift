@@ -122,12 +122,12 @@ struct JobWatch: ~Copyable {
             try Children.adoptOrphans()
             lockMemory()
             let electctl = CurrentProcess.id
-            let guardian = try Children.fork()
-            if guardian == 0 {
+            let guardPID = try Children.fork()
+            if guardPID == 0 {
                 try standGuard(for: electctl)
                 exit(0)
             }
-            let failure = try supervise(guardian)
+            let failure = try supervise(guardPID)
             do { try addresses.removeLeftovers() } catch {
                 standardError("electctl: a virtual IP may stay until it expires: \(error)")
             }
@@ -182,16 +182,16 @@ struct JobWatch: ~Copyable {
 
     /// Returns when the guard has ended and nothing of the command is left. The result is the exit
     /// status of the guard if it could not start the command.
-    private mutating func supervise(_ guardian: Int32) throws(SystemError) -> Int32? {
+    private mutating func supervise(_ guardPID: Int32) throws(SystemError) -> Int32? {
         while true {
             let hasStarted = record.process != 0 || record.status != nil
             if hasStarted { try passSignals() }
             // This wakes the guard, which limits the time that the command takes to react.
-            if record.exitSignal != 0 { Signals.send(SIGCHLD, to: guardian) }
+            if record.exitSignal != 0 { Signals.send(SIGCHLD, to: guardPID) }
             // In a container electctl may be process 1, which has other children as well.
             while let change = try Children.next() {
                 if change.status != nil { groupSignals?.recordEnd(of: change.process) }
-                guard change.process == guardian, let status = change.status else { continue }
+                guard change.process == guardPID, let status = change.status else { continue }
                 if status == 0 { return nil }
                 if status < 128 { return status }
                 if record.status == nil, record.cause == nil { try endAll(.unguarded) }
@@ -210,7 +210,7 @@ struct JobWatch: ~Copyable {
                     let tolerance = tenure.cause == .handOver ? .seconds(1) : tenure.tolerance
                     due = min(due, tenure.endingSince + tolerance)
                 }
-                if now >= due { Signals.send(SIGKILL, to: guardian) }
+                if now >= due { Signals.send(SIGKILL, to: guardPID) }
                 try wait(until: max(due, now + .milliseconds(5)), hasStarted)
             }
         }

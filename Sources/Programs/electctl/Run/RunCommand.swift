@@ -215,7 +215,7 @@ struct RunCommand: ParsableCommand {
         ProcessEnvironment["ELECTD_LEADER"] = status.selfName
         ProcessEnvironment["ELECTD_CLUSTER"] = status.cluster
         let tenure = Tenure(epoch: epoch, grace: grace)
-        let arguments = exactCommand(count: command.count)
+        let arguments = rawCommandArguments(count: command.count)
         var watch: JobWatch
         do { watch = try JobWatch(arguments, socket: socket.path, tenure, page, hold) } catch {
             throw Failure(.failure, error.description)

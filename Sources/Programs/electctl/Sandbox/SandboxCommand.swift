@@ -59,7 +59,7 @@ struct SandboxCommand: ParsableCommand {
         guard command.isEmpty else {
             // Standard output belongs to the command.
             standardError(lines.joined(separator: "\n"))
-            return try sandbox.run(exactCommand(count: command.count))
+            return try sandbox.run(rawCommandArguments(count: command.count))
         }
         let advice = [
             "", "Press Ctrl-C to remove this cluster. To use it from another terminal:",

@@ -45,8 +45,8 @@ extension World {
         let isPromoted = setup.set.fence.isEmpty && !machine.files.promoted.isEmpty
         let hasMount = machine.files.listed?.contains(JobSetup.mount) == true
         if machine.defect == .silentSystemd { return hasMount || isPromoted ? .noDemotion : nil }
-        let lacksCompanion = machine.defect != nil && machine[.companion].isDead
-        if lacksCompanion, isPromoted, machine[JobSetup.promotion].active == .failed {
+        let lacksSwitch = machine.defect != nil && machine[.companion].isDead
+        if lacksSwitch, isPromoted, machine[JobSetup.promotion].active == .failed {
             return .noDemotion
         }
         // Another leader would be a second primary, and this one may not run the job again.
@@ -56,7 +56,7 @@ extension World {
             return .strictDemotion
         }
         guard machine.files.gates[.leader] != nil else { return nil }
-        if machine.isLeftDown, machine[JobSetup.service].mainExit == .clean, !lacksCompanion {
+        if machine.isLeftDown, machine[JobSetup.service].mainExit == .clean, !lacksSwitch {
             return .cleanExit
         }
         let isUnseen = (setup.members + [JobSetup.dependency]).contains {
@@ -67,9 +67,9 @@ extension World {
         let isCauseUnseen =
             machine.runWithMissedStop == machine[JobSetup.service].triedAt
             && note?.end?.kind == .stopped && note?.cause == nil
-        if isUnseen || isCauseUnseen, !lacksCompanion { return .missedStop }
+        if isUnseen || isCauseUnseen, !lacksSwitch { return .missedStop }
         let canMove = setup.moveAfter > .zero && ableHosts.contains { $0.index != leader }
-        let fails = machine.isLeftDown || machine.defect == .failingService || lacksCompanion
+        let fails = machine.isLeftDown || machine.defect == .failingService || lacksSwitch
         return fails && !canMove ? .noMove : nil
     }
 

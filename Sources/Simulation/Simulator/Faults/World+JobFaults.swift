@@ -120,7 +120,7 @@ extension World {
             schedule(.daemon, on: host)
         case .companion:
             machine.supervisor = nil
-            machine.companionRest = []
+            machine.pendingSwitchActions = []
             machine.seen.isEnding = false
 
             hosts[host].process?.jobs.close(Self.reportConnection)

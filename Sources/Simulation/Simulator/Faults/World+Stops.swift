@@ -11,7 +11,7 @@ extension World {
         let machine = hosts[host].machine
         let units = [Side.leader.target, JobSetup.service]
         guard isJobUp(host), systemdAnswers(host), !machine[.companion].isDead,
-            machine.companionRest.isEmpty, machine.seen.isCurrent,
+            machine.pendingSwitchActions.isEmpty, machine.seen.isCurrent,
             machine.seen.files.gates == machine.files.gates,
             units.allSatisfy({ machine.seen[$0] == machine[$0] && machine[$0].job == nil }),
             machine[Side.leader.target].active == .active

@@ -86,8 +86,8 @@ struct Drive {
         return written + below.dropFirst(written.count)
     }
 
-    func recover(_ node: NodeID) -> Recovery<MixDigest> {
-        Recovery(a: visible(.a), b: visible(.b), of: node.key)
+    func recover(_ node: NodeID) -> RecordReading<MixDigest> {
+        RecordReading(a: visible(.a), b: visible(.b), of: node.key)
     }
 
     /// The record that a start would find after a power failure. This runs after every sync, so it
@@ -96,15 +96,15 @@ struct Drive {
         for side in [0, 1] where seen[side].bytes != platter[side] {
             seen[side] = (platter[side], RecordCopy(platter[side], MixDigest.self))
         }
-        return record(Recovery(a: seen[0].copy, b: seen[1].copy, of: node.key))
+        return record(RecordReading(a: seen[0].copy, b: seen[1].copy, of: node.key))
     }
 
     func number(_ side: Side, of node: NodeID) -> RecordID? {
         let bytes = platter[side.rawValue]
-        return record(Recovery(a: bytes, b: [], of: node.key))?.id
+        return record(RecordReading(a: bytes, b: [], of: node.key))?.id
     }
 
-    private func record(_ recovery: Recovery<MixDigest>) -> Record? {
+    private func record(_ recovery: RecordReading<MixDigest>) -> Record? {
         if case .recovered(let record, _) = recovery { record } else { nil }
     }
 }

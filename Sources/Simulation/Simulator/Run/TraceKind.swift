@@ -57,7 +57,7 @@ struct TraceKind {
     static let unitState = TraceKind(54)
     static let unitDies = TraceKind(55)
     static let guardAction = TraceKind(56)
-    static let companionAction = TraceKind(57)
+    static let switchAction = TraceKind(57)
     static let jobEffect = TraceKind(58)
     static let partStarts = TraceKind(59)
     static let jobStop = TraceKind(60)

@@ -198,7 +198,7 @@ extension World {
             case .failingService: setup.moveAfter
             case .busyMount: .zero
             case .noCompanion, .fullRun:
-                JobTimeout.companionReport + max(setup.moveAfter, silence())
+                JobTimeout.switchReport + max(setup.moveAfter, silence())
             case .silentSystemd: JobTimeout.systemd + setup.holdLimit
             }
         return notice + plan.settings.lease * 2

@@ -46,7 +46,7 @@ extension World {
     /// Installs or removes the job while the companion does not act for a leader.
     mutating func toggleInstallation(on host: Int) {
         let machine = hosts[host].machine
-        guard machine.files.listed == nil, machine.companionRest.isEmpty else { return }
+        guard machine.files.listed == nil, machine.pendingSwitchActions.isEmpty else { return }
         installation.lacking.formSymmetricDifference([host])
         trace.record(
             now,

@@ -78,7 +78,7 @@ final class Machine {
     /// The companion's last report to the daemon, and when it is repeated.
     var report: (failures: [String?], due: Instant) = ([], .zero)
     var seen = Observation()
-    var companionRest: [Supervisor.Action] = []
+    var pendingSwitchActions: [Supervisor.Action] = []
     var guardRules = GuardRules()
     var guardRest: [GuardRules.Action] = []
 
@@ -163,7 +163,7 @@ extension World {
         switch part {
         case .daemon: stepJobControl(host)
         case .program: runProgram(host)
-        case .companion: runCompanion(host)
+        case .companion: runSwitch(host)
         case .guardian: runGuard(host)
         case .checker: runChecker(host)
         case .systemd: runSystemd(host)

@@ -107,7 +107,7 @@ extension World {
             machine.timerRuns = facts.files.timerRuns(with: known, wallClock: UInt64(now / 1000))
             facts.timers = machine.timerRuns
         }
-        facts.companion = setup.usesUnits ? Self.holdConnection : nil
+        facts.switchConnection = setup.usesUnits ? Self.holdConnection : nil
         facts.survivableOutage = silence()
         facts.moveAfter = setup.moveAfter
         return facts

@@ -21,7 +21,7 @@ extension World {
         return files
     }
 
-    mutating func runCompanion(_ host: Int) {
+    mutating func runSwitch(_ host: Int) {
         let machine = hosts[host].machine
         if machine.supervisor == nil {
             machine.supervisor = Supervisor(holdLimit: setup.holdLimit)
@@ -34,15 +34,16 @@ extension World {
             machine.seen.listensSince = UInt64(now)
         }
         for _ in 0..<20 {
-            while !machine.companionRest.isEmpty {
+            while !machine.pendingSwitchActions.isEmpty {
                 if isInterrupted(.halfAction, .companion, on: host) { return }
-                perform(machine.companionRest.removeFirst(), on: host)
+                perform(machine.pendingSwitchActions.removeFirst(), on: host)
                 if machine[.companion].isDead { return }
             }
             observe(machine, on: host)
-            machine.companionRest = machine.supervisor?.step(machine.seen, at: local(host)) ?? []
-            if machine.companionRest.isEmpty { return pauseCompanion(host) }
-            for case .open(.leader) in machine.companionRest { jobsStayOff(host) }
+            machine.pendingSwitchActions =
+                machine.supervisor?.step(machine.seen, at: local(host)) ?? []
+            if machine.pendingSwitchActions.isEmpty { return pauseSwitch(host) }
+            for case .open(.leader) in machine.pendingSwitchActions { jobsStayOff(host) }
         }
         violate("hostsComeToRest", "the supervisor of \(hosts[host].node) never rests")
     }
@@ -89,7 +90,7 @@ extension World {
         schedule(.daemon, on: host)
     }
 
-    private mutating func pauseCompanion(_ host: Int) {
+    private mutating func pauseSwitch(_ host: Int) {
         let machine = hosts[host].machine
         let clock = local(host)
         report(machine.failures.step(machine.seen, at: clock), on: host)
@@ -103,7 +104,7 @@ extension World {
 
     private mutating func perform(_ action: Supervisor.Action, on host: Int) {
         let machine = hosts[host].machine
-        trace.record(now, host, .companionAction, 0, "companion: \(action)")
+        trace.record(now, host, .switchAction, 0, "companion: \(action)")
         if now < machine.fullUntil, action.needsSpace {
             return end(.companion, on: host, for: Self.second / 5)
         }

@@ -8,7 +8,7 @@ internal import SystemPackage
 
 /// Reads the files of electd-switch and the guard whenever the kernel reports a change. It also polls
 /// them slowly, because the directory may not exist yet, or the limit of watches may be reached.
-struct CompanionFiles: ~Copyable {
+struct SwitchFileReader: ~Copyable {
     private let directory: String
     private let changes: DirectoryChanges
     private var isWatched = false
@@ -59,9 +59,9 @@ struct CompanionFiles: ~Copyable {
         }
         let hasNewConnections = connections != self.connections
         if hasNewConnections {
-            let companion = text(of: .pid).flatMap { SwitchProcess(text: $0).id }
+            let switchPID = text(of: .pid).flatMap { SwitchProcess(text: $0).id }
             self.connections = connections
-            connection = connections.first { companion != nil && process($0) == companion }
+            connection = connections.first { switchPID != nil && process($0) == switchPID }
         }
         // Safety must not depend on a watch: electd-switch may list units and die in the next moment.
         if readsAll || hasNewConnections || isEndingJob || !isWatched { readUnits(at: now) }

@@ -10,7 +10,7 @@ internal import SystemPackage
 /// Runs while a prerequisite is missing, and answers `unsure` on the socket. When something
 /// changes, the process ends and the service manager starts it again: only a new process gets a new
 /// key and sees new mounts.
-final class WaitingRun {
+final class PrerequisiteWait {
     private let missing: Prerequisite
     private let configuration: Configuration
     private let bootID: String
@@ -73,7 +73,7 @@ final class WaitingRun {
     }
 }
 
-extension WaitingRun: ControlHost {
+extension PrerequisiteWait: ControlHost {
     func leader(at now: Instant) -> LeaderReply {
         LeaderReply(role: .unsure, epoch: 0, decree: 0, bootID: bootID, validUntil: 0)
     }

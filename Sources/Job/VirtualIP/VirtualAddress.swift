@@ -4,7 +4,7 @@ import Control
 import Linux
 
 /// An IP address that moves with the leader.
-package struct FloatingAddress: Equatable, Sendable {
+package struct VirtualAddress: Equatable, Sendable {
     var address: SocketAddress
     var prefixLength: Int
 

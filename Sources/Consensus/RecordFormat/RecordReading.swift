@@ -7,7 +7,7 @@ public import Paxos
 ///
 /// A crash damages at most the copy that was being written, and no message depended on that copy
 /// yet. If more is wrong than a crash can cause, the disk has lost writes.
-public enum Recovery<Hash: RecordHash>: Hashable, Sendable {
+public enum RecordReading<Hash: RecordHash>: Hashable, Sendable {
     /// Call `renew` before anything else.
     case recovered(Record, RecordSlots<Hash>)
     case lost(StateLoss)
