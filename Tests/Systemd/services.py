@@ -188,7 +188,7 @@ def named_services():
     everywhere(f"systemctl enable --now {own}")
     packaged = "postgresql.service nginx.service cron.service uuidd.socket"
     add(packaged)
-    # PostgreSQL has started without its mount. On the other hosts the companion is stopping these units.
+    # PostgreSQL has started without its mount. On the other hosts electd-switch is stopping these units.
     fleet.agreed().run("systemctl", "restart", *packaged.split(), check=True)
     probes = {name: effects.process(name) for name in ("postgres", "nginx", "cron", "cron-job", "timed-job")}
     probes |= {

@@ -95,7 +95,7 @@ public struct Configuration: Hashable, Sendable {
         changes(from: old).filter(\.needsRestart)
     }
 
-    /// In the order of `ConfigurationKey`.
+    /// Returns the keys whose values differ from `old`, in the order of `ConfigurationKey`.
     public func changes(from old: Configuration) -> [ConfigurationKey] {
         ConfigurationKey.allCases.filter { key in
             switch key {

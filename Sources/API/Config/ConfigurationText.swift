@@ -138,7 +138,8 @@ func unquoted(
     return String(text)
 }
 
-/// White space or commas separate items. An item in quotes can contain both.
+/// Splits a value into a list. White space or commas separate items. An item in quotes can contain
+/// both.
 func items(of value: String) throws(OperatorValueError) -> [String] {
     var items: [String] = []
     var rest = value[...]

@@ -18,7 +18,7 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
 
     public static let defaultPort: UInt16 = 7377
 
-    /// Without brackets.
+    /// The DNS name or IP address. An IPv6 address has no brackets here.
     public let host: String
     /// Never 0.
     public private(set) var port: UInt16
@@ -120,7 +120,7 @@ public enum EndpointError: Error, Hashable, Sendable, CustomStringConvertible {
     /// Without brackets, the port of an IPv6 address looks like its last group.
     case needsBrackets(String)
     case tooManyColons(String)
-    /// A URL or a network.
+    /// The text is a URL or a network, where only a host was expected.
     case notAlone(String)
     /// Some programs read a number with leading zeros as octal, which is another address.
     case leadingZeros(String, plain: String)
@@ -169,7 +169,8 @@ private func isZone(_ text: Substring) -> Bool {
     (1...NumericHost.zoneLengthMax).contains(text.utf8.count) && text.utf8.allSatisfy(isNameByte)
 }
 
-/// A DNS name, but not what the C library reads as a number, such as 0x7f000001 (127.0.0.1).
+/// Whether the text is a DNS name. What the C library reads as an address, such as 0x7f000001
+/// (127.0.0.1), does not count.
 private func isHostName(_ text: Substring) -> Bool {
     if NumericHost.isIPv4InAnyNotation(text) { return false }
     let labels = text.split(separator: ".", omittingEmptySubsequences: false)

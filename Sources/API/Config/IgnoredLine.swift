@@ -38,7 +38,8 @@ extension Configuration {
             + ignoredLines(beside: settings)
     }
 
-    /// `Address=`, if it differs. `electctl doctor` has its own finding for it.
+    /// Returns the line `Address=` if it differs from the agreed addresses. `electctl doctor` has a
+    /// separate finding for that line.
     package func ignoredAddress(of name: String, agreed: [String]) -> IgnoredLine? {
         let own = addresses.map(\.description)
         guard Set(own) != Set(agreed) else { return nil }

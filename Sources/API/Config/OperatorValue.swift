@@ -37,7 +37,7 @@ public enum OperatorValue {
         return reachable
     }
 
-    /// An absolute path, because the daemon changes its directory.
+    /// Parses a path. It must be absolute, because the daemon changes its directory.
     public static func path(_ text: String) throws(OperatorValueError) -> String {
         guard text.hasPrefix("/") else {
             throw OperatorValueError(
@@ -159,7 +159,7 @@ extension Configuration.Label {
     }
 }
 
-/// `a, b and c`
+/// Joins words for a message, as in `a, b and c`.
 func list(_ words: [String], _ conjunction: String = "and") -> String {
     guard let last = words.last, words.count > 1 else { return words.first ?? "" }
     return words.dropLast().joined(separator: ", ") + " \(conjunction) " + last

@@ -3,7 +3,8 @@
 import ElectTypes
 
 extension ReadySettings {
-    /// An empty text removes the conditions of this kind.
+    /// Adds the health checks of one line of `[Ready]`. An empty value removes all checks of this
+    /// kind.
     mutating func add(_ kind: Condition.Kind, _ text: String) throws(OperatorValueError) {
         if text.isEmpty { return conditions.removeAll { $0.kind == kind } }
         for value in kind == .command ? [text] : try words(of: text) {

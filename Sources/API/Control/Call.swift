@@ -43,7 +43,8 @@ public struct Call: Hashable, Sendable {
 package enum SocketLimit {
     /// Each connection costs a descriptor and 3 KiB.
     package static let connections = 4096
-    /// For the connections, for 512 addresses of members, and for the daemon itself.
+    /// How many file descriptors the daemon needs: for its connections, for 512 addresses of
+    /// members, and for its own files.
     package static let openFiles = connections + 512 + 256
 }
 

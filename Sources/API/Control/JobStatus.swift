@@ -5,7 +5,7 @@ package import ElectTypes
 /// Whether the leader's job runs, as every host knows it. It is a hint, and never a permission to
 /// act.
 public struct JobStatus: Hashable, Sendable, Decodable, JSONWritable {
-    /// A fixed word such as `running` or `failed`; electd-status(5) lists them.
+    /// A stable code such as `running` or `failed`; electd-status(5) lists them.
     public var state: String
     /// The leader; nil while there is none.
     public var host: String?
@@ -163,7 +163,7 @@ public struct Outage: Hashable, Sendable, Decodable, JSONWritable {
     public var milliseconds: UInt64
     /// For people: `2026-11-21T01:20:01Z`.
     public var ended: String
-    /// The same on `CLOCK_BOOTTIME`, in nanoseconds.
+    /// The time of `ended` on `CLOCK_BOOTTIME`, in nanoseconds.
     public var endedBoottime: UInt64
     /// A sentence with the length, and how it began.
     public var text: String

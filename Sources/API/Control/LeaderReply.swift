@@ -175,7 +175,7 @@ public struct HoldReply: Hashable, Sendable, Decodable, JSONWritable {
     /// The end of the lease on `CLOCK_BOOTTIME`, in nanoseconds; 0 in the last reply. The lease
     /// page has newer values.
     public var validUntil: UInt64
-    /// When the hand-over stops waiting; nil if there is none.
+    /// When a hand-over stops waiting for this program; nil if no hand-over is in progress.
     public var letGoBy: UInt64?
 
     public init(

@@ -199,7 +199,7 @@ package struct LeaseClock: Sendable {
     }
 }
 
-/// Valid names always fit.
+/// Pads a host name with NULs to the size of its field. A valid name is never truncated.
 private func padded(_ name: String) -> [UInt8] {
     let bytes = Array(name.utf8.prefix(LeasePageLayout.nameLength))
     return bytes + [UInt8](repeating: 0, count: LeasePageLayout.nameLength - bytes.count)

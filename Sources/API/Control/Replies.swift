@@ -21,9 +21,9 @@ public struct WatchReply: Hashable, Sendable, Decodable, JSONWritable {
 
     /// The number of the event; in a snapshot, of the newest event. It grows by one each time.
     public var sequence: UInt64
-    /// A fixed word for the event, or `snapshot`.
+    /// A stable code for the event, or `snapshot`.
     public var kind: String
-    /// A fixed word for the reason.
+    /// A stable code for the reason.
     public var cause: String
     /// The event's line in the journal.
     public var text: String
@@ -151,7 +151,7 @@ public struct HistoryEntry: Hashable, Sendable, Decodable {
     public var leader: String
     /// The difference from the previous known decree.
     public var change: String
-    /// A fixed word for the reason.
+    /// A stable code for the reason.
     public var cause: String
     /// The member where an operator asked for the change; empty if it was automatic.
     public var askedBy: String

@@ -13,7 +13,7 @@ package struct SetReady: Hashable, Sendable {
     package var name: String
     package var isReady: Bool
     package var reason: String?
-    /// How long the statement lasts; nil for as long as its connection.
+    /// How long the report is valid; nil for as long as its connection.
     package var milliseconds: UInt64?
 
     package init(name: String, isReady: Bool, reason: String? = nil, milliseconds: UInt64? = nil) {

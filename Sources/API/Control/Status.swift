@@ -30,7 +30,7 @@ public struct Status: Hashable, Sendable, Decodable {
     public var sequence: UInt64
     /// When role or leader last changed, for people: `2026-11-21T01:20:01Z`.
     public var since: String
-    /// The same on `CLOCK_BOOTTIME`, in nanoseconds.
+    /// The time of `since` on `CLOCK_BOOTTIME`, in nanoseconds.
     public var sinceBoottime: UInt64
     public var quorum: Quorum
     /// The members in the decree's order.
@@ -45,7 +45,7 @@ public struct Status: Hashable, Sendable, Decodable {
     public var withoutNewKey: [String] = []
     /// The members whose last message named another cluster, as after a recovery.
     public var inOtherCluster: [String] = []
-    /// A fixed word for what electd lacks to start, such as `cluster_key`; nil if it has started.
+    /// A stable code for what electd lacks to start, such as `cluster_key`; nil if it has started.
     public var prerequisite: String?
     /// The members that are up, but cannot do the leader's work.
     public var unready: [String] = []
@@ -64,9 +64,9 @@ public struct Status: Hashable, Sendable, Decodable {
     package var applicants: [String] = []
     /// What the daemon concludes from all this; nil up to release 0.4.0.
     package var diagnosis: Diagnosis?
-    /// A fixed word for the reason of this answer, such as `expired`.
+    /// A stable code for the reason of this answer, such as `expired`.
     public var cause: String
-    /// The same as a sentence.
+    /// The reason for this answer, as a message for people.
     public var text: String
 
     public init(

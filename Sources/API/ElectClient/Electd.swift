@@ -87,13 +87,13 @@ public struct Electd: ~Copyable {
 
     /// States whether a program can do the leader's work on this host.
     ///
-    /// Repeat the call every second, because electd forgets the statement when it restarts.
+    /// Repeat the call every second, because electd forgets the report when it restarts.
     ///
     /// - Parameters:
     ///   - name: a name that `Program=` in electd.conf lists.
     ///   - isReady: whether the program can do the work.
     ///   - reason: why it cannot, for operators.
-    ///   - duration: how long the statement lasts, or nil for as long as this connection.
+    ///   - duration: how long the report is valid, or nil for as long as this connection.
     /// - Returns: false if the configuration does not list the name. Then the call has no effect.
     @discardableResult
     public mutating func setReady(

@@ -166,7 +166,8 @@ public struct Hold: ~Copyable {
         return true
     }
 
-    /// Returns the reply with the present end of its lease; nil if work under it must stop.
+    /// Updates the reply with the expiry time from the lease page. Returns nil if the lease is
+    /// lost, or so close to its end that the program must stop working.
     private mutating func renewed(_ reply: HoldReply) -> HoldReply? {
         var reply = reply
         // If electd was stopped while it wrote, the previous end stays valid.

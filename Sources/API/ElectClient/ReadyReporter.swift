@@ -3,7 +3,7 @@
 package import Control
 package import Linux
 
-/// Keeps electd informed of reports about readiness, also across its restarts. It never waits,
+/// Reports readiness to electd, and repeats the reports in case it restarts. It never waits,
 /// so a loop that must end a job in time can use it.
 package final class ReadyReporter {
     private var channel: ReportChannel
@@ -14,7 +14,7 @@ package final class ReadyReporter {
     package private(set) var failure: ClientError?
     /// When electd last read its configuration, by its replies to checks.
     package private(set) var configuredAt: UInt64?
-    /// For a reporter of one program: gets one warning if `Program=` does not list its name.
+    /// Called once with a warning if `Program=` does not list the program that reports here.
     package var warnIfUnlisted: ((String) -> Void)?
 
     package init(socket: String) { channel = ReportChannel(socket: socket) }

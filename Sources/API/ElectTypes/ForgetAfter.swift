@@ -5,7 +5,7 @@
 package enum ForgetAfter {
     package static let label = "electd.forget-after"
 
-    /// Nil unless the text is a time above zero.
+    /// Parses the label's value; nil unless it is a time above zero.
     package static func time(_ text: String) -> Span? {
         (try? Span(timeSpan: text)).flatMap { $0 > .zero ? $0 : nil }
     }

@@ -8,7 +8,7 @@ public struct Inventory: Hashable, Sendable {
         case units = 1
         /// The last known run of each persistent timer.
         case timers = 2
-        /// The conditions of `[Ready]` that fail; empty if the host could not run the job anyway.
+        /// The health checks of `[Ready]` that fail; empty if the host could not run the job anyway.
         case failedChecks = 3
 
         /// Observers get only the units, which they need for their status reports.

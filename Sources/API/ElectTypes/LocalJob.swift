@@ -28,7 +28,7 @@ public struct LocalJob: Hashable, Sendable {
 /// What makes a host unready. Hosts compare this, so that a check that fails everywhere does not
 /// prevent a failover for another reason.
 public struct Failures: Hashable, Sendable {
-    /// The conditions of `[Ready]` that fail.
+    /// The health checks of `[Ready]` that fail.
     public var checks: [String]
     /// Whether the job could not run in spite of those checks: `Strict=yes` forbids it, or one of
     /// electd's own programs reports a failure.

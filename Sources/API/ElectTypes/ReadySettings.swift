@@ -52,13 +52,14 @@ public struct ReadySettings: Hashable, Sendable {
     /// begin with this.
     package static let ownPrefix = "electd:"
 
-    /// How long a leader waits for statements after a restart. Programs repeat them every second.
+    /// How long a leader waits for reports after a restart. Programs repeat them every second.
     public static let grace = Span.seconds(3)
 
     /// How long systemd may be silent. It does not answer during a reload, which can take seconds.
     package static let systemdTimeout = Span.seconds(10)
 
-    /// How long the result of a check lasts. A restarted checker has a new one before that.
+    /// How long the result of a check is valid. This leaves a restarted checker time to report
+    /// again.
     public var validity: Span { interval + Self.grace }
 
     public func values(of kind: Condition.Kind) -> [String] {

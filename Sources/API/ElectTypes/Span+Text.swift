@@ -4,7 +4,7 @@
 // an option or into electd.conf. Tables and values that programs read have their released formats.
 
 extension Span {
-    /// For a setting or a limit, which the reader must be able to recognize or to copy.
+    /// The duration without rounding, for a setting or a limit that the reader may want to copy.
     package var exactText: String {
         if self <= .zero { return "0s" }
         if self >= .seconds(60) { return timeSpan }
@@ -15,7 +15,7 @@ extension Span {
         return "\(nanoseconds / unit)\(fraction.isEmpty ? "" : ".")\(fraction)\(name)"
     }
 
-    /// For a measurement, whose last digits would only distract.
+    /// The rounded duration, for a measurement whose last digits would only distract.
     package var roundedText: String {
         if self >= .seconds(60) {
             let units = Span.seconds(wholeSeconds).timeSpan.split(separator: " ")

@@ -19,7 +19,7 @@ public enum Event: Hashable, Sendable {
     /// Another founder was prepared with a different initial list. `theirs` is empty if that
     /// founder has not sent the names on its list.
     case listsDiffer(NodeID, theirs: [String], ours: [String])
-    /// A host was prepared to found a cluster, but others have founded one without it. The host and
+    /// A host was prepared to create a cluster, but others have created one without it. The host and
     /// the members report this about each other. On that host, `ours` is its initial list. On a
     /// member, `ours` has the names of all members.
     case foundedBefore(NodeID, theirs: [String], ours: [String])

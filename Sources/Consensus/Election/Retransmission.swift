@@ -161,7 +161,7 @@ package struct RoundTrip: Hashable, Sendable {
     /// needed because a peer may echo any timestamp, and a disk may hang for hours.
     static let longestSample = Span.milliseconds(60_000)
 
-    /// RFC 6298, 2.2 and 2.3.
+    /// Updates the estimate of the round-trip time with a measurement (RFC 6298, 2.2 and 2.3).
     mutating func sample(_ measured: Span) {
         guard measured >= .zero else { return }
         let time = min(measured, Self.longestSample)

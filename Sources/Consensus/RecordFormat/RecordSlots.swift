@@ -3,7 +3,8 @@
 public import Election
 import Paxos
 
-/// Decides which copy of the record is written next.
+/// Decides which copy of the record is written next. `RecordReading` decides which copy is trusted
+/// at a start.
 ///
 /// At any time one complete copy is not being written, and it is at least as new as any message
 /// needs:

@@ -9,6 +9,6 @@ public enum StateFile {
 
     /// Exists once `setAside` has given up an identity, which shows that this host had one before.
     public static let firstLostIdentity = "identity.lost.1"
-    /// The same after `electctl leave`.
+    /// Exists once `electctl leave` has given up an identity.
     public static let firstLeftIdentity = "identity.left.1"
 }

@@ -81,6 +81,6 @@ public struct PeerKeyStatus: Hashable, Sendable {
     public internal(set) var isAhead: Bool
     /// Whether the peer can keep an old key beside a new one.
     public internal(set) var keepsSeveral: Bool
-    /// Whether the last handshake used an old key, and the peer has a newer one than that.
+    /// Whether the peer has a newer cluster key than the old key that the last handshake used.
     public internal(set) var hasNewer = false
 }

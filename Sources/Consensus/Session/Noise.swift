@@ -78,7 +78,8 @@ struct NoiseHandshake: Sendable {
         return message
     }
 
-    /// Discard this value after an error.
+    /// Reads the peer's next handshake message, and returns its payload. After an error, the
+    /// handshake must be discarded.
     mutating func read(_ message: [UInt8]) throws(HandshakeError) -> [UInt8] {
         let tokens = beginTurn(ofInitiator: !isInitiator)
         var rest = message[...]

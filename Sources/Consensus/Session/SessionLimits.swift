@@ -4,9 +4,9 @@ import ElectTypes
 
 /// The timeouts and capacities of `Sessions`. Only tests change them.
 struct SessionLimits: Sendable, Equatable {
-    /// The first delay before message 1 is repeated. It doubles each time…
+    /// The first delay before message 1 of the handshake is repeated. It doubles each time.
     var retryFirst = Span.milliseconds(10)
-    /// …up to this limit.
+    /// The longest delay between two repetitions of message 1.
     var retryMax = Span.milliseconds(500)
     /// After this time a new message 1 is made, because the responder has forgotten the old one. So
     /// a reply also proves that the peer was alive within this time.
@@ -25,7 +25,7 @@ struct SessionLimits: Sendable, Equatable {
     var rekeyGrace = Span.seconds(30)
     /// …or after this many datagrams.
     var rekeyDatagrams: UInt64 = 1 << 32
-    /// A replaced session ends after this silence.
+    /// A replaced session ends when nothing has arrived in it for this long.
     var silence = Span.seconds(2)
     /// A session ends this long after its cluster key was removed.
     var removedKeyLifetime = Span.seconds(5)
@@ -36,7 +36,7 @@ struct SessionLimits: Sendable, Equatable {
     /// Replaces `suspicionInterval` after another host has replied at the peer's address.
     var wrongPeerInterval = Span.seconds(30)
     var helloInterval = Span.milliseconds(10)
-    /// A peer that is not a member is forgotten after this silence.
+    /// A peer that is not a member is forgotten when it has sent nothing for this long.
     var nonMemberLifetime = Span.seconds(300)
     /// Beyond this number, a new session ends the oldest one that the peer does not use.
     var sessionsPerPeerMax = 4

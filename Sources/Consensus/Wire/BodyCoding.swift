@@ -457,7 +457,7 @@ extension JoinAnswer {
 }
 
 extension FieldCursor {
-    /// A host that sends no such field is ready.
+    /// Reads whether the sender is ready. A missing field means that it is.
     fileprivate mutating func readiness() throws(WireError) -> Bool {
         try field(ifAny: Tag.ready)?.reading { field throws(FieldError) in try field.flag() }
             ?? true

@@ -18,7 +18,7 @@ extension TableChanges {
         for change in entries { row.put(Tag.tableEntry, change.encoded) }
     }
 
-    /// Nil if the heartbeat has no changed entry, not even that of its receiver.
+    /// Decodes the changes to the member table from a heartbeat; nil if it contains no entry.
     init?(from row: inout FieldCursor, version: UInt64) throws(WireError) {
         let since = try row.number(ifAny: Tag.changedSince) ?? version
         let entries = try row.list(Tag.tableEntry, atMost: ClusterState.memberLimit) {

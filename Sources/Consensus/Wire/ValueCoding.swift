@@ -65,7 +65,7 @@ extension Field {
         return span
     }
 
-    /// "No ballot" has round 0.
+    /// Reads a ballot, where round 0 stands for "no ballot".
     package func ballotOrZero() throws(FieldError) -> Ballot {
         let (round, owner) = try numberOfNode()
         guard round == 0 ? owner == .nobody : owner.key != .none else { throw .value(tag: tag) }

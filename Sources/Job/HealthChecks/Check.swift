@@ -138,7 +138,8 @@ final class Check {
         test = .killed(running)
     }
 
-    /// systemd does not answer during a reload, which says nothing about the unit.
+    /// Whether the check of a unit should keep waiting for a reply. systemd does not answer during
+    /// a reload, which says nothing about the unit.
     private func awaitsSystemd(at now: Instant) -> Bool {
         guard condition.kind == .unit, let passedAt else { return false }
         return now < passedAt + settings.interval + ReadySettings.systemdTimeout

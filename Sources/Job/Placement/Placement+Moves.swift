@@ -6,7 +6,7 @@ package import Paxos
 /// A hand-over that a leader makes without a command.
 package struct Move: Hashable, Sendable {
     package let successor: NodeID
-    /// The words for the history.
+    /// The reason as `electctl history` shows it.
     package let reason: String
 }
 
@@ -41,9 +41,11 @@ extension Placement {
     private static var fruitlessMoveInterval: Span { .seconds(15) }
     /// How long a leader without units waits for an installation or removal to reach all hosts.
     package static var installationGrace: Span { .seconds(10) }
-    /// How long a host must have been ready before a job that runs in part is interrupted for it.
+    /// How long a host must have been ready before the job moves there for a unit that the leader
+    /// lacks. The move interrupts the rest of the job, so the host should be stable.
     private static var lostUnitDelay: Span { .seconds(2) }
-    /// How often such a job is interrupted for a host that fails whenever it leads.
+    /// If the job has moved for a lost unit, and that host then became unready, a job that still
+    /// serves clients is not interrupted for another attempt within this time.
     private static var fruitlessReturnInterval: Span { .seconds(600) }
 
     /// Returns nil if this leader should stay. The rules are the rows of the table in electd(7).
@@ -125,7 +127,7 @@ extension Placement {
         }
     }
 
-    /// A host that lacks the job qualifies only if the leader and all these hosts lack it too.
+    /// Keeps the hosts that have the job. If neither they nor the leader have it, keeps them all.
     private func preferringJob(_ hosts: [HostReport]) -> [HostReport] {
         let withJob = hosts.filter { !lacksJob($0) }
         return withJob.isEmpty && lacksJob(self[me]) ? hosts : withJob

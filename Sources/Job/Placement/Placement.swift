@@ -54,12 +54,14 @@ package struct Placement: Sendable {
 
     // The order of the hosts.
 
-    /// From 0 (best) to 3. Having the job matters more than being ready.
+    /// How suitable a host is as the leader, from 0 (best) to 3. Having the job matters more than
+    /// being ready.
     package func rank(_ host: HostReport) -> Int {
         (lacksJob(host) ? 2 : 0) + (host.isReady ? 0 : 1)
     }
 
-    /// This host's rank in an election. It does not wait for the job if no candidate has it.
+    /// This host's rank in an election; the lowest goes first. If no possible leader has the job,
+    /// only readiness counts, because there is no better candidate to wait for.
     package var electionRank: Int {
         let isJobOnOffer = hosts.contains { $0.mayLead && $0.hasJob == true && !lacksService($0) }
         return isJobOnOffer ? rank(self[me]) : self[me].isReady ? 0 : 1

@@ -54,7 +54,7 @@ package struct VirtualAddress: Equatable, Sendable {
     ///
     /// On an interface that is already in the network, the address gets a prefix of its own (/32 or
     /// /128). With the prefix of the network it could become the source address of this host, or
-    /// take the route of the network along when it is removed. Another floating address does not
+    /// take the route of the network along when it is removed. Another virtual IP does not
     /// count, because it can be removed first.
     ///
     /// - Parameter interface: its name; empty for the interface whose network contains the address.

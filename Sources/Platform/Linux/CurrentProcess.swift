@@ -19,7 +19,8 @@ package enum CurrentProcess {
 
     package static func setUmask(_ mask: UInt32) { umask(mask) }
 
-    /// Also drops the supplementary groups. Only root may do this.
+    /// Changes the effective user and group, and drops the supplementary groups. Only root may do
+    /// this.
     package static func setEffective(user: UInt32, group: UInt32) throws(SystemError) {
         guard setgroups(0, nil) == 0, setegid(group) == 0, seteuid(user) == 0 else {
             throw SystemError("change the user", "", Errno(rawValue: errno))

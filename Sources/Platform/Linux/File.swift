@@ -47,7 +47,8 @@ public struct File: ~Copyable, Sendable {
         return try file.contents(limit: limit)
     }
 
-    /// Also reads from a pipe, such as `<(command)` of a shell, and waits for its writer.
+    /// Reads a file or a pipe, such as `<(command)` of a shell. For a pipe, it waits for the
+    /// writer.
     package static func contents(ofFileOrPipe path: String, limit: Int) throws(SystemError)
         -> [UInt8]
     {

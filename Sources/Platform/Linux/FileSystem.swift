@@ -6,7 +6,8 @@ package import SystemPackage
 
 /// Single operations on a path. Use `Directory` to replace files atomically or durably.
 package enum FileSystem {
-    /// False also if a directory on the path cannot be searched.
+    /// Whether the file exists. The result is also false if a directory on the path cannot be
+    /// searched.
     package static func exists(_ path: String) -> Bool { lookupError(path) == nil }
 
     /// Why the path leads to no file; nil if it leads to one.

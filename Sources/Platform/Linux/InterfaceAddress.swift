@@ -137,7 +137,7 @@ public struct InterfaceAddress: Hashable, Sendable {
         try checked(result, verb, "\(address.host)/\(prefixLength) on \(interface)")
     }
 
-    /// 6 bytes; nil if the interface is not Ethernet.
+    /// The interface's MAC address; nil if the interface is not Ethernet.
     public func hardwareAddress() throws(SystemError) -> [UInt8]? {
         var bytes = [UInt8](repeating: 0, count: 6)
         let result = unsafe clinux_interface_hardware_address(interface, &bytes)

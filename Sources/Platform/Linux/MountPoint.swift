@@ -47,7 +47,7 @@ public enum MountPoint {
             .contains { (try? FileIdentity("\($0)/\(name)")) != nil }
     }
 
-    /// As systemd-escape(1) writes it.
+    /// Escapes a path for use in a unit's name, as systemd-escape(1) does.
     static func escaped(_ path: String) -> String {
         var name = ""
         for (index, byte) in path.utf8.dropFirst().enumerated() {

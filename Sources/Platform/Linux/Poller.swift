@@ -66,7 +66,8 @@ public struct Poller: ~Copyable {
         try control(CLINUX_MODIFY, watched, interest, token)
     }
 
-    /// Do this before closing the descriptor: a copy in another process would keep it in the set.
+    /// Stops watching a descriptor. Call this before closing it, because a copy in another process
+    /// would otherwise keep it in the epoll set.
     public func remove(_ watched: FileDescriptor) throws(SystemError) {
         try control(CLINUX_REMOVE, watched, [], 0)
     }

@@ -139,7 +139,8 @@ public struct Resolver: ~Copyable {
             }
         }
 
-        /// If no other thread runs, all waiting requests fail.
+        /// Handles the failure to start a lookup thread. If no other thread runs, all waiting
+        /// requests fail.
         func failWithoutThread(_ error: SystemError) {
             let orphans: [Query] = state.withLock { state in
                 state.threads -= 1

@@ -143,7 +143,7 @@ internal import SystemPackage
         return bytes
     }
 
-    /// 8 must divide the number of bytes and the offset.
+    /// Stores the bytes as 64-bit words, so their count and the offset must be multiples of 8.
     public func store(_ bytes: [UInt8], at offset: Int) {
         precondition(bytes.count & 7 == 0, "\(bytes.count) bytes are not a number of whole words")
         for index in stride(from: 0, to: bytes.count, by: 8) {

@@ -80,7 +80,8 @@ public struct UnixStream: ~Copyable, Sendable {
         return .wouldBlock
     }
 
-    /// After `wouldBlock` an unknown part was sent, so the stream cannot be used any longer.
+    /// Sends all bytes, unless the deadline passes first. After `wouldBlock` an unknown part was
+    /// sent, so the stream cannot be used any longer.
     public func send(_ bytes: [UInt8], until deadline: Instant?) -> Sent {
         var done = 0
         while done < bytes.count {
@@ -94,7 +95,8 @@ public struct UnixStream: ~Copyable, Sendable {
         return .bytes(done)
     }
 
-    /// An error counts as ready: the next call on the stream returns it.
+    /// Waits until the stream is ready, or the deadline has passed. An error counts as ready: the
+    /// next call on the stream returns it.
     private func isReady(for interest: Interest, until deadline: Instant?) -> Bool {
         clinux_poll_one(owned.number, interest.rawValue, Self.timeout(until: deadline)) != 0
     }

@@ -20,7 +20,7 @@ public struct WakeEvent: ~Copyable, Sendable {
         _ = clinux_event_add(owned.number)
     }
 
-    /// Look for work only after this, or a signal may be lost.
+    /// Resets the event. Check for work only afterwards, because a wake-up could otherwise be lost.
     public func clear() {
         _ = clinux_event_take(owned.number)
     }

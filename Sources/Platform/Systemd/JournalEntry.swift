@@ -12,7 +12,8 @@ public struct JournalEntry: Hashable, Sendable {
 
     public static let socketPath = "/run/systemd/journal/socket"
 
-    /// A name has capital letters, digits and underscores, and starts with a letter.
+    /// Adds a field. Its name has capital letters, digits and underscores, and starts with a
+    /// letter.
     public mutating func add(_ name: String, _ value: String) {
         bytes += name.utf8
         if value.utf8.contains(UInt8(ascii: "\n")) {

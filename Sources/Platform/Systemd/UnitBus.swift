@@ -219,7 +219,7 @@ package enum UnitEvent: Equatable, Sendable {
         return reply.readDictionary(keys: properties)
     }
 
-    /// Asks for a property of a unit without waiting. Returns the number of the question.
+    /// Requests a property of a unit without waiting. Returns the number that identifies the reply.
     package func ask(_ property: String, of unit: UnitName) throws(BusError) -> UInt64 {
         let message = try request("Get", [.text("\(Self.service).Unit"), .text(property)], unit)
         var question: UInt64 = 0

@@ -19,7 +19,8 @@ struct CachedReplica: ~Copyable {
         return replica.step(input, at: now)
     }
 
-    /// `now` must not go back between two calls.
+    /// The replica's answer, from the cache while that is valid. `now` must not go back between two
+    /// calls.
     mutating func answer(at now: Instant) -> Answer {
         if let cached, cached.standing == .unsure || now < cached.validUntil { return cached }
         let answer = replica.answer(at: now)

@@ -38,7 +38,7 @@ public struct HostState: Sendable {
 
     public var name: String { record.node.name }
 
-    /// The newest decree; nil before this host has founded a cluster or heard of one.
+    /// The newest decree; nil before this host has created a cluster or heard of one.
     public var cluster: ClusterState? { record.decided?.state }
 
     /// The entry of this identity. An earlier identity with the same name does not count.
@@ -54,7 +54,7 @@ public struct HostState: Sendable {
 
     public var isOnlyVoter: Bool { record.isWholeCluster }
 
-    /// The hosts with which this one is about to found a cluster; nil if it is not.
+    /// The hosts with which this one is about to create a cluster; nil if it is not.
     public var founders: InitialList? {
         if cluster == nil, case .bootstrap(let list) = record.origin { list } else { nil }
     }

@@ -48,7 +48,8 @@ public enum WantedCluster {
 public enum OutlivedSurvivors {
     public static let file = "outlived"
 
-    /// A survivor keeps its key, so the file does not count after this host has followed it.
+    /// Reads the survivors, unless the file is from another cluster. A survivor keeps its key, so
+    /// the file does not count after this host has followed it.
     public static func read(in directory: borrowing Directory, for decree: Decree?) -> [NodeID] {
         guard let decree, let bytes = try? directory.contents(file, limit: 1 << 16),
             bytes.starts(with: decree.cluster.bytes)

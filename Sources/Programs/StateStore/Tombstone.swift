@@ -42,7 +42,7 @@ public struct Tombstone: Hashable, Sendable {
         try directory.replace(Self.name, with: bytes, mode: 0o600, durable: true)
     }
 
-    /// The text, and what to do.
+    /// Tells the operator why this host no longer takes part, and how to make it join again.
     public func message(at path: String) -> String {
         guard let survivor else {
             return

@@ -9,7 +9,7 @@ final class BusUnitQueries: UnitStateQueries {
     private var bus: UnitBus?
     private var unanswered = 0
 
-    /// Questions to a service manager that hangs must not pile up.
+    /// Limits the pending requests, which would otherwise pile up while systemd hangs.
     private static let unansweredMax = 64
 
     var descriptor: Int32? { bus?.descriptor }

@@ -4,7 +4,7 @@ import ElectTypes
 
 @testable import JobRules
 
-// Short ways to write the values that the companion fills in field by field.
+// Short ways to write the values that electd-switch fills in field by field.
 
 extension UnitFacts {
     init(

@@ -5,7 +5,7 @@ import Testing
 
 @testable import JobRules
 
-/// Readiness by the companion's reports, the leader's tolerance, and hand-overs without a companion.
+/// Readiness by electd-switch's reports, the leader's tolerance, and hand-overs without that service.
 @Suite struct SwitchLivenessTests {
     @Test("a host with units needs a report every four seconds", arguments: [false, true])
     func reports(leads: Bool) {

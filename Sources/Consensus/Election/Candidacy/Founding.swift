@@ -99,7 +99,7 @@ struct Founding: Hashable, Sendable {
 }
 
 extension Replica {
-    /// Whether this host may help to found a cluster (R20, who may found).
+    /// Whether this host may help to create a cluster (R20, who may found).
     var isFounder: Bool { founding.list != nil }
 
     /// This host, and the hosts on the initial list that have sent it a Hello since it started.

@@ -326,7 +326,7 @@ extension Replica {
     // - a voter during a pause, because the next leader may have missed the decree that names it;
     // - a candidate that too few voters have answered, because otherwise the hosts would consider
     //   each other silent, or look for a founder at its old address;
-    // - a host that wants to join, but met its contact before the cluster was founded;
+    // - a host that wants to join, but met its contact before the cluster was created;
     // - a leader that has stepped down, to find out whether other candidates still answer;
     // - a removed voter that may not stop yet (R22, leaving).
 

@@ -36,7 +36,8 @@ struct InventoryExchange: Hashable, Sendable {
 }
 
 extension Replica {
-    /// One list of all other hosts together. A name may appear more than once.
+    /// The items that all other hosts have reported on this topic. A name may appear more than
+    /// once.
     public func heardItems(of topic: Inventory.Topic) -> [Inventory.Item] {
         peers.indices.flatMap { peers[$0].inventory.lists[topic] }
     }

@@ -49,7 +49,7 @@ struct HeartbeatHistory: Hashable, Sendable {
         downCount < 2 ? .zero : backoff.delay(doublings: downCount - 2)
     }
 
-    /// A clean stop shows that the host is not flapping.
+    /// Resets the history after a clean stop, which shows that the host is not flapping.
     mutating func stopped() {
         begin()
         downCount = 0

@@ -15,7 +15,8 @@ struct CopyDetector: Hashable, Sendable {
     /// The run of the peer that reported `writeNumber`. Nil if the number came from another host,
     /// or if it is not certain which run sent it.
     private(set) var writeRun: UInt64?
-    /// When the session began in which the Hello of the peer's current run arrived.
+    /// Identifies, by its start time, the session that carried the Hello of the peer's current run.
+    /// Only messages of that session are known to come from that run.
     private var helloSessionStart = Instant.zero
     /// The peer's current run. `runSince` is when it became the current one, and `replacedRuns` are
     /// the runs before it (R23b, copies and old images).

@@ -2,10 +2,10 @@
 
 public import Paxos
 
-/// How this host's identity was created, which decides whether it may help to found a cluster
+/// How this host's identity was created, which decides whether it may help to create a cluster
 /// (R20, who may found).
 public enum Origin: Hashable, Sendable {
-    /// An operator prepared it to found a cluster with exactly these hosts.
+    /// An operator prepared it to create a cluster with exactly these hosts.
     case bootstrap(InitialList)
     /// The host can only join, and never promises slot 1. Either the daemon created the identity by
     /// itself, or the host has learned a decree.

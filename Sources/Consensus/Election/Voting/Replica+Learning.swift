@@ -29,7 +29,7 @@ extension Replica {
         // A host that never was a member learns a decree only to know which hosts to ask. But a
         // founder that has promised may have been a member by decrees that it missed, unless this
         // is the first decree. If its name has another key there, it lost its disk while the
-        // cluster was founded, and asks for the place of its old identity.
+        // cluster was created, and asks for the place of its old identity.
         let isExpected =
             isMember(me)
             || (isFounder && voter.promised > .zero && decree.slot > 1

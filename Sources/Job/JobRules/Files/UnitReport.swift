@@ -30,7 +30,7 @@ package struct UnitReport: Equatable, Sendable {
         case masked
         /// One of the unit's own conditions has prevented its start.
         case skipped
-        /// The same for a unit that only a running daemon wants.
+        /// A condition has prevented the start of a unit that only a running daemon wants.
         case skippedHelper
         case stoppedByHand
         /// The unit is down because an administrator has stopped the named dependency.

@@ -22,13 +22,14 @@ package struct Readiness {
         /// The connection whose closing ends the report; nil if it expires at `until` instead.
         var connection: UInt64?
         var until = Instant.never
-        /// Nil means ready.
+        /// Why the check fails; nil if it passes.
         var failure: String?
         /// Whether the report has expired, and `until` has been extended because this host
         /// leads.
         var isLate = false
 
-        /// The name of a check contains `=`, and only an administrator may report under it.
+        /// Whether this report comes from a connected program, and not from a health check. The
+        /// names of checks contain `=`, and only an administrator may use them.
         var isOfConnectedProgram: Bool {
             connection != nil && !name.utf8.contains(UInt8(ascii: "="))
         }

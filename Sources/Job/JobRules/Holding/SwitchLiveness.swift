@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// A host with leader units is ready only while electd-switch (the companion) reports to the daemon,
+// A host with leader units is ready only while electd-switch reports to the daemon,
 // which it does once a second:
 //
 //      last report ──── 4 s ────▶ missing ──── MoveAfter=, if the gate is open ────▶ not ready

@@ -154,7 +154,8 @@ package struct UnitSet {
         return group
     }
 
-    /// Almost every service depends on these, and only a shutdown stops them.
+    /// Whether this is a basic unit that almost every service depends on, and that only a shutdown
+    /// stops.
     private static func isAlwaysThere(_ unit: UnitName) -> Bool {
         unit.kind == .slice || VitalUnits.targets.contains(unit)
             || [Instance(name: unit.instance).gateTarget, "-.mount"].contains(unit)

@@ -145,7 +145,7 @@ private final class HistoryFile: Sendable {
 
     private static let name = "history"
     private static let mode: UInt32 = 0o600
-    /// Several times the largest size of the file.
+    /// The most bytes that are read, which is several times what electd ever writes to the file.
     private static let limit = 8 << 20
 
     init(_ directory: consuming Directory) { self.directory = directory }
@@ -274,7 +274,7 @@ extension Cause {
     }
 }
 
-/// As electctl writes it: `5min`.
+/// Formats a duration as electctl does, such as `5min`.
 private func timeSpan(_ milliseconds: some BinaryInteger) -> String {
     Span.milliseconds(milliseconds).timeSpan
 }

@@ -31,7 +31,8 @@ extension ControlServer {
         send(reply.reply(), to: connection)
     }
 
-    /// Without this warning, a forgotten `Program=` would only show when a failover does not happen.
+    /// Warns once about a program that `Program=` does not list. Otherwise the mistake would only
+    /// show when a failover does not happen.
     private func warnOfUnlisted(_ name: String) {
         guard unlistedPrograms.count < Self.unlistedLimit, unlistedPrograms.insert(name).inserted
         else { return }

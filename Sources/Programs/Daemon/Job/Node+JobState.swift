@@ -2,7 +2,7 @@
 
 // The state of the job has one source:
 //
-//      companion's report, holds ──▶ JobState(facts) ──▶ replica ── heartbeat ──▶ other hosts
+//      the unit report and holds ──▶ JobState(facts) ──▶ replica ── heartbeat ──▶ other hosts
 //                                                           ▼                         ▼
 //                                        Status.job: socket, files, metrics, page, electctl
 
@@ -75,7 +75,7 @@ extension Node {
 extension JobState {
     fileprivate var isNews: Bool { kind != .none && (kind != .unknown || !unit.isEmpty) }
 
-    /// As it continues "the job did not run, after …".
+    /// Describes how an outage began, to complete the message "the job did not run, after …".
     fileprivate func beginning(on host: String) -> String {
         let subject = unit.isEmpty || kind == .starting || kind == .stopping ? "it" : unit
         let event =

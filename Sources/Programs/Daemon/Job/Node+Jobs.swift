@@ -23,7 +23,7 @@ extension Node {
         Timer("the job") { [unowned self] in earlier(jobs.deadline, switchReader.deadline) }
     }
 
-    /// Most turns only answer a question of a local program, and leave nothing to do here.
+    /// Most iterations of the event loop only answer a local request, and leave nothing to do here.
     func stepJobControlIfDue(at now: Instant) {
         guard jobsDueAt <= now else { return }
         stepJobControl()

@@ -34,10 +34,10 @@ struct SwitchFileReader: ~Copyable {
         isWatched || (files.units == .none && !files.hasJob) ? .seconds(1) : .milliseconds(100)
     }
 
-    /// When a turn should read the files again.
+    /// When the event loop should read the files again.
     var pollAt: Instant { readAt.map { $0 + pollInterval } ?? .zero }
 
-    /// When the loop must wake up for that. Heartbeats usually wake it earlier.
+    /// When the event loop must wake up to poll the files. Heartbeats usually wake it earlier.
     var deadline: Instant? { files.units == .none ? nil : pollAt + pollInterval / 2 }
 
     mutating func recordChange() { hasChanged = true }
@@ -96,7 +96,8 @@ struct SwitchFileReader: ~Copyable {
         )
     }
 
-    /// A file that cannot be read, for example for lack of descriptors, counts as empty.
+    /// The contents of a file; nil if it does not exist. A file that cannot be read, for example
+    /// for lack of descriptors, counts as empty.
     private func text(of file: SwitchFile) -> String? {
         guard has(file) else { return nil }
         let bytes = try? File.contents(path(of: file), limit: 1 << 20)
@@ -109,7 +110,8 @@ struct SwitchFileReader: ~Copyable {
         return time.seconds &* 1_000_000_000 &+ time.nanoseconds
     }
 
-    /// If the directory cannot be searched, units may be running, so a hand-over must wait for them.
+    /// Whether the file exists. If the directory cannot be searched, `units` is assumed to exist,
+    /// because units may be running and a hand-over must wait for them.
     private func has(_ file: SwitchFile) -> Bool {
         let error = FileSystem.lookupError(path(of: file))
         return error == nil || (error == .permissionDenied && file == .units)

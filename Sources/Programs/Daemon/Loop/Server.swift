@@ -85,7 +85,8 @@ final class Server {
         }
     }
 
-    /// There is no timer for this, because heartbeats wake the loop often enough.
+    /// Logs the file watcher's warnings, and starts its next check if that is due. There is no
+    /// timer for this, because heartbeats wake the loop often enough.
     private func checkFiles(at now: Instant) {
         for warning in files.takeWarnings() { node.warn(warning) }
         if let job = files.poll(at: now) { node.writer.submit(.fileCheck, job) }

@@ -96,7 +96,7 @@ struct StoredKeys: Equatable {
         replaced.contains(SHA256Digest.checksum(key.bytes))
     }
 
-    /// All members have the newest key.
+    /// Drops the old keys once all members have the newest one, and remembers their checksums.
     mutating func replaceOldKeys() {
         let old = ring.keys.dropFirst().map { SHA256Digest.checksum($0.bytes) }
         replaced = Array((old + replaced).prefix(Self.replacedMax))
@@ -127,7 +127,8 @@ struct KeyChange {
     struct Other {
         let id: NodeID
         let isUp: Bool
-        /// The keys that its handshakes have shown; nil before the first one.
+        /// Which cluster keys this member has, according to its handshakes; nil before the first
+        /// handshake.
         let keys: PeerKeyStatus?
         /// Whether it answers the leader, and this host has had no reason to connect to it.
         var isReachableByLeader = false

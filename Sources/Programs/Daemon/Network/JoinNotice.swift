@@ -13,7 +13,7 @@ struct JoinNotice {
     init() {}
 
     /// - Parameters:
-    ///   - isWaiting: this host has no decree, and was not prepared to found a cluster.
+    ///   - isWaiting: this host has no decree, and was not prepared to create a cluster.
     ///   - hasPeers: a host with the same key has answered.
     mutating func due(
         isWaiting: Bool,

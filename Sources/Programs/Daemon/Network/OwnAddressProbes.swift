@@ -17,7 +17,7 @@ struct OwnAddressProbes {
 
     init() {}
 
-    /// An address that this host does not have is left out.
+    /// Prepares a probe for each of these addresses that belongs to this host.
     mutating func begin(_ addresses: [(text: String, address: SocketAddress)]) {
         var random = SystemRandomNumberGenerator()
         targets = addresses.filter(\.address.isOfThisHost).map { text, address in

@@ -9,7 +9,7 @@ internal import Linux
 internal import Paxos
 internal import Session
 
-/// A mistake that keeps this host from founding or joining a cluster.
+/// A mistake that keeps this host from creating or joining a cluster.
 struct Obstacle: Equatable {
     enum Kind: Equatable {
         case sameName(String)
@@ -70,7 +70,8 @@ struct SetupMistakes {
         return isNew ? "\(found.message); \(found.remedy)" : nil
     }
 
-    /// A handshake at `source` was answered with this host's own key.
+    /// Returns a warning, once for each address, when a handshake was answered with this host's own
+    /// key.
     mutating func handleOwnKey(_ source: SocketAddress) -> String? {
         guard !ownAddresses.contains(source) else { return nil }
         ownAddresses = ownAddresses.suffix(15) + [source]
@@ -121,7 +122,8 @@ extension Node {
         }
     }
 
-    /// A host that has lost its disk finds its former identity at its own address.
+    /// Whether this host itself listens at the address. A host that has lost its disk finds its
+    /// former identity at its own address.
     private func listens(at address: SocketAddress) -> Bool {
         if network.listening.contains("\(address)") { return true }
         let everywhere = ["0.0.0.0:\(address.port)", "[::]:\(address.port)"]

@@ -213,7 +213,8 @@ struct LeasePage: ~Copyable {
         mapping.store32(odd &+ 1, at: LeasePageLayout.sequenceOffset, .release)
     }
 
-    /// After a crash during a write the sequence is already odd.
+    /// Makes the sequence number odd, which tells readers that a write is in progress. After a
+    /// crash during a write, it is odd already.
     private func beginWriting() -> UInt32 {
         let odd = mapping.load32(at: LeasePageLayout.sequenceOffset, .relaxed) | 1
         mapping.store32(odd, at: LeasePageLayout.sequenceOffset, .relaxed)

@@ -454,7 +454,7 @@ struct Histogram {
         1_000_000, 2_500_000, 5_000_000, 10_000_000,
     ].map(Span.microseconds)
 
-    /// Longer durations count as this one, so that the sum cannot overflow.
+    /// Durations are capped at this value, so that their sum cannot overflow.
     static let longest = Span.seconds(3_600)
 
     private(set) var counts = [UInt64](repeating: 0, count: bounds.count + 1)

@@ -96,7 +96,7 @@ struct Publisher: ~Copyable {
         return (try? directory.replace(name, with: bytes, mode: 0o644, durable: false)) != nil
     }
 
-    /// An answer that has expired must be withdrawn before anything else.
+    /// Whether the published answer has expired, and so must be withdrawn before anything else.
     func isOver(at now: Instant) -> Bool {
         published.standing != .unsure && published.validUntil <= now
     }
@@ -229,7 +229,8 @@ struct StatusFile {
         written = new
     }
 
-    /// Each write starts a hook, so the same text is not written again, even after a restart.
+    /// Writes the list of members. Each write starts a hook, so the same text is not written again,
+    /// even after a restart.
     private mutating func write(
         members new: [UInt8],
         in directory: borrowing Directory

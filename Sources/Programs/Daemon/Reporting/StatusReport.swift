@@ -232,7 +232,7 @@ extension HistoryEntry {
 }
 
 extension Cause {
-    /// As in `expired (the lease of the previous leader expired)`.
+    /// The cause with its explanation, as in `expired (the lease of the previous leader expired)`.
     fileprivate func explained(askedBy: String, reason: String?) -> String {
         if let reason { return self == .transfer ? "\(self) (\(reason))" : reason }
         guard !askedBy.isEmpty else { return "\(self) (\(sentence))" }

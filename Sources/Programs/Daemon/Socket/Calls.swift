@@ -113,7 +113,7 @@ extension ControlServer {
         }
     }
 
-    /// A call without a timeout, or with 0, waits forever.
+    /// The deadline of a call; nil if its timeout is missing or 0, which means to wait forever.
     func timeLimit(_ milliseconds: UInt64?, from now: Instant) -> Instant? {
         milliseconds.flatMap { $0 > 0 ? now + .milliseconds($0) : nil }
     }

@@ -56,7 +56,7 @@ enum Prerequisite: Equatable {
         credential.map { (try? isKey($0)) ?? true } ?? false
     }
 
-    /// A file that is being copied may be shorter than a key.
+    /// Whether the file is long enough to contain a key. One that is still being copied may not be.
     private static func isKey(_ path: String) throws(SystemError) -> Bool {
         do throws(SystemError) {
             let file = try File.open(path)
@@ -67,7 +67,8 @@ enum Prerequisite: Equatable {
         }
     }
 
-    /// A host with such a file was a member. The others find it at its address.
+    /// This file shows that the host was a member, so the other members will contact it at its
+    /// address.
     private static let lostIdentity = StateFile.firstLostIdentity
 
     private static func lacks(_ names: [String], in path: String) -> Bool {

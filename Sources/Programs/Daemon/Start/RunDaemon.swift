@@ -77,7 +77,7 @@ public func runDaemon(_ options: Options, in environment: RunEnvironment) -> Int
     }
 }
 
-/// One run. When this returns, the lock and the sockets are closed.
+/// Runs the daemon until it ends. When this returns, the lock and the sockets are closed.
 private func run(
     _ startup: Startup,
     _ settings: RunSettings

@@ -43,14 +43,16 @@ extension Configuration {
         if let path = options.runtimeDirectory { runtimeDirectory = path }
     }
 
-    /// A start does not require this, because a host with a broken check must still vote.
+    /// Throws if the user for the health checks is missing. A start does not require this, because
+    /// a host with a broken check must still vote.
     func requireUser() throws(StartupError) {
         if let problem = userProblem(exists: Launch.hasUser) {
             throw .configuration(problem.description)
         }
     }
 
-    /// These are only warnings: an address can appear later, or belong to a router with NAT.
+    /// A warning for each configured address that no interface has. That is not an error, because
+    /// an address can appear later, or belong to a router with NAT.
     var absentAddresses: [String] {
         [(ConfigurationKey.listen, listen), (.address, addresses)].flatMap { key, endpoints in
             endpoints.filter { InterfaceAddress.isAbsent($0.host) }.compactMap { endpoint in

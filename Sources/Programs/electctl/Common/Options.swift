@@ -27,7 +27,8 @@ struct SocketOption: ParsableArguments {
     }
 }
 
-/// Repeats a question once. A daemon that restarts closes its connections, but its socket stays open.
+/// Retries a request once. A daemon that restarts closes its connections, but its socket stays
+/// open.
 func acrossRestart<Reply>(_ ask: () throws(ClientError) -> Reply) throws(ClientError) -> Reply {
     do throws(ClientError) { return try ask() } catch .disconnected { return try ask() }
 }
@@ -43,7 +44,7 @@ struct ConfigurationOption: ParsableArguments {
     )
     var config: String?
 
-    /// Nil for the default file.
+    /// The path that `--config` names; nil for the default file.
     func path() throws(Failure) -> String? {
         if config == nil { try Configuration.refuseDefault(beside: Electd.socket) }
         return config
@@ -213,7 +214,8 @@ extension Electd {
     }
 }
 
-/// For callers that can do without the status, and must not hang together with the daemon.
+/// Requests the status with a short timeout, for callers that can do without it and must not hang
+/// together with the daemon.
 func quickStatus(at socket: String) throws(ClientError) -> Status {
     var electd = try Electd(socket: socket)
     electd.timeout = .milliseconds(500)

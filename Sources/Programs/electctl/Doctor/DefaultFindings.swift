@@ -55,7 +55,7 @@ enum DefaultFinding: Finding, CaseIterable {
         }
     }
 
-    /// Those of them that are in force in a running cluster.
+    /// The findings about the file's settings that are also in force in the running cluster.
     static func all(in file: Configuration, of status: Status) -> [DefaultFinding] {
         guard let agreed = status.settings?.values else { return [] }
         return all(in: file).filter { finding in

@@ -132,7 +132,7 @@ private struct Words {
 
     mutating func next() -> String? { rest.popFirst() }
 
-    /// A value, or all values in braces or between commas; nil for everything else.
+    /// Parses one value, or a set of values in braces or between commas; nil for anything else.
     mutating func set() -> [String]? {
         guard var word = next(), word != "!=", !word.hasPrefix("@") else { return nil }
         var values: [String] = []

@@ -118,7 +118,7 @@ struct ClockSnapshot {
 /// adjtimex(2) does not show all of that. `CLOCK_MONOTONIC_RAW` counts the same hardware, and no
 /// program can slew it.
 enum ClockRate {
-    /// In parts per billion. The measurement takes 250 ms.
+    /// Measures the error of the clock's rate in parts per billion, which takes 250 ms.
     static func measured() -> Int64 {
         let before = readings()
         sleep(for: .milliseconds(250))

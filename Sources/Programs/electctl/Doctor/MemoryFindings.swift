@@ -45,8 +45,10 @@ struct MemorySnapshot {
         )
     }
 
-    /// - Parameter isMainUnit: whether the daemon is that of electd.service. Nothing shows to which
-    ///   daemon a guard belongs, so all count for that one.
+    /// Finds out whether the daemon and the guards on this host have locked their memory.
+    ///
+    /// - Parameter isMainUnit: whether the daemon runs as electd.service. Only then are the guards
+    ///   included, because a guard process does not show which daemon it belongs to.
     static func here(daemon: Int32?, isMainUnit: Bool) -> MemorySnapshot {
         var named = daemon.map { [("electd", $0)] } ?? []
         if isMainUnit {

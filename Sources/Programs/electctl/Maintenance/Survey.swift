@@ -106,7 +106,8 @@ struct Survey {
         probes.first { $0.name == member.name && $0.answered }
     }
 
-    /// A member that cannot store the newest decree cannot vote on the next one.
+    /// Whether the member is reachable and has the newest decree, without which it cannot vote on
+    /// the next one.
     private func answers(_ member: Member) -> Bool {
         guard let probe = probe(of: member) else { return false }
         return member.reachable && probe.missingDecree == nil

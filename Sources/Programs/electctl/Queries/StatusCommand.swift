@@ -88,7 +88,8 @@ extension Status {
         return (newest.message + (newest.time < since ? " (at \(newest.time))" : "")).printable
     }
 
-    /// During an outage, a reader would mistake the previous one for the present one.
+    /// The line about the last outage. It is left out while there is a problem, because a reader
+    /// would mistake it for the present outage.
     private func outage(_ diagnosis: Diagnosis, at now: UInt64) -> [String] {
         guard diagnosis.mainProblem == nil, let last = lastOutage else { return [] }
         return ["Outage   \(last.ended) (\(brief(now, minus: last.endedBoottime))): \(last.text)"]

@@ -9,7 +9,7 @@ import Linux
 /// blocked: a signal that is pending there went to the group.
 struct GroupSignals {
     private var sleeper = Self.startSleeper()
-    /// Bit 0 is signal 1.
+    /// The pending signals as a bit mask, in which bit 0 is signal 1.
     private var pending: UInt64 = 0
 
     /// Returns whether the group got this signal, which electctl has just received.

@@ -21,7 +21,8 @@ struct HostSetup: ~Copyable {
     var additions: [(key: ConfigurationKey, value: String)] = []
     /// Whether the files of a failed `join` contradict this command, and must be set aside first.
     private(set) var isOutdated = false
-    /// Whether such a contradiction is noted instead of refused.
+    /// Whether files that contradict this command only set `isOutdated`, instead of causing an
+    /// error.
     private let mayStartOver: Bool
     /// Locked, so that two runs at once do not write two keys.
     private let lock: Directory?
@@ -200,7 +201,7 @@ struct HostSetup: ~Copyable {
     }
 
     /// The addresses of the interfaces on which electd will listen, except loopback, link-local and
-    /// the floating addresses of another cluster.
+    /// the virtual IPs of another cluster.
     func localAddresses(where fits: (InterfaceAddress) -> Bool) -> [Endpoint] {
         let listen = configuration.listen
         return ((try? InterfaceAddress.all()) ?? []).filter(fits).compactMap { found in

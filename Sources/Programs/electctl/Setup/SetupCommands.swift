@@ -133,7 +133,8 @@ struct CreateCommand: ParsableCommand {
         }
     }
 
-    /// A reinstalled host has no file that shows its cluster, but the members still send to it.
+    /// Refuses to go on if members of a cluster still send packets to this host. After a
+    /// reinstallation, nothing else shows that the host belongs to a cluster.
     private func refuseIfCalled(at own: [Endpoint], _ configuration: Configuration) throws(Failure)
     {
         let wildcards = own.flatMap { ["0.0.0.0:\($0.port)", "[::]:\($0.port)"] }

@@ -42,7 +42,7 @@ struct SetupFiles {
         mainFile = path ?? Configuration.defaultPath
     }
 
-    /// For the additions of these commands, if the main file belongs to a person or a playbook.
+    /// The drop-in that the setup commands write if a person or a playbook maintains the main file.
     var dropIn: String { "\(mainFile).d/setup.conf" }
 
     private var statePath: String { configuration.stateDirectory }

@@ -21,7 +21,7 @@ struct Token: Equatable {
     var addresses: [Endpoint]
     /// As in the key file, which also has the previous key after `key rotate`.
     var keys: [ClusterKey]
-    /// Nil before the cluster is founded, and from release 0.2.0.
+    /// Nil before the cluster is created, and from release 0.2.0.
     var clusterID: ClusterID?
     /// Shows whether the token is from before a recovery.
     var generation: UInt32 = 0

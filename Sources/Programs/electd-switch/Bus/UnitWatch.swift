@@ -18,7 +18,8 @@ struct UnitWatch: ~Copyable {
 
     private var tracker: UnitTracker
     private var bus: UnitBus?
-    /// It doubles after each failure, so that an overloaded systemd eventually gets enough time.
+    /// The timeout for calls to systemd. It doubles after each failure, so that an overloaded
+    /// systemd eventually gets enough time.
     private var callTimeout = Self.shortestTimeout
     /// Feeds the watchdog between the calls of a slow turn.
     private let notifier = Notifier()

@@ -101,7 +101,7 @@ extension World {
             let isOver = setup.set.leader.units.allSatisfy { !machine[$0].runs }
             require(isOver, host, "the list goes before its units")
             let isPromoted = machine.files.markers[JobSetup.promotion]?.isFinishedStart == true
-            // A failed demotion cannot abort a stop of the companion.
+            // A failed demotion cannot abort a stop of electd-switch.
             let isPlanned =
                 machine.seen.hold == .letGo && machine.seen.lease != nil && !machine.seen.isEnding
             let isSameEpoch =
@@ -141,7 +141,7 @@ extension Marker {
 }
 
 extension World {
-    /// Called when the companion starts a unit.
+    /// Called when electd-switch starts a unit.
     func stopIsRespected(_ host: Int, against unit: UnitName) {
         let machine = hosts[host].machine
         guard machine.isStoppedByHand, [Side.leader.target, JobSetup.service].contains(unit) else {

@@ -4,7 +4,7 @@ import Election
 import JobRules
 
 extension World {
-    /// systemd kills a companion or a guard that stalls for longer.
+    /// systemd kills electd-switch or a guard that stalls for longer.
     private static let watchdog = 2 * second
 
     mutating func strikeJob(_ fault: Fault, on host: Int) {
@@ -64,7 +64,7 @@ extension World {
         }
     }
 
-    /// The assumption of "at most once": the guard works, or the companion and systemd do.
+    /// The assumption of "at most once": the guard works, or electd-switch and systemd do.
     func mayFail(_ part: Part, on host: Int) -> Bool {
         let machine = hosts[host].machine
         func works(_ part: Part) -> Bool {

@@ -6,7 +6,7 @@ import ElectTypes
 import JobRules
 
 extension World {
-    /// `systemctl stop`, when the job runs and the companion has seen that.
+    /// `systemctl stop`, when the job runs and electd-switch has seen that.
     mutating func stopByHand(on host: Int) {
         let machine = hosts[host].machine
         let units = [Side.leader.target, JobSetup.service]

@@ -43,7 +43,7 @@ extension World {
         return installation.withoutAddress.contains(host) ? setup.setWithoutAddress : setup.set
     }
 
-    /// Installs or removes the job while the companion does not act for a leader.
+    /// Installs or removes the job while electd-switch does not act for a leader.
     mutating func toggleInstallation(on host: Int) {
         let machine = hosts[host].machine
         guard machine.files.listed == nil, machine.pendingSwitchActions.isEmpty else { return }

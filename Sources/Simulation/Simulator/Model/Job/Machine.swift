@@ -69,13 +69,13 @@ final class Machine {
     /// The virtual IP of a holder that was killed, which stays until it expires.
     var abandonedAddress: (epoch: UInt64, until: Instant)?
 
-    // The companion and the guard, with the actions that a stall has held back.
+    // electd-switch and the guard, with the actions that a stall has held back.
     var supervisor: Supervisor?
     var failures = UnitFailures(moveAfter: .zero)
     var obstacles = StartObstacles()
     var stopTracker = StopTracker()
     var systemdWatch = SystemdWatch()
-    /// The companion's last report to the daemon, and when it is repeated.
+    /// electd-switch's last report to the daemon, and when it is repeated.
     var report: (failures: [String?], due: Instant) = ([], .zero)
     var seen = Observation()
     var pendingSwitchActions: [Supervisor.Action] = []

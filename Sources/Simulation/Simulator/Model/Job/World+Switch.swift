@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The shells of `Supervisor` and `GuardRules`: the companion and the guard.
+// The shells of `Supervisor` and `GuardRules`: electd-switch and the guard.
 
 import Election
 import JobRules
