@@ -89,6 +89,7 @@ def independent_job():
         lines = fleet.job_lines(leader)
         everywhere("systemctl enable --now web")
         expect(not any(m.is_active("web") for m in fleet.machines), "the unit of an unknown instance runs")
+        prints(leader, "electctl doctor", "this host has no instance web")
         token = ""
         for machine, command in zip(fleet.machines, re.findall(r"(?m)^h\d# (.*)", session), strict=True):
             token += machine.run("sh", "-c", command, given=token, check=True).stdout

@@ -21,4 +21,14 @@ extension Instance {
                 || FileSystem.exists($0.socket)
         }
     }
+
+    /// The instances for which units are enabled, although this host is not in their cluster.
+    static var missing: [Instance] {
+        let prefix = "\(Instance.default.jobMark)@"
+        let marks = (try? FileSystem.entries(of: "/run/systemd/generator")) ?? []
+        let wanted = marks.filter { $0.hasPrefix(prefix) }.map {
+            Instance(name: String($0.dropFirst(prefix.count)))
+        }
+        return Set(wanted).subtracting(local).sorted()
+    }
 }

@@ -234,16 +234,18 @@ extension UnitReport {
     }
 }
 
-/// A stopped service of electd that the leader units depend on.
+/// A stopped or missing service of electd that the leader units depend on.
 enum UnitFinding: Finding, Equatable {
     case switchInactive(state: String)
     /// The guard does not run. Only the guard kills a unit in time if electd-switch hangs.
     case slowToStop(unit: String, timeout: String, stopGuard: Span)
+    case noInstance(Instance)
 
     var code: String {
         switch self {
         case .switchInactive: "unit-companion"
         case .slowToStop: "unit-slow-to-stop"
+        case .noInstance: "unit-no-instance"
         }
     }
 
@@ -256,6 +258,8 @@ enum UnitFinding: Finding, Equatable {
         case .slowToStop(let unit, let timeout, let stopGuard):
             "\(Instance.current.unit(.guard)) does not run, so \(unit) may still run when another host leads: it may "
                 + "take \(timeout) to stop, but the lease ends \(stopGuard.exactText) after that begins"
+        case .noInstance(let instance):
+            "the units of \(instance.target(.leader)) cannot start, because this host has no instance \(instance)"
         }
     }
 
@@ -263,6 +267,9 @@ enum UnitFinding: Finding, Equatable {
         switch self {
         case .switchInactive: "run 'systemctl enable --now electd-switch'"
         case .slowToStop: "run 'systemctl start electd-guard'"
+        case .noInstance(let instance):
+            "run 'electctl --instance \(instance) join', or disable the units that 'systemctl "
+                + "list-dependencies \(instance.target(.leader))' shows and correct their WantedBy="
         }
     }
 }
@@ -275,9 +282,10 @@ struct UnitSnapshot {
     /// `Id=` and `TimeoutStopUSec=` of units without a guard, as systemctl(1) prints them.
     var unguarded = ""
     var stopGuard: Span
+    var missingInstances: [Instance] = []
 
     func examined() -> Examination {
-        var findings: [UnitFinding] = []
+        var findings = missingInstances.map(UnitFinding.noInstance)
         if switchState != "active", !units.isEmpty {
             findings.append(.switchInactive(state: switchState))
         }
@@ -310,6 +318,8 @@ struct UnitSnapshot {
             switchState: switchState,
             stopGuard: stopGuard
         )
+        // These belong to no cluster, so only the first one reports them.
+        if Instance.current == Instance.local.first { snapshot.missingInstances = Instance.missing }
         if switchState == "active", !units.isEmpty,
             show("ActiveState", of: Instance.current.unit(.guard))?.first != "active"
         {
