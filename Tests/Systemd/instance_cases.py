@@ -234,7 +234,9 @@ def commands_select_instances():
             expect("drained" not in electctl(first, "--instance api members"), f"{words} has drained another cluster")
             electctl(first, "undrain")
 
-        everywhere("systemctl stop electd", [first])
+        everywhere("systemctl stop electd@api", [first])
+        expect("electctl: api: " in electctl(first, "wait-ready --timeout 3s", code=124), "half a host counts as back")
+        everywhere("systemctl start electd@api; electctl wait-ready --timeout 30s; systemctl stop electd", [first])
         expect("is drained" in electctl(first, "drain", code=69), "an error ends the work")
         everywhere("systemctl start electd; electctl --all wait-ready; electctl --all undrain", [first])
         prints(first, "cd /etc/electd@api; electctl doctor --config electd.conf", "/etc/electd@api/cluster.key")

@@ -21,6 +21,7 @@ extension Selection {
         let drainsHost = (command as? DrainCommand).map { $0.name == nil } ?? false
         let coversHost =
             wantsAll || drainsHost || command is DoctorCommand || command is OkToStopCommand
+            || command is WaitReadyCommand
         guard instance == nil, !isJSON, coversHost || command is StatusCommand,
             case let local = Instance.local, case let names = local.compactMap(\.name),
             !names.isEmpty
