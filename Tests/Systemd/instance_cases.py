@@ -108,6 +108,29 @@ def independent_job():
 
 
 @pytest.mark.case
+def addresses_of_two_clusters():
+    """neither a working nor a failed virtual IP of the default cluster draws in that of an instance"""
+    with instances(), contextlib.ExitStack() as stack:
+        stack.callback(everywhere, "systemctl stop 'electd-address@*'")
+        host = fleet.agreed()
+        create()
+        everywhere(f"systemctl add-wants electd-leader@web.target {ADDRESS_UNIT}")
+        everywhere("systemctl enable electd-address@10.88.0.100-24")
+        move("web", host)
+        there_alone(host, address=ADDRESS)
+        before = invocations(host, ADDRESS_UNIT)
+        # No interface is in this network, so the unit fails, and systemd keeps it loaded.
+        host.run("systemctl", "start", "electd-address@10.99.0.1-24")
+        other = fleet.others(host)[0]
+        move("default", other)
+        there_alone(other, address="10.88.0.100")
+        everywhere("systemctl daemon-reload", [host])
+        said = host.run("electctl", "doctor").stdout
+        expect("== web ==" in said and "two clusters" not in said, said)
+        expect(host.is_active(ADDRESS_UNIT) and invocations(host, ADDRESS_UNIT) == before, "the address was stopped")
+
+
+@pytest.mark.case
 def unit_of_two_clusters():
     """both chains are reported while the clusters still share a leader, but a plain dependency can be shared"""
     needs = "[Unit]\nRequires=shared.service network-online.target\n" + SLEEPS

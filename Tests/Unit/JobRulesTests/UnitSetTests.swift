@@ -24,6 +24,29 @@ struct UnitSetTests {
         )
     }
 
+    @Test("two clusters keep their own virtual IPs", arguments: [nil, "web"] as [String?])
+    func addressesOfTwoClusters(name: String?) {
+        let web = Instance(name: "web").target(.leader)
+        let first: UnitName = "electd-address@10.0.0.1-24.service"
+        let second: UnitName = "electd-address@10.0.0.2-24.service"
+        var systemd = [target: UnitFacts(needs: [first]), web: UnitFacts(needs: [second])]
+        for (unit, owner) in [(first, target), (first.template, target), (second, web)] {
+            systemd[unit] = UnitFacts(dependsOn: [owner])
+            systemd[unit]?.dropIns = ["zz-electd-leader.conf"]
+        }
+        systemd[second]?.dropIns.append("zz-electd-leader@web.conf")
+
+        // As electd-switch does, read only the definitions that the set asks for.
+        var facts = systemd.filter { $0.key == second }
+        var set = UnitSet(facts, of: Instance(name: name))
+        while !set.unread.isEmpty {
+            for unit in set.unread { facts[unit] = systemd[unit] ?? UnitFacts() }
+            set = UnitSet(facts, of: set.instance)
+        }
+        #expect(set.leader.units == [name == nil ? first : second])
+        #expect(set.conflicts.isEmpty)
+    }
+
     @Test("a service must require a mount and follow it, or precede it, perhaps through another")
     func mountOrder() {
         let mount: [UnitName] = ["a.mount"]

@@ -91,8 +91,10 @@ package struct UnitSet {
         let reached = Side.allCases.flatMap { side in
             let group = self[side]
             // Read the templates too, because if one belongs to the group, a single gate drop-in
-            // covers all its instances.
-            let templates = group.units.filter { lacksGate($0, side) }.map(\.template)
+            // covers all its instances. Wait until the gate is known to be missing, however, since
+            // a template also brings in the instances that the generator gave to another cluster.
+            let ungated = group.units.filter { facts[$0] != nil && lacksGate($0, side) }
+            let templates = ungated.map(\.template)
             return Array(group.observed) + group.parents.keys + templates
                 + group.units.flatMap { self[$0].needs }.filter(\.isService)
                 + group.units.flatMap { self[$0].triggeredBy }
