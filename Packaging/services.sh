@@ -38,6 +38,8 @@ removing)
     ;;
 instances)
     for directory in /etc/electd@*; do
+        # A backup such as /etc/electd@web.bak has no state.
+        [ -d "/var/lib/${directory#/etc/}" ] || continue
         [ ! -e "$directory/cluster.key" ] || echo "${directory#/etc/}.service"
     done
     ;;

@@ -236,6 +236,7 @@ def commands_select_instances():
         first = fleet.machines[0]
         expect("instance" not in electctl(first, "status"), "a user with one cluster meets the word")
         token = create("api")
+        everywhere("cp -a /etc/electd@api /etc/electd@api.bak", [first])
         for words, code, text in (
             ("--instance apj leave", 69, "has no instance apj"),
             ("--instance apj is-leader", 69, "has no instance apj"),
@@ -292,7 +293,9 @@ def witness_of_two_clusters():
         expect(witness.run("pgrep", "elect").returncode == 1, "a service has outlasted its package")
         fleet.install(witness)
         expect(witness.is_active("electd@web") and witness.is_active("electd@lab"), "an instance has not returned")
-        everywhere("dpkg -P electd", [witness])
+        everywhere("cp -a /etc/electd@web /etc/electd@web.bak", [witness])
+        expect("bak" not in witness.run("/usr/lib/electd/services.sh", "instances").stdout, "a backup would be enabled")
+        everywhere("dpkg -P electd && test -s /etc/electd@web.bak/cluster.key && rm -r /etc/electd@web.bak", [witness])
         left = witness.run("find", "/etc", "/run", "/var/lib", "-name", "*electd*@*").stdout
         expect(not left, f"the purge leaves {left}")
 

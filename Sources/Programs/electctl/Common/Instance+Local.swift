@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Config
 import ElectTypes
 import Linux
 
@@ -9,10 +10,17 @@ extension Instance {
             && !FileSystem.exists(runtimeDirectory)
     }
 
+    /// Whether the directory is only a backup, such as `/etc/electd@web.bak`.
+    private var isCopy: Bool {
+        name != nil && !FileSystem.exists(stateDirectory) && !FileSystem.exists(socket)
+            && (try? Configuration(readingFrom: configurationFile))?.clusterName != name
+    }
+
     /// The clusters that this host is in, whether or not their daemons run.
     static var local: [Instance] {
         let names = (try? FileSystem.entries(of: "/etc")) ?? []
         return Set(names.map { Instance(owning: "/etc/\($0)/electd.conf") }).sorted().filter {
+            if $0.isCopy { return false }
             guard FileSystem.exists($0.configurationFile) else {
                 return FileSystem.exists($0.socket)
             }
