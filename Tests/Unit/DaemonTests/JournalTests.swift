@@ -193,7 +193,9 @@ struct ServiceManagerTests {
     @Test("a fault is explained after the fields")
     func fault() {
         let line = status {
-            $0.diagnosis = Diagnosis(Problem(.noQuorum, "a", caveat: "b", remedy: "c"))
+            $0.diagnosis = Diagnosis(
+                Problem(.noQuorum, isFault: true, "a", caveat: "b", remedy: "c")
+            )
         }
         #expect(line.hasSuffix("quorum=ok: a; b; c"))
     }
