@@ -104,7 +104,7 @@ extension World {
 
     private mutating func perform(_ action: Supervisor.Action, on host: Int) {
         let machine = hosts[host].machine
-        trace.record(now, host, .switchAction, 0, "companion: \(action)")
+        trace.record(now, host, .switchAction, 0, "companion: \(action.traceText)")
         if now < machine.fullUntil, action.needsSpace {
             return end(.companion, on: host, for: Self.second / 5)
         }
@@ -256,5 +256,13 @@ extension Supervisor.Action {
             true
         default: false
         }
+    }
+}
+
+extension Supervisor.Action {
+    /// The notes are sorted, so that two runs of a seed print the same trace.
+    fileprivate var traceText: String {
+        guard case .note(let notes) = self else { return "\(self)" }
+        return "note(\(notes.map { "\($0): \($1)" }.sorted().joined(separator: ", ")))"
     }
 }
