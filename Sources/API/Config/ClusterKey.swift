@@ -20,9 +20,9 @@ extension ClusterKey {
         self = try Self.all(path: path, credentialsDirectory: credentialsDirectory)[0]
     }
 
-    /// Reads the keys from the credential `cluster.key` if systemd has passed one
-    /// (`$CREDENTIALS_DIRECTORY`), and from `path` otherwise: the cluster key, and the one before
-    /// it, which a host needs that joins while the key is changed.
+    /// Reads the current cluster key, followed by the previous key if the file has it. A host needs
+    /// both to join during a key rotation. The keys come from the credential `cluster.key` if
+    /// systemd has passed it (`$CREDENTIALS_DIRECTORY`), and from `path` otherwise.
     public static func all(
         path: String,
         credentialsDirectory: String?
@@ -31,8 +31,8 @@ extension ClusterKey {
         var result = Result { () throws(KeyFileError) in try all(in: file, checksMode: true) }
         if let credentialsDirectory {
             let credential = credentialPath(in: credentialsDirectory)
-            // systemd protects credentials with an ACL, which stat(2) shows as a mode that the
-            // group can read.
+            // Do not check the mode of a credential. systemd protects it with an ACL, which stat(2)
+            // shows as if the group could read the file.
             let passed = Result { () throws(KeyFileError) in
                 try all(in: credential, checksMode: false)
             }
@@ -127,8 +127,8 @@ private enum KeyFileError: Error {
 
 func base64(_ bytes: [UInt8]) -> String { Data(bytes).base64EncodedString() }
 
-/// Returns nil unless the text is exactly what `base64` writes. Foundation alone would accept some
-/// damaged keys, such as one with stray bits in its last letter.
+/// Decodes base64 strictly: returns nil unless the text is exactly what `base64` writes. Foundation
+/// alone would accept some damaged keys, such as one with stray bits in its last letter.
 func bytes(base64 text: some Collection<UInt8>) -> [UInt8]? {
     guard let data = Data(base64Encoded: Data(text)), data.base64EncodedData().elementsEqual(text)
     else { return nil }

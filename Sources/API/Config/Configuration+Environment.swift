@@ -3,7 +3,8 @@
 import Linux
 
 extension ConfigurationKey {
-    /// A shorter prefix would collide with what jobs are given, such as `ELECTD_CLUSTER`.
+    /// The prefix of the environment variables that configure electd. `ELECTD_` alone would collide
+    /// with the variables that electd passes to jobs, such as `ELECTD_CLUSTER`.
     static let variablePrefix = "ELECTD_CONF_"
 
     /// The environment variable that sets this key: `ELECTD_CONF_NODE_HOLDLIMIT`.

@@ -30,42 +30,44 @@ public struct Configuration: Hashable, Sendable {
     public var clusterKeyPath: String
     public var join: [Endpoint] = []
     public var nodeName = ""
-    /// Addresses of this host, never names.
+    /// The local IP addresses and ports to listen on. DNS names are not allowed here.
     public var listen: [Endpoint] = Configuration.defaultListen
-    /// One for each network; empty if the file has none.
+    /// The addresses at which other members reach this host, one for each network; empty if the
+    /// file has no `Address=`.
     public var addresses: [Endpoint] = []
     public var role = Role.voter
-    /// 0 to 1000; 0 never leads.
+    /// How much this host is preferred as the leader, from 0 to 1000. With 0, it never leads.
     public var priority = 100
     /// In the order of the file, each key once.
     public var labels: [Label] = []
     /// 20 ms to 60 s.
     public var lease = Span.milliseconds(500)
-    /// From 1 ms to a third of the lease. Default: a fifth.
+    /// The interval between heartbeats, from 1 ms to a third of the lease; by default a fifth.
     public var heartbeat = Span.milliseconds(100)
     public var admission = Admission.open
     public var autoReplace = true
     /// 1 to 31.
     public var maxVoters: UInt8 = 7
-    /// At most a day; zero means never.
+    /// The delay before a host with a higher priority takes over. At most a day; zero means never.
     public var preemptAfter = Span.zero
     /// At most a minute. It has no effect if it is no longer than the lease.
     public var restartGrace = Span.seconds(3)
-    /// At most an hour.
+    /// How long a hand-over waits for the job to stop. At most an hour.
     public var holdLimit = defaultHoldLimit
-    /// Longer than systemd's default `TimeoutStopSec=` of 90 s after the wait for a promotion, so a
-    /// unit that hangs is killed before the hand-over is aborted.
+    /// The default covers the wait for a promotion plus systemd's default `TimeoutStopSec=` of 90
+    /// s, so that systemd kills a hanging unit before the hand-over is aborted.
     public static let defaultHoldLimit = Span.seconds(120)
     public var ready = ReadySettings()
     /// An absolute path.
     public var stateDirectory: String
     /// An absolute path.
     public var runtimeDirectory: String
-    /// Nil means a third of what is left of the lease when it is published.
+    /// How long before the lease expires the units are asked to stop. Nil means a third of the time
+    /// that the lease had left when it was published.
     public var stopGuard: Span?
     /// The services that are killed if a demotion fails or is late.
     public var fence: [String] = []
-    /// At most a day; zero means never.
+    /// How long units may keep failing before the job moves. At most a day; zero means never.
     public var moveAfter = Span.zero
     /// The line that last set each key. Keys that no file sets are missing.
     public internal(set) var places: [ConfigurationKey: ConfigurationLocation] = [:]

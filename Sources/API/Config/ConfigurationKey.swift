@@ -41,7 +41,8 @@ public enum ConfigurationKey: String, CaseIterable, Hashable, Sendable, CustomSt
     /// `Node.Name`
     public var description: String { rawValue }
 
-    /// The key, the sockets and the directories of a host are fixed when electd starts.
+    /// Whether a change of this setting needs a restart. electd sets up the cluster key, the
+    /// sockets and the directories only when it starts.
     public var needsRestart: Bool {
         switch self {
         case .readyUnit, .readyLink, .readyCommand, .readyProgram, .readyInterval, .readyFailures,

@@ -26,7 +26,7 @@ struct ConfigurationReader {
         reader.configuration.clusterName = clusterName ?? ""
         for file in files { reader.read(file) }
         reader.finish(main: main, hostName: hostName)
-        // At boot, such an instance could take the port of the default cluster.
+        // Without `Listen=`, a named instance could take the default cluster's port at boot.
         if instance != .default, !reader.isListenGiven, clusterName == nil {
             reader.report(
                 ConfigurationLocation(file: main, line: 0),
@@ -78,7 +78,7 @@ struct ConfigurationReader {
     private mutating func set(_ key: ConfigurationKey, _ text: String) throws(OperatorValueError) {
         let defaults = Configuration(of: configuration.instance)
         let isReset = text.isEmpty
-        // The parts of lists and labels have their own quotes.
+        // Lists and labels are unquoted later, because each of their parts may have its own quotes.
         let value = key.isList || key == .label ? text : try unquoted(text[...])
         switch key {
         case .clusterName: configuration.clusterName = isReset ? "" : try OperatorValue.name(value)
@@ -182,7 +182,8 @@ struct ConfigurationReader {
         try OperatorValue.span(value, .zero ... .seconds(60))
     }
 
-    /// The path of a Unix socket has at most 107 bytes, including the name of the socket.
+    /// Parses `Runtime=`. The directory must leave room for the socket's file name, because the
+    /// whole path of a Unix socket has at most 107 bytes.
     private func runtimePath(_ value: String) throws(OperatorValueError) -> String {
         let longest = 90
         if value.utf8.count <= longest { return try OperatorValue.path(value) }
@@ -191,7 +192,8 @@ struct ConfigurationReader {
         )
     }
 
-    /// Quotes enclose the whole label or its value, as in `Environment=` of systemd.
+    /// Parses `Label=`; nil removes all labels. Quotes may enclose the whole label or only its
+    /// value.
     private mutating func setLabel(_ text: String?) throws(OperatorValueError) {
         guard let text else { return configuration.labels = [] }
         let plain: String
@@ -263,6 +265,8 @@ struct ConfigurationReader {
 /// Drop-ins are the files `*.conf` in the directory `electd.conf.d`. With them, the main file can
 /// stay as a package has installed it.
 extension Configuration {
+    /// Reads the main file, then its drop-ins, and then the environment variables.
+    ///
     /// - Parameters:
     ///   - variables: the last drop-in. With any of them, the default file need not exist.
     ///   - clusterName: the default for a host that is being set up, whose file need not exist.

@@ -34,7 +34,7 @@ struct ConfigurationText {
                 report(place, "this line is not UTF-8 text: save the file as UTF-8")
                 continue
             }
-            // Text that was copied from a web page has no-break spaces.
+            // Replace no-break spaces, which often come with text that was copied from a web page.
             let text = trimmed(
                 String(line.map { $0 == "\u{A0}" || $0 == "\u{202F}" ? " " : $0 })[...]
             )
@@ -120,8 +120,8 @@ private func lines(_ text: [UInt8]) -> [ArraySlice<UInt8>] {
 
 /// Removes the quotes around the whole text. Throws if a comment follows the value.
 ///
-/// - Parameter isBehindBlank: whether white space precedes the text, so that it may begin with a
-///   comment.
+/// - Parameter followsWhitespace: whether white space precedes the text, so that it may begin with
+///   a comment.
 func unquoted(
     _ text: Substring,
     followsWhitespace: Bool = true
@@ -155,7 +155,8 @@ func items(of value: String) throws(OperatorValueError) -> [String] {
     }
 }
 
-/// Names and addresses contain no white space, so quotes can enclose several of them.
+/// Splits a list of names or addresses. They never contain white space or commas, so unlike
+/// `items(of:)`, this also splits inside quotes.
 func words(of value: String) throws(OperatorValueError) -> [String] {
     try items(of: value).flatMap { $0.split(whereSeparator: isSeparator).map { String($0) } }
 }

@@ -54,14 +54,14 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
         port == other.port && kind == other.kind && spelling == other.spelling
     }
 
-    /// Whether one host cannot listen on both.
+    /// Whether the endpoints conflict, so that a host cannot listen on both at once.
     public func overlaps(_ other: Endpoint) -> Bool {
         isSame(as: other)
             || kind == other.kind && port == other.port
                 && (isWildcard || other.isWildcard)
     }
 
-    /// Equal for all spellings of one host.
+    /// The host in a normalised form, so that different spellings of it compare as equal.
     private var spelling: String {
         switch kind {
         case .ipv4: return host
@@ -159,7 +159,8 @@ private func isIPv4(_ text: Substring) -> Bool {
 
 private func isIPv6(_ text: Substring) -> Bool {
     let parts = text.split(separator: "%", maxSplits: 1, omittingEmptySubsequences: false)
-    // The C library would stop at a NUL, and does not see the zone.
+    // Check the characters and the zone here, because inet_pton(3) stops at a NUL, and is not given
+    // the zone.
     guard AddressText.isPlain(text), parts.dropFirst().allSatisfy(isZone) else { return false }
     return NumericHost.ipv6Bytes(parts[0]) != nil
 }

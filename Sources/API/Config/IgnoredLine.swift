@@ -70,7 +70,8 @@ extension Configuration {
         }
     }
 
-    /// The entry may have more labels than the file.
+    /// Returns the `Label=` lines that differ from the agreed labels. It is no mistake if the
+    /// cluster has further labels for this member.
     private func ignoredLabels(of name: String, agreed: (String) -> String?) -> [IgnoredLine] {
         labels.filter { agreed($0.key) != $0.value }.map { label in
             let text = "\(label.key)=\(label.value)"

@@ -18,8 +18,9 @@ extension Instance {
         }
     }
 
-    /// The instance whose paths are the defaults of a configuration file. The place of the file
-    /// decides, so that `--config` cannot pair it with the state of another cluster.
+    /// Finds the instance to which a configuration file belongs, and which supplies its default
+    /// paths. The file's directory decides, so that `--config` cannot combine the file with the
+    /// state of another cluster.
     package init(reading file: String) {
         self.init(owning: file)
         if name == nil { self = Instance(owning: SymbolicLink.resolve(file)) }

@@ -27,7 +27,7 @@ public enum OperatorValue {
         return endpoints
     }
 
-    /// Addresses that others can reach, each once.
+    /// Parses the addresses at which others reach a host. Rejects wildcards, and drops duplicates.
     public static func reachable(_ text: String) throws(OperatorValueError) -> [Endpoint] {
         var reachable: [Endpoint] = []
         for endpoint in try endpoints(text) {
@@ -62,7 +62,8 @@ public enum OperatorValue {
         throw OperatorValueError("\(text.quoted) is not a \(kind): write \(known)")
     }
 
-    /// Yes or no, in the words of systemd.syntax(7). Templates write `True`, and systemd reads it.
+    /// Parses a boolean as in systemd.syntax(7). Case is ignored, because template engines often
+    /// write `True`.
     public static func boolean(_ text: String) throws(OperatorValueError) -> Bool {
         switch text.lowercased() {
         case "1", "yes", "true", "on": return true

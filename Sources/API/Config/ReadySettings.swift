@@ -38,7 +38,7 @@ extension ReadySettings {
 }
 
 extension Configuration {
-    /// The mistake, if commands of `[Ready]` must run as a user that does not exist.
+    /// Returns a problem if the commands of `[Ready]` are to run as a user that does not exist.
     package func userProblem(exists: (String) -> Bool) -> ConfigurationProblem? {
         guard let user = ready.user, let place = places[.readyUser],
             !ready.values(of: .command).isEmpty, !exists(user)
