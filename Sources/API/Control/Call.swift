@@ -41,7 +41,7 @@ public struct Call: Hashable, Sendable {
 
 /// The capacity of the control socket.
 package enum SocketLimit {
-    /// Each connection costs a descriptor and 3 KiB.
+    /// The maximum number of connected clients. Each costs a file descriptor and 3 KiB.
     package static let connections = 4096
     /// How many file descriptors the daemon needs: for its connections, for 512 addresses of
     /// members, and for its own files.

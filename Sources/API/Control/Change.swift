@@ -84,8 +84,8 @@ public struct ClusterSettings: Hashable, Sendable {
         get { values[.maxVoters].map { UInt8(clamping: $0) } }
         set { values[.maxVoters] = newValue.map { UInt32($0) } }
     }
-    /// A member is down after this silence, in milliseconds; 0 means 2 s or 4 leases, whichever is
-    /// longer.
+    /// How long a member may fail to answer before it is declared down, in milliseconds; 0 means 2
+    /// s or 4 leases, whichever is longer.
     public var downAfter: UInt32? {
         get { values[.downAfter] }
         set { values[.downAfter] = newValue }

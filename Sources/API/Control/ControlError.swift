@@ -69,8 +69,8 @@ public enum ControlError: Error, Hashable, Sendable {
 }
 
 extension ControlError {
-    /// Ends the message of every error after which a change may still take effect. It names the
-    /// leader, because the history of this host lacks the decrees that it has missed.
+    /// The advice that ends each error message after which a change may still take effect. It sends
+    /// the operator to the leader, because this host may have missed the decree.
     package static let unknownOutcome =
         "the change may or may not have been made; to find out, run 'electctl history' on the leader"
 }

@@ -7,7 +7,7 @@ import ElectTypes
 public struct JSONWriter {
     public private(set) var bytes: [UInt8] = []
     private var needsComma = false
-    /// The digits of each changing time, for `MovingText`.
+    /// The byte ranges of the timestamps that `MovingText` can later replace in place.
     private(set) var moments: [Range<Int>] = []
 
     /// Makes a writer with room for `capacity` bytes.

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The reply of KeepHold, a hold for programs that read neither the lease page nor its clock.
+/// The reply of KeepHold, with which a program holds the leadership without reading the lease page
+/// or `CLOCK_BOOTTIME`.
 ///
-/// Both times count from the moment at which the program sent the call. So they are right on any
-/// monotonic clock, however late the reply is read.
+/// Both durations count from the moment at which the program sent the call. They are therefore
+/// right on any monotonic clock, however late the reply is read.
 package struct KeepHoldReply: Hashable, Sendable, Decodable, JSONWritable {
     /// The method is not a case of `Method`, for the same reason as `SetReady`.
     package static let method = "io.electd.KeepHold"

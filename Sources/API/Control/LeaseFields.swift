@@ -2,10 +2,11 @@
 
 package import ElectTypes
 
-/// The layout of the lease page, see docs/lease-page.adoc. All fields are little endian.
+/// The layout of the lease page, the memory-mapped file in which the daemon publishes its lease;
+/// see docs/lease-page.adoc. All fields are little endian.
 ///
-/// The sequence protects whole 64-bit words at multiples of 8, and the answer of 32 bits, so each
-/// can be loaded atomically.
+/// A sequence lock protects the 32-bit answer and the 64-bit words from `wordsOffset`. All of them
+/// are aligned, so that each can be loaded atomically.
 public enum LeasePageLayout {
     public static let size = 4096
     /// `ELECTLP1` as a little-endian word.
@@ -36,20 +37,23 @@ public enum LeasePageLayout {
     public static let timeNamespaceOffset = 208
     /// The nanoseconds that the daemon's time namespace adds to `CLOCK_BOOTTIME`, 8 bytes, signed.
     public static let clockShiftOffset = 216
-    /// The inode again if the shift is valid, 8 bytes. Release 0.1.0 writes neither field.
+    /// A copy of the namespace's inode, 8 bytes, which marks the clock shift as valid. Release
+    /// 0.1.0 writes neither the shift nor this copy.
     public static let shiftNamespaceOffset = 224
     /// When the daemon last ended for a planned restart, on `CLOCK_BOOTTIME`, 8 bytes.
     package static let restartedAtOffset = 232
-    /// The latest end that a reply of KeepHold has allowed, 8 bytes. Only the daemon reads it.
+    /// Until when replies to KeepHold have allowed programs to work, 8 bytes. Only the daemon reads
+    /// it.
     package static let promisedUntilOffset = 240
-    /// Until when a page that this one has replaced may say `leader`, 8 bytes. Only the daemon reads it.
+    /// Until when an earlier, deleted lease page may still say `leader` to the programs that have
+    /// it mapped, 8 bytes. Only the daemon reads it.
     package static let lostPageEndOffset = 248
     /// The two fields of an `AddressNote`, 8 bytes each. Only the daemon reads them.
     package static let addressEndOffset = 256
     package static let addressDigestOffset = 264
 
     public static let nameLength = 64
-    /// The first protected word. The answer is before it.
+    /// Where the 64-bit words that the sequence lock protects begin, just after the answer.
     public static let wordsOffset = bootIDOffset
     public static let wordCount = (shiftNamespaceOffset + 8 - wordsOffset) / 8
 }
@@ -66,7 +70,7 @@ public enum LeaseAnswer: UInt32, CaseIterable, Hashable, Sendable {
     case closed = 3
 }
 
-/// The protected fields of the lease page.
+/// The fields of the lease page that its sequence lock protects.
 public struct LeaseFields: Hashable, Sendable {
     /// Whether this host leads.
     public var answer: LeaseAnswer
@@ -119,7 +123,7 @@ public struct LeaseFields: Hashable, Sendable {
 }
 
 extension LeaseFields {
-    /// The protected words, in a little-endian machine's order.
+    /// The fields as the 64-bit words that a little-endian machine stores in the lease page.
     public var words: [UInt64] {
         wordsOf(bootID) + [epoch, decree, validUntil, writtenAt] + wordsOf(padded(leader))
             + wordsOf(padded(selfName)) + wordsOf(clusterID) + clockWords
@@ -192,7 +196,8 @@ package struct LeaseClock: Sendable {
         self.init(namespace: namespace, shift: owner == namespace ? Int64(bitPattern: shift) : nil)
     }
 
-    /// Whether both show the same time. A container may have its own namespace with the host's time.
+    /// Whether both clocks show the same time. Offsets are compared if they are known, because a
+    /// container may have its own time namespace with the same offset as the host.
     package func agrees(with other: LeaseClock) -> Bool {
         guard let shift, let otherShift = other.shift else { return namespace == other.namespace }
         return shift == otherShift

@@ -104,7 +104,7 @@ public struct MemberDetail: Hashable, Sendable, Decodable, JSONWritable {
         self.identity = identity
     }
 
-    /// Reads the flat object of the IDL.
+    /// Decodes the JSON object, in which the fields of `member` are at the top level.
     public init(from decoder: any Decoder) throws {
         let object = try decoder.container(keyedBy: CodingKeys.self)
         member = try Member(from: decoder)

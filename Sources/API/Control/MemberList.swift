@@ -2,7 +2,8 @@
 
 import ElectTypes
 
-/// The members without anything that changes at a heartbeat or with the leader.
+/// The member list for scripts. It omits everything that changes at a heartbeat or with the leader,
+/// so two lists differ only if a member has changed.
 package struct MemberList: Equatable, Sendable {
     package struct Entry: Equatable, Sendable {
         package let name: String
@@ -14,7 +15,8 @@ package struct MemberList: Equatable, Sendable {
     package let entries: [Entry]
 
     package init(_ status: Status) {
-        // Scripts of root pass these names to commands, and the daemon has fewer rights than root.
+        // Validate the names, because they come from the unprivileged daemon, and scripts that run
+        // as root pass them to commands.
         entries = status.members.filter { HostName.isValid($0.name.utf8) }.map { member in
             var words = [member.role.rawValue, "priority=\(member.priority)"]
             if member.drained { words.append("drained") }

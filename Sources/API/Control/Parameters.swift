@@ -22,7 +22,8 @@ private struct Parameters {
     /// The keys of an object in a reply.
     init(from decoder: any Decoder) throws { fields = try Object(from: decoder).fields }
 
-    /// Other names are errors: a misspelled `timeot_ms` must not mean "wait forever".
+    /// Parses the parameters, and rejects any that is not in `names`. Otherwise a misspelt
+    /// `timeot_ms` would mean "wait forever".
     init(_ message: Data, names: [String]) throws(ControlError) {
         let top: KeyedDecodingContainer<Key>
         do {
@@ -45,8 +46,9 @@ private struct Parameters {
         if let first = unknown?.min() { throw .invalidParameter(first) }
     }
 
-    /// Whether a key beside `parameters` was meant to be a parameter, or to contain them. Without
-    /// them, WaitLeader would succeed on any host. Other keys, such as `id`, are ignored.
+    /// Whether a top-level key was probably meant as a parameter, or as the object `parameters`.
+    /// Ignoring it is dangerous, because WaitLeader without parameters succeeds on any host.
+    /// Unrelated keys, such as `id`, are allowed.
     private func isMisplaced(_ key: Key, in top: KeyedDecodingContainer<Key>, _ names: [String])
         -> Bool
     {
@@ -55,7 +57,8 @@ private struct Parameters {
         guard !names.isEmpty, key.stringValue != "parameters" else { return false }
         let inner = (try? top.decode(Object.self, forKey: key).fields.allKeys) ?? []
         guard ["param", "arg"].contains(where: key.stringValue.lowercased().hasPrefix) else {
-            // Beside real parameters, an object such as `trace` may use their names.
+            // If the call has proper parameters, an unrelated object such as `trace` may contain
+            // keys with the same names.
             return fields?.allKeys.isEmpty ?? true
                 && inner.contains { isName($0) || $0.stringValue == "parameters" }
         }

@@ -5,9 +5,9 @@
 package struct SetReady: Hashable, Sendable {
     package static let method = "io.electd.SetReady"
 
-    /// Declares that the hold on the same connection ends by itself, so that its end is no outage.
-    /// It is not a parameter of Hold, because older daemons refuse unknown parameters, but ignore
-    /// unknown names.
+    /// Declares that the program on this connection is expected to finish, so that the end of its
+    /// hold is not an outage. It is sent through SetReady because older daemons ignore an unknown
+    /// name there, but would refuse a new parameter of Hold.
     package static let oneOffHold = SetReady(name: "Hold=one-off", isReady: true)
 
     package var name: String
@@ -38,9 +38,10 @@ package struct SetReady: Hashable, Sendable {
 
 /// The reply of SetReady.
 package struct SetReadyReply: Decodable, JSONWritable {
-    /// Whether the readiness of the host depends on that name.
+    /// Whether the host's readiness depends on the name under which the caller has reported.
     package var counts: Bool
-    /// For the names of checks: when electd last read its configuration, on CLOCK_BOOTTIME.
+    /// When electd last read its configuration, on `CLOCK_BOOTTIME`. Only replies to health checks
+    /// have it, so that the checker notices a reload.
     package var configuredAt: UInt64?
 
     private enum CodingKeys: String, CodingKey {

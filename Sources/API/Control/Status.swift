@@ -99,7 +99,7 @@ public struct Status: Hashable, Sendable, Decodable {
         self.text = text
     }
 
-    /// Reads the flat object of the IDL.
+    /// Decodes the JSON object, in which the fields of `answer` are at the top level.
     public init(from decoder: any Decoder) throws {
         let object = try decoder.container(keyedBy: CodingKeys.self)
         schema = try object.decode(Int.self, forKey: .schema)
@@ -201,8 +201,8 @@ extension Status: JSONWritable {
     }
 }
 
-/// A text in which only a few numbers change. The status files are rewritten several times a
-/// second, mostly with other times only.
+/// A text whose numbers can be replaced in place. This saves formatting the status files again,
+/// which are rewritten several times a second, usually with only new timestamps.
 public struct MovingText: Equatable, Sendable {
     public private(set) var bytes: [UInt8]
     private let places: [Range<Int>]
@@ -212,7 +212,8 @@ public struct MovingText: Equatable, Sendable {
         self.places = places
     }
 
-    /// Replaces the numbers. Returns false if one has another length; then a new text is needed.
+    /// Replaces the numbers in place. Returns false if a new number has more or fewer digits than
+    /// the old one; the caller must then format the whole text again.
     public mutating func move(to numbers: [UInt64]) -> Bool {
         guard numbers.count == places.count else { return false }
         for (number, place) in zip(numbers, places) {
@@ -240,7 +241,7 @@ extension Status {
         moved.answer.validUntil = other.answer.validUntil
         if membersUntil != nil { moved.membersUntil = other.membersUntil ?? .max }
         for index in members.indices where members[index].lastHeard != nil {
-            // A member that has a time in only one of them makes them different.
+            // If `other` has no time for this member, `.max` makes the comparison fail.
             moved.members[index].lastHeard = other.members[index].lastHeard ?? .max
         }
         return moved == other
@@ -255,8 +256,8 @@ extension Status {
     }
 }
 
-/// The contents of `status.env`, see electd-status(5). Labels are the only keys that may be
-/// missing, so a second read leaves no old value in a shell.
+/// The contents of `status.env`, see electd-status(5). Except for labels, variables are written
+/// even if they are empty, so that a script that sources the file again keeps no stale value.
 extension Status {
     public var environment: [UInt8] { movingEnvironment.bytes }
 
@@ -331,7 +332,8 @@ private func quote(_ value: String, _ bytes: inout [UInt8]) {
             bytes.append(UInt8(ascii: "\\"))
             bytes.append(byte)
         case 0..<0x20, 0x7F:
-            // The readers disagree on these characters. No name, address or label contains them.
+            // Replace control characters, because the programs that read this file parse them
+            // differently. No name, address or label contains them.
             bytes.append(UInt8(ascii: "?"))
         default: bytes.append(byte)
         }

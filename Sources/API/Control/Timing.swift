@@ -102,7 +102,7 @@ public struct TimingReply: Hashable, Sendable, Decodable, JSONWritable {
     public var drift: UInt64
     public var measured: [Measured]
     public var bounds: [Bound]
-    /// Nil from an older release.
+    /// The margins for the job; nil if the daemon is of an older release.
     public var job: JobTiming?
 
     public init(
@@ -162,11 +162,11 @@ public struct Way: Hashable, Sendable, Decodable, JSONWritable {
     }
 }
 
-/// An address of a member, and which probes of the host that was asked have arrived there.
+/// The result of probing one address of a member from the host that serves the call.
 public struct MeasuredAddress: Hashable, Sendable, Decodable, JSONWritable {
     public var address: String
     public var answers: Bool
-    /// Whether a probe as long as a fragment was answered.
+    /// Whether a full-size probe was answered. If only small ones are, the path's MTU is too small.
     public var answersFullSize: Bool
     /// Whether a datagram has come from this address since the daemon started.
     public var hasAnswered: Bool
@@ -208,9 +208,10 @@ public struct MeasuredHost: Hashable, Sendable, Decodable, JSONWritable {
     public var clockErrorPPM: Int?
     /// The members that replied to it.
     public var ways: [Way]
-    /// Nil for the host that was asked, and from an older release.
+    /// The probe results for each address of the member. Nil for the host that serves the call, and
+    /// if the daemon is of an older release.
     public var addresses: [MeasuredAddress]?
-    /// A decree that another member has had for a second, and this one lacks.
+    /// The slot of a decree that this member lacks, although another has had it for a second.
     public var missingDecree: UInt64?
 
     public init(
@@ -272,7 +273,7 @@ public struct MeasureReply: Hashable, Sendable, Decodable, JSONWritable {
     }
 }
 
-/// An address of the host that was asked, and whether its own datagram arrives there.
+/// An address of the local host, and whether the daemon receives a datagram that it sends there.
 public struct OwnAddress: Hashable, Sendable, Decodable, JSONWritable {
     public var address: String
     public var heard: Bool

@@ -22,8 +22,9 @@ package struct Diagnosis: Hashable, Sendable, Decodable, JSONWritable {
     /// The problem that `text` states in full; nil if the cluster is in service.
     package var mainProblem: Problem? { problems.first { $0.kind.impact == .service } }
 
-    /// The daemon's reason for having no leader. It cannot be derived from the other fields of the
-    /// status, so it is stored there, and becomes the main problem of every later diagnosis.
+    /// Makes a diagnosis from the daemon's reason for having no leader. That reason cannot be
+    /// derived from the other fields, so the status stores it, and later diagnoses of that status
+    /// use it as their main problem.
     package init(_ noLeader: Problem) {
         severity = noLeader.isFault ? .fault : .warning
         text = noLeader.text
@@ -71,7 +72,7 @@ extension Status {
         let difference =
             lacking.isEmpty ? "" : " (without \(lacking.listed), which only other hosts have)"
         if let job, job.kind == .running { return job.text + difference }
-        // Many clusters only answer who leads, so the lack of a job is no sign of trouble.
+        // Many clusters are used only to ask who leads, so having no job is not a problem.
         let areAllReachable = quorum.voters > 1 && quorum.reachable == quorum.voters
         let voters = areAllReachable ? ", and all \(quorum.voters) voters are reachable" : ""
         return "the leader is \(leader)\(difference)\(voters)"

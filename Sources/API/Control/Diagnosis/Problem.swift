@@ -41,7 +41,7 @@ package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
         case service
         /// The cluster works, but may not survive the next failure.
         case failover
-        /// It may be intended.
+        /// The situation is worth mentioning, but the operator may have intended it.
         case information
     }
 
@@ -51,7 +51,7 @@ package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
     package var message: String
     /// What this host cannot know, if a reader could otherwise draw a wrong conclusion.
     package var caveat: String?
-    /// The next step. It must be safe whichever way the caveat turns out.
+    /// What the operator should do next. It must be safe despite the uncertainty in `caveat`.
     package var remedy: String
     /// A dangerous step, always together with its condition and its risk.
     package var lastResort: String?

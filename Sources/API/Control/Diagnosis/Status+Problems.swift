@@ -6,11 +6,12 @@
 import ElectTypes
 
 extension Status {
-    /// For this long, a leader without the job may be due to an installation that goes host by host.
+    /// How long a leader may lack the job before that counts as a fault. Until then, the operator
+    /// may still be installing the job host by host.
     private static let installationTime = ElectTypes.Span.seconds(600)
 
-    /// Whether the member with this host's name is a former identity, as after a reinstallation. A
-    /// host always reaches itself.
+    /// Whether the cluster still lists a former identity of this host, as after a reinstallation. A
+    /// host always reaches itself, so an unreachable member with its name must be that identity.
     package var awaitsReadmission: Bool {
         members.contains { $0.name == selfName && !$0.reachable }
     }
@@ -101,7 +102,8 @@ extension Status {
         }
     }
 
-    /// A voter that answers again needs no repair, even before the leader has declared it up.
+    /// A problem for each unreachable voter. This checks `reachable` instead of `up`, because a
+    /// voter that answers again needs no repair, even before the leader has declared it up.
     private var downVoters: [Problem] {
         var waiting = members.filter { $0.up && $0.waitsFor != nil }
         let explained = inOtherCluster + [selfName]
