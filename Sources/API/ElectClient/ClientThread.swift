@@ -3,7 +3,7 @@
 import Linux
 import Synchronization
 
-/// The usual size on Linux, because these threads also run callbacks of the application.
+/// Client threads get Linux's usual stack size, because they also run the application's callbacks.
 private let stackBytes = 8 << 20
 
 /// Starts a thread for calls that block, which must stay off the threads of Swift concurrency.

@@ -14,7 +14,6 @@ struct Connection: ~Copyable {
     /// Readable when data has arrived or the connection has closed.
     var descriptor: FileDescriptor { stream.descriptor }
 
-    /// Connects to a socket.
     init(socket: String, deadline: Instant) throws(ClientError) {
         self.socket = socket
         do {
@@ -123,7 +122,7 @@ struct Subscription: ~Copyable {
     /// Readable when `next` has something to return; nil without a connection.
     var descriptor: FileDescriptor? { mutating get { connection?.descriptor } }
 
-    /// Leaves connecting to `next`, which waits for electd.
+    /// Prepares the call without connecting. `next` connects, and waits for electd to start.
     ///
     /// - Parameter preamble: Calls without a reply, which are sent first on each connection.
     init(_ request: Request, socket: String?, preamble: [UInt8] = []) {

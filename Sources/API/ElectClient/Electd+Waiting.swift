@@ -23,7 +23,8 @@ extension Electd {
         try Task.checkCancellation()
         let socket = socket ?? Electd.socket
         let end = deadline(after: timeout)
-        // An attempt that will be repeated yields nil, to find out whether the task still waits.
+        // The thread yields nil before each retry, which tells it whether this task is still
+        // waiting.
         let attempts = AsyncStream.makeStream(of: Result<LeaderReply, ClientError>?.self)
         defer { attempts.continuation.finish() }
         try startClientThread(for: socket) {

@@ -66,7 +66,7 @@ public struct Electd: ~Copyable {
     /// Returns the current leader, as this host knows it.
     public mutating func leader() throws(ClientError) -> LeaderReply {
         let message = try ask(Electd.getLeader, deadline(after: timeout))
-        // Between two heartbeats the reply is the same, byte for byte.
+        // Skip parsing if possible: between two heartbeats the reply is the same, byte for byte.
         if let lastLeader, message == lastMessage { return lastLeader }
         let reply: LeaderReply = try read(message)
         lastMessage = message
@@ -205,7 +205,8 @@ public struct Electd: ~Copyable {
         _ bytes: [UInt8],
         _ deadline: Instant
     ) throws(ClientError) -> [UInt8] {
-        // The connection is kept only after a reply.
+        // Take the connection, and put it back only after a reply. An error thus closes it, so that
+        // the next call cannot receive a late reply.
         var connection = try connected()
         try connection.send(bytes, deadline: deadline)
         guard let message = try next(from: &connection, deadline) else {

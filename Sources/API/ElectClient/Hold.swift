@@ -35,20 +35,22 @@ public enum HoldNotice: Hashable, Sendable {
 public struct Hold: ~Copyable {
     /// When a lease that is not renewed counts as lost.
     package enum Loss {
-        /// In time for the job to stop.
+        /// Before the lease expires, so that the job has time to stop.
         case early
-        /// At its end, for callers that time the end of their jobs by the lease page themselves.
+        /// When the lease expires. This is for callers that watch the lease page themselves to stop
+        /// their jobs in time.
         case atExpiry
     }
 
     private enum Phase {
         /// The program has no leadership, or none that the lease page can confirm.
         case waiting
-        /// The reply has the newest end that the page has shown.
+        /// The hold is granted. The reply's `validUntil` is kept up to date from the lease page.
         case held(HoldReply)
         /// electd has sent its last reply to the call.
         case answered
-        /// The page has caused `lost`, and the connection still protects the job that is stopping.
+        /// `lost` was returned because of the lease page. The connection stays open, so that a
+        /// hand-over waits while the job stops.
         case stopping
     }
 
@@ -57,7 +59,7 @@ public struct Hold: ~Copyable {
     private var readiness: ReadyReporter?
     private var phase = Phase.waiting
     private var page: LeasePageReader?
-    /// When electd wrote the lease that the page showed last.
+    /// When electd last renewed the lease, according to the lease page.
     private var renewedAt = Instant.zero
 
     /// The time between two reads of the page.
@@ -125,7 +127,8 @@ public struct Hold: ~Copyable {
                 words.endKeeping()
                 if apply(reply) { return notice }
                 if let held { return lose(held) }
-                // The reply was outdated. Without a delay, a wrong page would cause a busy loop.
+                // The lease page contradicts the reply, so ask again. The delay prevents a busy
+                // loop if the page stays wrong.
                 letGo()
                 sleep(for: .milliseconds(1))
             case .letGo(let reply):
@@ -152,7 +155,8 @@ public struct Hold: ~Copyable {
         loss == .early ? JobEnd(writtenAt: writtenAt, validUntil: validUntil).stopAt : validUntil
     }
 
-    /// Returns false if the page contradicts the reply, or an earlier epoch must be lost first.
+    /// Accepts a `held` reply. Returns false if the lease page contradicts it, or if the program
+    /// must first be told that it has lost an earlier epoch.
     private mutating func apply(_ reply: HoldReply) -> Bool {
         if let held, held.epoch != reply.epoch { return false }
         page = try? LeasePageReader(path: LeasePageReader.path(beside: words.socket))
@@ -170,7 +174,8 @@ public struct Hold: ~Copyable {
     /// lost, or so close to its end that the program must stop working.
     private mutating func renewed(_ reply: HoldReply) -> HoldReply? {
         var reply = reply
-        // If electd was stopped while it wrote, the previous end stays valid.
+        // The read fails if electd was suspended during a write. The previous expiry time then
+        // stays valid.
         if let fields = page?.read() {
             guard fields.answer == .leader, fields.epoch == reply.epoch else { return nil }
             reply.validUntil = fields.validUntil
@@ -187,7 +192,8 @@ public struct Hold: ~Copyable {
 
     /// Keeps the hold through a restart of electd until `end`, by when the job must have stopped.
     private mutating func protectJob(until end: Instant) {
-        // The other callers keep asking for notices while their jobs stop.
+        // Callers with `.atExpiry` keep calling `next` while their jobs stop, which reconnects for
+        // them.
         if loss == .early { words.keepOpen(until: end) }
     }
 

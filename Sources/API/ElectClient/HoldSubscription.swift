@@ -6,14 +6,14 @@ import SystemPackage
 
 /// The subscription of a `Hold`, which a thread can keep open while the program stops its job.
 ///
-/// The program asks for no notice in that time. Without the thread, a restart of electd would end
-/// the hold, and a hand-over could overtake the job.
+/// The program does not call `next` in that time, so nothing else would reconnect after a restart
+/// of electd, and a hand-over could proceed while the job is still running.
 struct HoldSubscription: ~Copyable {
     let socket: String
     private let shared: Shared
     private var keeper: Worker?
 
-    /// Well below the second that electd gives its holders to return.
+    /// How often the thread tries to reconnect. A restarted electd waits only one second for that.
     private static let pollInterval = Span.milliseconds(50)
 
     init(_ words: consuming sending Subscription) {
@@ -47,7 +47,7 @@ struct HoldSubscription: ~Copyable {
         }
     }
 
-    /// Leaves connecting to `next` again.
+    /// Stops the background thread, so that only `next` reconnects from now on.
     mutating func endKeeping() {
         shared.state.withLock { $0.keepUntil = .zero }
         keeper = nil
@@ -65,7 +65,8 @@ struct HoldSubscription: ~Copyable {
         var unread: [[UInt8]] = []
         var keepUntil = Instant.zero
 
-        /// Returns whether to continue.
+        /// Reconnects if necessary, and queues new messages. Returns false once `keepUntil` has
+        /// passed.
         mutating func keepOpen() -> Bool {
             guard .now() < keepUntil else { return false }
             while let message = try? words.next(until: .now()) { unread.append(message) }

@@ -37,12 +37,13 @@ public struct LeasePageReader: ~Copyable {
     private let bootID: (UInt64, UInt64)
     private let clock: LeaseClock
     private var page: SharedMapping
-    /// Whether the file is in memory. Such a page was written in this boot, even if a container
-    /// shows another boot id.
+    /// Whether the file is on tmpfs or ramfs. If so, it was written in this boot, even if a
+    /// container shows a different boot ID.
     private var isOfThisBoot: Bool
     private var openedAt: Instant
-    /// The last fields that `readForRunningJob` has read while no write was in progress.
-    /// With `?` it would get a default value, which the assignment to `self` in `init` rules out.
+    /// The last fields that `readForRunningJob` has read while no write was in progress. The type
+    /// is spelt `Optional`, because `?` implies a default value, which conflicts with the
+    /// assignment to `self` in `init`.
     private var lastComplete: Optional<LeaseFields>
 
     /// Opens and maps the page.
@@ -123,8 +124,8 @@ public struct LeasePageReader: ~Copyable {
         readConsistently(Self.fields)
     }
 
-    /// The page if this host leads, for a process that ends the job otherwise. It makes the checks of
-    /// `lease(guard:)` on the result of `readForRunningJob`.
+    /// Returns the fields if this host leads. It is meant for a process that stops the job on nil,
+    /// so it applies the checks of `lease(guard:)` to the more tolerant `readForRunningJob`.
     package mutating func leaseForRunningJob() -> LeaseFields? {
         guard let fields = readForRunningJob(), lease(in: LeaseSnapshot(fields), guard: 0) != nil
         else { return nil }
@@ -148,7 +149,8 @@ public struct LeasePageReader: ~Copyable {
         expected.decree = fields.decree
         expected.validUntil = fields.validUntil
         expected.writtenAt = fields.writtenAt
-        // A difference between two passes means that the daemon has just continued.
+        // If a second reading differs, the daemon has resumed its write, so a normal read can
+        // succeed.
         guard fields == Self.fields(of: page) else { return read() }
         return fields == expected ? fields : nil
     }
@@ -190,8 +192,8 @@ public struct LeasePageReader: ~Copyable {
         page = mapped
     }
 
-    /// The user electd can replace the page with a link to any file. Root therefore opens it through
-    /// its `Directory`, which follows no link if it belongs to another user.
+    /// Opens the lease page. The user `electd` could replace it with a symbolic link to any file,
+    /// so root opens it through `Directory`, which follows no links in another user's directory.
     private static func openFile(_ path: String) throws(SystemError) -> File {
         guard effectiveUser() == 0, path == self.path(beside: path) else {
             return try File.open(path)

@@ -12,7 +12,7 @@ package final class ReadyReporter {
     package private(set) var due = Instant.never
     /// Why the last reports had no effect.
     package private(set) var failure: ClientError?
-    /// When electd last read its configuration, by its replies to checks.
+    /// When electd last read its configuration, as its replies to health check reports show.
     package private(set) var configuredAt: UInt64?
     /// Called once with a warning if `Program=` does not list the program that reports here.
     package var warnIfUnlisted: ((String) -> Void)?
@@ -31,12 +31,14 @@ package final class ReadyReporter {
     }
 
     package func renew() {
-        // A program that fails within its first second needs the warning too.
+        // Read the replies without waiting for the next report, so that even a program that fails
+        // within a second gets the warning.
         if warnIfUnlisted != nil { readReplies() }
         state(lastReports)
     }
 
-    /// Makes the host unready, without any configuration, until the reason is nil.
+    /// Reports a failure in one of electd's own components. The host is then unready, even without
+    /// a `[Ready]` section, until this is called with nil.
     package func report(_ reason: String?, of part: String) {
         let request = SetReady(
             name: ReadySettings.ownPrefix + part,

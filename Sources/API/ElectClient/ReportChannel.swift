@@ -10,7 +10,8 @@ struct ReportChannel: ~Copyable {
 
     init(socket: String) { self.socket = socket }
 
-    /// Call this before `send`, because only a read shows that electd has closed the connection.
+    /// Returns the replies that have arrived. Call this before `send`, because only a read shows
+    /// that electd has closed the connection.
     mutating func takeReplies() -> [[UInt8]] {
         var replies: [[UInt8]] = []
         do throws(ClientError) {

@@ -48,8 +48,8 @@ extension Electd {
         let wakeup = try Wakeup(socket: options.socket)
         let runs = AsyncStream.makeStream(of: WorkRun<Success>.self)
         defer { runs.continuation.finish() }
-        // A task that the supervisor's thread created would lack the caller's priority and
-        // task-local values.
+        // Start the work from this task, so that it inherits the caller's priority and task-local
+        // values. A task that the supervisor's thread created would lack them.
         Task { for await run in runs.stream { run.start(work) } }
 
         return try await withTaskCancellationHandler {

@@ -17,7 +17,8 @@ struct LeadSupervisor<Success: Sendable>: ~Copyable {
     private var page: LeasePageReader?
     /// Whether the connection has closed since electd last granted the hold.
     private var wasDisconnected = false
-    /// The page's `restartedAt` at that grant.
+    /// The lease page's `restartedAt` when the hold was last granted. It tells a planned restart of
+    /// electd from a crash.
     private var lastRestart: UInt64?
     private var hasLoggedWait = false
 
@@ -51,7 +52,8 @@ struct LeadSupervisor<Success: Sendable>: ~Copyable {
     private mutating func acquire() throws -> WorkDeadlines {
         while !wakeup.isCancelled {
             if page?.isRenewalLate() == true {
-                // A hold would make electd report that the job runs.
+                // The lease is too close to expiry to start work. Give up the hold meanwhile, or
+                // electd would report that the job runs.
                 hold.close()
                 readiness.renew()
             } else if let reply = try receive().last, reply.state != .lost {
@@ -77,8 +79,8 @@ struct LeadSupervisor<Success: Sendable>: ~Copyable {
         let run = WorkRun<Success>(epoch: deadlines.epoch, wakeup: wakeup)
         runs.yield(run)
         while true {
-            // The clock comes first, so that a pause of this thread cannot make a lease that has
-            // been renewed look expired.
+            // Read the clock before the lease page, so that a pause of this thread cannot make a
+            // renewed lease look expired.
             let now = Instant.now()
             do throws(ClientError) {
                 for reply in try receive() {
@@ -134,7 +136,8 @@ struct LeadSupervisor<Success: Sendable>: ~Copyable {
         hasLoggedWait = true
     }
 
-    /// After a crash, no renewal is to be expected, and the work gets the rest of the lease to stop.
+    /// Whether the connection has closed without a planned restart of electd. No renewal can be
+    /// expected then, so the work is cancelled at once, and has the rest of the lease to stop.
     private var hasDaemonCrashed: Bool {
         mutating get { page?.restartedAt == lastRestart && wasDisconnected }
     }

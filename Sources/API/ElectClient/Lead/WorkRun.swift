@@ -60,7 +60,8 @@ final class WorkRun<Success: Sendable>: Sendable {
             case .stopping, .ended: return nil
             }
         }
-        // `cancel` runs the cancellation handlers of the work.
+        // Use another thread, because `cancel` runs the work's cancellation handlers, which may
+        // block.
         if let task { callInBackground { task.cancel() } }
     }
 
