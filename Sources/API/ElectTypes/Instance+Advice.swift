@@ -10,7 +10,8 @@ extension Instance {
         guard name != nil else { return message }
         let parts = message.split(separator: "'", omittingEmptySubsequences: false)
         return parts.indices.map { index in
-            // Quotes cannot be paired, because a message may also contain apostrophes.
+            // Treat the text between any two quotes as a possible command. Apostrophes in the
+            // message make it impossible to tell opening quotes from closing ones.
             let isQuoted = index > 0 && index < parts.count - 1
             return isQuoted ? qualify(command: parts[index]) : String(parts[index])
         }.joined(separator: "'")

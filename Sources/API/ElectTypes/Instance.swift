@@ -14,7 +14,8 @@ package struct Instance: Hashable, Comparable, Sendable, CustomStringConvertible
 
     /// Parses the name that an operator has given.
     package init?(_ text: String) {
-        // The runtime directory of `web-switch` would be the switch directory of `web`.
+        // Reject the suffix `-switch`: the runtime directory of an instance `web-switch` would be
+        // the same as electd-switch's directory for the instance `web`.
         guard HostName.isValid(text.utf8), !text.hasSuffix("-switch") else { return nil }
         name = text == Self.default.description ? nil : text
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The lists that a voter tells the other hosts about its job. They are hints, and are in no decree.
+/// The lists that a voter sends to the other hosts about its job: units, timers and failing checks.
+/// They are only hints, and are not agreed through Paxos.
 public struct Inventory: Hashable, Sendable {
     /// The numbers are part of the protocol.
     public enum Topic: UInt8, CaseIterable, Comparable, Sendable {
@@ -43,7 +44,8 @@ public struct Inventory: Hashable, Sendable {
         self[.failedChecks] = job.failures.preventsJob ? [] : job.failures.checks.map { Item($0) }
     }
 
-    /// A list that exceeds a limit becomes empty, because a part of it would look like a difference.
+    /// The list for a topic. A list that exceeds a limit is stored as empty, because a truncated
+    /// list would look as if this host lacked some items.
     public subscript(topic: Topic) -> [Item] {
         get { lists[topic] }
         set {

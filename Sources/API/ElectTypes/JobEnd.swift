@@ -9,7 +9,8 @@
 ///                         '───────── --grace ─────────'
 ///                         '───────────── StopGuard= ─────────────────'
 package struct JobEnd: Equatable, Sendable {
-    /// How early the job is asked to stop. Each has a limit, so that one late heartbeat ends no job.
+    /// How early the job is asked to stop. The time is capped, so that a single late heartbeat does
+    /// not stop the job.
     package enum Warning: Equatable, Sendable {
         /// When a third of the lease is left.
         case standard

@@ -11,20 +11,21 @@ public struct JobState: Hashable, Sendable {
     /// In bytes, for the unit and for the reason.
     public static let textLimit = 255
 
-    /// The reason of a failure that no hand-over can cure.
+    /// The `reason` if a unit cannot be stopped or demoted, which prevents a hand-over.
     public static let cannotEnd = "it cannot be ended"
     /// The reason if a socket unit has not opened an address that it got in a reload.
     package static let notListening = "not-listening"
 
-    /// The reason while nothing but `electctl run --no-wait` runs, whose end is no outage.
+    /// The `reason` while the job consists only of `electctl run --no-wait` commands. It is not an
+    /// outage when they finish.
     package static let oneOffRun = "a one-off run"
 
     /// What to do about a process that waits in the kernel.
     package static let stuckAdvice =
         "no signal ends it: if its disk does not return, power the host off"
 
-    /// How the reason begins while a leader waits to try an aborted hand-over again. The kind
-    /// stays as it is, so that hosts of older releases still know whether the job runs.
+    /// The prefix of `reason` while a leader waits to retry an aborted hand-over. This has no
+    /// `Kind` of its own, so that hosts of older releases still know whether the job runs.
     package static let abortedHandover = "a hand-over was aborted: "
 
     public var kind: Kind

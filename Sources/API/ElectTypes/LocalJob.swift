@@ -30,8 +30,8 @@ public struct LocalJob: Hashable, Sendable {
 public struct Failures: Hashable, Sendable {
     /// The health checks of `[Ready]` that fail.
     public var checks: [String]
-    /// Whether the job could not run in spite of those checks: `Strict=yes` forbids it, or one of
-    /// electd's own programs reports a failure.
+    /// Whether the job cannot run here at all, because `Strict=yes` forbids it or one of electd's
+    /// own programs reports a failure. Failing checks alone do not prevent it.
     public var preventsJob: Bool
 
     public init(checks: [String] = [], preventsJob: Bool = false) {

@@ -7,7 +7,8 @@ package enum MissingPart: Equatable, Sendable {
     /// The leader has no virtual IP, although another candidate has this unit for one.
     case virtualIP(unit: String)
 
-    // Heartbeats carry only a state, a unit and a reason, which older releases print as they are.
+    // A missing part is encoded in the text of `JobState.reason`, because heartbeats have no field
+    // for it. Older releases simply print that text.
     private static let programPrefix = "missing program: "
     private static let virtualIPReason = "missing virtual IP"
 

@@ -25,10 +25,11 @@ public struct ReadySettings: Hashable, Sendable {
         /// Whether a name in SetReady is that of a health check, and not that of a program.
         package static func isCheck(named name: String) -> Bool { name.contains("=") }
 
-        /// Every user can read the status, so the rest of a command, perhaps a password, is left out.
+        /// The condition as the status shows it. A command's arguments are left out, because they
+        /// may contain a password, and every user can read the status.
         public var description: String {
             let words = value.split(whereSeparator: \.isWhitespace)
-            // These words of the shell do not tell two commands apart.
+            // Look past leading shell syntax, which would not identify the command.
             let skipped = words.prefix { ["!", "exec", "if", "(", "{"].contains($0) }.count
             let start = words.prefix(skipped + 1).joined(separator: " ")
             return "\(kind.rawValue)=\(start.prefix { $0 != "=" })"
@@ -48,14 +49,15 @@ public struct ReadySettings: Hashable, Sendable {
     /// The conditions that `electctl check` tests.
     public var checks: [Condition] { conditions.filter { $0.kind != .program } }
 
-    /// The names under which the programs of electd report a failure without any configuration
-    /// begin with this.
+    /// The prefix of the names under which electd's own programs report failures. Such reports
+    /// count without being listed in `[Ready]`.
     package static let ownPrefix = "electd:"
 
     /// How long a leader waits for reports after a restart. Programs repeat them every second.
     public static let grace = Span.seconds(3)
 
-    /// How long systemd may be silent. It does not answer during a reload, which can take seconds.
+    /// How long to wait for a reply from systemd. It does not answer during a reload, which can
+    /// take seconds.
     package static let systemdTimeout = Span.seconds(10)
 
     /// How long the result of a check is valid. This leaves a restarted checker time to report

@@ -4,7 +4,7 @@
 package enum SwitchFile: String, Sendable {
     /// The gates: units of the leader, or of a follower, may start while the file exists.
     case permitted, following
-    /// The next `permitted`, while electd-switch checks the lease once more.
+    /// The temporary name of `permitted` while electd-switch checks the lease once more.
     case opening
     /// electd-switch's notes on each unit since the gate opened.
     case notes
@@ -14,7 +14,8 @@ package enum SwitchFile: String, Sendable {
     case units
     /// All units have ended, but the demotion of the units in this file has failed.
     case undemoted
-    /// The containers that those units have started.
+    /// The containers and other processes that leader units have started outside their control
+    /// groups.
     case containers
     /// The two values of `GuardVerdict`.
     case ended, killable
@@ -22,11 +23,12 @@ package enum SwitchFile: String, Sendable {
     case undo
     /// The units of `Fence=`, and whether they were killed after the last promotion.
     case fence, fenced
-    /// The package writes this file before an upgrade from 0.1.0, with the members of that time.
+    /// The package writes this file before an upgrade from 0.1.0. It lists the leader units at that
+    /// time.
     case upgraded
     /// Units that ran on this follower before the upgrade. They are reported, but not stopped.
     case inherited
-    /// A `UnitReport`, and its `missing` lines alone.
+    /// `report` contains a `UnitReport`, and `status` only its `missing` lines.
     case report, status
     case pid
 
