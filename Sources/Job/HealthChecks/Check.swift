@@ -19,7 +19,7 @@ final class Check {
     var settings: ReadySettings {
         didSet { due = min(due, .now() + settings.interval) }
     }
-    /// Nil for the user of this process.
+    /// The user that runs the command; nil for the user of this process.
     var user: String?
     /// The descriptor for everything that a command prints; nil discards it.
     var output: Int32?
@@ -29,7 +29,7 @@ final class Check {
     /// Whether the next test waits for the end of a killed one.
     private var isDelayed = false
     private var hasExtraTime = false
-    /// Nil unless the last test has passed.
+    /// When the last test passed; nil if it failed, or none has finished yet.
     private var passedAt: Instant?
     private var failures = 0
     private var lastFailure: String?
@@ -37,7 +37,8 @@ final class Check {
     /// What to report to electd; nil before the first result.
     private(set) var report: SetReady?
 
-    /// If this process wakes later than this, the whole host may have stood still.
+    /// If this process wakes up late by more than this, the whole host may have stalled. A running
+    /// test then gets one more interval instead of timing out.
     private static let stallThreshold = Span.milliseconds(100)
 
     init(
@@ -93,13 +94,15 @@ final class Check {
     private func start() {
         let isUnit = condition.kind == .unit
         if isUnit, let query = units?.ask(condition.value) { return test = .query(query) }
-        // The command is not an argument of the shell, because `pgrep -f` would find it there.
+        // Pass the command in the environment. In the shell's arguments, a check that uses
+        // `pgrep -f` would match itself.
         let shell = ["/bin/sh", "-c", #"eval "unset ELECTD_COMMAND; $ELECTD_COMMAND""#]
         var launch = Launch(isUnit ? ["systemctl", "is-active", "--", condition.value] : shell)
         launch.streams = (nil, output, output)
         launch.group = .detached
         launch.signalAtParentEnd = SIGKILL
-        // Only root can ask systemd on a host without D-Bus.
+        // Do not drop privileges for systemctl, because only root can reach systemd without a D-Bus
+        // daemon.
         launch.user = isUnit ? nil : user
         do {
             test = .command(
@@ -187,7 +190,8 @@ extension Configuration {
 func prepareForChecks() throws(SystemError) -> SignalSource {
     // If SIGCHLD was inherited as ignored, no exit status could be read.
     Signals.restoreDefault(SIGCHLD)
-    // Otherwise a command such as systemctl(1) would speak for this service.
+    // Hide these variables, or a command such as systemctl(1) would send notifications to systemd
+    // in the name of this service.
     for name in ["NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID"] {
         ProcessEnvironment[name] = nil
     }

@@ -71,8 +71,9 @@ package struct Checker {
         }
     }
 
-    /// A new checker has no results for a while. So on a leader the watchdog waits as long as the
-    /// lease, and a pause that the lease survives ends no job.
+    /// How much to extend systemd's watchdog timeout on a leader, so that it is as long as the
+    /// lease. A restarted checker has no results at first, so a watchdog restart could otherwise
+    /// stop the job after a stall that the lease survives.
     private func extraTime(_ page: LeaseFields?) -> Span {
         guard let page, let limit = notifier.watchdogInterval else { return .zero }
         return max(.zero, Instant(page.validUntil) - Instant(page.writtenAt) - limit)

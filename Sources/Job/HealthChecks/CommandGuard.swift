@@ -5,9 +5,9 @@ import Glibc
 import Linux
 import SystemPackage
 
-/// The process around one run of a command. It adopts everything that the command starts, also in
-/// another session, and kills it at the end. It exits, with the status of the command, only when
-/// nothing is left.
+/// A forked process that supervises one execution of a health check command. It adopts all the
+/// command's descendants, even in other sessions, and kills them when the command ends. It exits
+/// with the command's status once they are all gone.
 struct CommandGuard {
     let process: Int32
 
@@ -45,7 +45,8 @@ struct CommandGuard {
         var status: Int32?
         var isEnding = false
         while true {
-            // A process can start while the others are killed, so that is repeated.
+            // Repeat the kill every second, because a process may fork while the others are being
+            // killed.
             waitForInput(at: [signals.descriptor.rawValue], timeout: isEnding ? .seconds(1) : nil)
             while let number = try signals.next() { if number == SIGTERM { isEnding = true } }
             do throws(SystemError) {

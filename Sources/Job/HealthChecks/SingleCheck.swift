@@ -10,7 +10,7 @@ import SystemPackage
 /// The result of one test of a condition, for `electctl check --once`.
 package struct SingleCheck {
     package let condition: ReadySettings.Condition
-    /// Nil for the user of this process.
+    /// The user that runs the command; nil for the user of this process.
     package let user: String?
     package private(set) var time = Span.zero
     /// Nil if the test has passed.
@@ -40,7 +40,7 @@ package struct SingleCheck {
         }
     }
 
-    /// Returns false after a signal.
+    /// Runs the test once. Returns false if a signal has interrupted it.
     private mutating func run(_ settings: ReadySettings) throws(SystemError) -> Bool {
         let signals = try prepareForChecks()
         let pipe = try Launch.pipe()
