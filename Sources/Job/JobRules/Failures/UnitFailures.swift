@@ -30,7 +30,7 @@ package struct UnitFailures {
     private var isLooping = false
     /// Since when all units have been running without a failure.
     private var healthySince: Instant?
-    /// The failed start or run from which the verdict counts, while the unit has not got past it.
+    /// The failed attempt that caused the verdict. The verdict does not expire while this is set.
     private var blamedAttempt: Attempt?
     /// Whether the units have run on this leader since their last failure.
     private var runsAgain = false
@@ -69,7 +69,8 @@ package struct UnitFailures {
             runsAgain = false
             if gate != nil { blamedAttempt = nil }
         }
-        // Becoming ready while the units stop would abort the hand-over.
+        // Keep the blame until all units have stopped, because becoming ready earlier would abort
+        // the hand-over.
         if gate == nil, seen.files.listed == nil { blamedAttempt = nil }
         if gate != nil, seen.isCurrent { count(seen, at: now) }
         guard let verdict, !runsAgain else { return nil }

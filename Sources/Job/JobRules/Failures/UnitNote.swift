@@ -185,8 +185,9 @@ extension Observation {
             && cause(ofStopOf: target, side) == nil
     }
 
-    /// Whether this unit ended by itself and took down another one, which has `BindsTo=` on it, and
-    /// whose stop has come back to this unit. That stop cancels the restart, and looks deliberate.
+    /// Whether the unit's stop job results from its own exit: the exit stopped a unit with
+    /// `BindsTo=` on it, and systemd propagated that stop back. Such a stop cancels the automatic
+    /// restart, and looks like an administrator's.
     private func hasCausedOwnStop(_ unit: UnitName, _ side: Side) -> Bool {
         let state = self[unit]
         let target = set[side].target
@@ -228,7 +229,8 @@ extension Observation {
         // Never blame a oneshot task or a skipped unit. Its start job can look like a stop job, and
         // this unit would wait forever for it to become active.
         let lasting = chain.filter { !set[$0].isTask && self[$0].refusal == nil }
-        // If the requested stop has finished unseen, the oldest remaining one is not the cause.
+        // If the original stop finished before electd-switch connected, `earlierStops` lacks it,
+        // and would blame the wrong unit.
         let hasMissedStop = lasting.contains {
             state.triedAt < self[$0].downAt && self[$0].downAt < listensSince
         }

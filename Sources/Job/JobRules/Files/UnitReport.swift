@@ -79,7 +79,7 @@ package struct UnitReport: Equatable, Sendable {
         /// target.
         case stray, inherited
         case undemoted
-        /// A timer has started it, and that run has failed.
+        /// A timer has started this service, and the service has failed.
         case failedRun = "failed-run"
         /// The unit cannot be killed. The detail names the process that is blocked in the kernel.
         case stuck
@@ -115,7 +115,7 @@ package struct UnitReport: Equatable, Sendable {
         case staysDown = "stays-down"
         /// The main process of this init script is unknown.
         case unwatched
-        /// Only a link from `systemctl add-wants` puts it into the target.
+        /// The unit is in the target only through a symlink, as `systemctl add-wants` creates it.
         case linkOnly = "link-only"
         case alsoEnabled = "also-enabled"
         case notEnabled = "not-enabled"
@@ -135,7 +135,8 @@ package struct UnitReport: Equatable, Sendable {
         return nil
     }
 
-    /// A unit of two clusters that is down. It looks as if an administrator had stopped it.
+    /// A unit that belongs to two clusters and is down. Without this check, it would look as if an
+    /// administrator had stopped it.
     var unitBlockedByOtherCluster: UnitName? {
         let down = lines.filter { $0.kind == .missing || $0.statement == .skipped }.map(\.unit)
         return all(.twoClusters).map(\.unit).first(where: down.contains)

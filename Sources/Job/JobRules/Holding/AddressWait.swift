@@ -18,7 +18,8 @@ package struct AddressNote: Equatable {
         self.digest = digest
     }
 
-    /// Returns 0 for no addresses. `Hasher` would give another result after a restart.
+    /// Hashes the addresses; 0 if there are none. `Hasher` is unsuitable, because its result
+    /// changes when the daemon restarts.
     static func digest(of addresses: [String]) -> UInt64 {
         addresses.sorted().joined(separator: " ").utf8.reduce(0) { $0 &* 1_000_003 &+ UInt64($1) }
     }
@@ -32,10 +33,11 @@ struct AddressWait {
     var delays: Bool { awaited != nil }
     var deadline: Instant { awaited?.endsBy ?? .never }
 
-    /// Waits for the addresses of the daemon's last run, until their holders have connected again.
+    /// Starts waiting for the addresses that were held before the daemon restarted, until their
+    /// holders reconnect or the addresses expire.
     mutating func inherit(_ found: AddressNote, leaseEndsBy: Instant, at now: Instant) {
         note = found
-        // A page from another boot can contain any time.
+        // Cap the time, because a lease page from an earlier boot can contain any value.
         note.endsBy = min(found.endsBy, Self.expiry(leaseEnd: leaseEndsBy, at: now))
         if note.digest != 0 { awaited = note }
     }

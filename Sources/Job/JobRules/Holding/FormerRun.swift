@@ -2,9 +2,9 @@
 
 package import ElectTypes
 
-/// What a restarted daemon finds of its previous run, if this host was the leader. The restart has
-/// closed all connections, but the programs that held the leadership may still be working, so a
-/// hand-over must wait for them.
+/// What a restarted daemon learns from the previous daemon process, if this host was the leader.
+/// The restart has closed all connections, but the programs that held the leadership may still be
+/// working, so a hand-over must wait for them.
 package struct FormerRun {
     /// The end of the lease that the new daemon has taken over from the lease page, if any.
     let leaseEnd: Instant?

@@ -41,7 +41,7 @@ package struct JobControl {
     private var claims: [Claim] = []
     /// The connections whose holds are expected to end by themselves.
     private var oneOff: Set<UInt64> = []
-    /// Whether a program has ever held the leadership in this run of the daemon.
+    /// Whether any program has held the leadership since the daemon started.
     private var hasSeenHolder = false
     private var former = FormerPrograms()
     private var addresses = AddressWait()
@@ -99,9 +99,10 @@ package struct JobControl {
     ) {
         guard block != .stopped else { return }
         if run.leaseEnd != nil { former.reconnectBy = now + reconnectTimeout }
-        // HoldLimit= bounds what programs may ask for, but not what a lease page has told them.
+        // `HoldLimit=` caps the wait for KeepHold callers, but not for readers of a deleted lease
+        // page, which may still tell them that this host leads.
         let end = max(min(run.promisedUntil, now + holdLimit), run.lostPageEndsBy)
-        // A page from another boot can contain any time.
+        // Cap the wait, because a lease page from an earlier boot can contain any time.
         let latest = max(run.leaseEnd ?? .zero, now + longestLease)
         former.workEndsBy = min(end, latest)
         addresses.inherit(run.addresses, leaseEndsBy: latest, at: now)
@@ -339,9 +340,11 @@ package struct JobControl {
         hasSeenHolder = hasSeenHolder || job.hasHolder
         job.mayWorkUnseen = readiness.mayProgramsWork ?? !(hasSeenHolder || job.jobExists)
         var state = JobState(job, at: now)
-        // A hand-over stops the job itself, which must not change the reasons for that hand-over.
+        // Keep the old value during a hand-over. It stops the job, which must not change the facts
+        // on which the hand-over was decided.
         let isIdle = job.handsOver ? local.isIdle : job.isIdle(in: state)
-        // This comes after `isIdle`, which can move the job.
+        // Add the missing part only after computing `isIdle`, because it must not make the job
+        // move.
         if let part = facts.missingPart {
             job.missingPart = part
             state = JobState(job, at: now)

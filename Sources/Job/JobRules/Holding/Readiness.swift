@@ -64,8 +64,8 @@ package struct Readiness {
     package private(set) var switchLiveness = SwitchLiveness()
     /// Why this host is not ready; empty if it is ready.
     package private(set) var reasons: [String] = []
-    /// The main one of `reasons`. A check comes last, because it may fail on all hosts alike. While
-    /// the host waits after a recovery, this still names the failure from which it has recovered.
+    /// The most important of `reasons`. Health checks rank last, because they may fail on all hosts
+    /// alike. During the wait after a recovery, this still names the earlier failure.
     package private(set) var cause: String?
     /// Whether `Strict=yes` forbids the leader's jobs.
     private(set) var isBlocked = false
@@ -220,8 +220,9 @@ package struct Readiness {
         }
     }
 
-    /// A failure is judged when it begins. So a program that has crashed on the leader still counts
-    /// after the hand-over, and a restarted one may report that it is not ready while it warms up.
+    /// Updates `failing` and `restarting`. Whether a failure is a harmless restart is decided once,
+    /// when it begins. A crash on the leader therefore still counts after the hand-over, and a
+    /// restarted program may report that it is not ready while it warms up.
     private mutating func updateFailing(hasWork: Bool) {
         let before = failing
         failing = settings.conditions.filter { failure(of: $0) != nil }

@@ -61,8 +61,8 @@ package struct GuardRules {
     /// - Parameters:
     ///   - hasListedUnits: Whether the file `units` exists. Check this before reading the lease.
     ///     Otherwise a lease could begin between the two readings, and its units would be killed.
-    ///   - isWoken: Whether the caller is notified when that file appears or the lease ends early,
-    ///     so that it need not poll.
+    ///   - getsNotifications: Whether the caller is notified when that file appears or the lease
+    ///     ends early, so that it need not poll.
     ///   - isUnattended: Whether the daemon has written `StopRequest.unattended`.
     package mutating func step(
         hasListedUnits: Bool,

@@ -28,8 +28,8 @@ extension Observation {
     /// - Parameter lastRuns: When each persistent timer last fired.
     package func memberLines(lastRuns: [UnitName: UInt64] = [:]) -> [UnitReport.Line] {
         let loaded = self.set.leader.expected.filter { self.set[$0].load == .loaded }
-        // A unit that only groups others does no work. If nothing else is left, the target stands for
-        // the empty job, because a host without a list is left out of the comparison.
+        // Omit units that only group others, because they do no work. If none remains, list the
+        // target, because a host with an empty list would be left out of the comparison.
         var members = loaded.filter { self.set.role(of: $0) != .group }
         if members.isEmpty, !loaded.isEmpty { members = [self.set.leader.target] }
         return members.union(lastRuns.keys).sorted().map {

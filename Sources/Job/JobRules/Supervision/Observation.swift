@@ -57,7 +57,8 @@ package struct UnitState: Equatable {
     package var stops = StopHistory()
     /// How many reloads of the unit electd-switch has seen.
     package var reloads = 0
-    /// Only read for a unit that should run, and for its dependencies.
+    /// The details of the last run. They are read only for units that should run, and their
+    /// dependencies.
     package var details = Details()
     /// `MainPID`. Only read for a service of the leader that is not down.
     package var mainProcess: Int32?
@@ -84,7 +85,7 @@ package struct UnitState: Equatable {
     /// Whether the unit waits for an automatic restart whose job no longer exists. systemd 257
     /// stays in this state forever if a dependency has failed during the restart.
     var hasLostRestart: Bool { sub == .autoRestartQueued && job == nil }
-    /// Its stop waits until the units that are ordered after it have ended.
+    /// Whether the unit's stop is queued, but waits for the units that are ordered after it.
     var awaitsStop: Bool { active.isUp && job == .stop }
     package var runs: Bool { !isDown || hasProcesses || hasAddress }
     package var hasEnded: Bool { !runs && job == nil }

@@ -215,7 +215,8 @@ package struct Supervisor {
             )
         }
         if let environment = seen.environments[.leader], seen.files.environments[.leader] == nil {
-            // An earlier release has opened the gate.
+            // An older release has opened the gate without writing the environment file, so write
+            // it now.
             actions.append(.setEnvironment(.leader, environment))
         }
         guard seen.isCurrent else { return }

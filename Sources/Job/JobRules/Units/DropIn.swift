@@ -22,7 +22,7 @@ package struct DropIn: Equatable {
         "10-electd-\(side)\(instance.suffix).conf"
     }
 
-    /// Returns nil unless a drop-in with this name is a gate.
+    /// The instance that a gate drop-in belongs to; nil if this is not the file name of a gate.
     static func owner(ofGate name: String) -> Instance? {
         let file = UnitName(name)
         let isGate = ["zz-electd", "zz-electd-leader", "zz-electd-follower"].contains(file.prefix)

@@ -67,7 +67,7 @@ package struct UnitFacts: Equatable {
     /// Whether a timer only counts from its service's last run, as with `OnUnitActiveSec=` alone.
     package var awaitsFirstRun = false
 
-    /// Nil unless it is a timer with `OnCalendar=`.
+    /// Whether a calendar timer makes up for missed runs; nil for a unit without `OnCalendar=`.
     package var missedRuns: MissedRuns?
     /// Whether a timer has `RandomizedDelaySec=`.
     package var hasRandomDelay = false

@@ -115,7 +115,8 @@ extension UnitSet {
         guard leader.parents[unit] == nil, !unit.text.hasPrefix("systemd-") else { return false }
         if unit.isMount { return !Self.systemMounts.contains(unit.stem) }
         let facts = self[unit]
-        // Another cluster manages it. A virtual IP, however, gets that gate without anyone asking.
+        // Do not warn if another cluster manages the unit. A virtual IP is the exception, because
+        // it gets a gate automatically, so its gate does not show what the administrator intended.
         let owners = facts.dropIns.compactMap(DropIn.owner(ofGate:))
         if unit.virtualIP == nil, owners.contains(where: { $0 != instance }) { return false }
         let isDaemon =
