@@ -38,9 +38,11 @@ package struct JobMemory: Hashable, Sendable {
     private var lost: [LostUnit] = []
     /// The hosts whose units this leader has yet to learn for the first time.
     private var unheard: [NodeID] = []
-    /// If false, as after a boot, any unit in a host's first report may have been part of the job.
+    /// Whether the units of the previous job are known. If not, as after a boot, every unit in a
+    /// host's first report is assumed to have been part of the job.
     private var knowsFormerJob = false
-    /// When the job last moved for a lost unit, if only unready leaders have moved it since.
+    /// When the job last moved to regain a lost unit. Any later change of leader clears this,
+    /// except for a hand-over by an unready leader.
     package private(set) var returnedAt: Instant?
 
     package init() {}
@@ -50,6 +52,9 @@ package struct JobMemory: Hashable, Sendable {
 
     package var awaitsReports: Bool { !unheard.isEmpty }
 
+    /// Starts a new epoch. The previous leader's units count as lost until the new leader reports
+    /// them.
+    ///
     /// - Parameter keepsJob: Whether only this leader's daemon has restarted, and has found no
     ///   memory, as after an upgrade. That is no reason to move.
     package mutating func begin(
@@ -62,8 +67,9 @@ package struct JobMemory: Hashable, Sendable {
     ) {
         addLost(leaderUnits, of: self.leader)
         knowsFormerJob = keepsJob || !leaderUnits.isEmpty
-        // The operator's choice defines the job anew. So does a priority, because release 0.4.0
-        // follows it even to an incomplete host, and would do so again after each move back.
+        // After a transfer, the chosen host's units define the job, so no unit counts as lost. The
+        // same applies to a move by priority: release 0.4.0 makes it even to a host that lacks
+        // units, and would repeat it after each move back.
         if origin == .transfer || origin == .priority {
             lost = []
             knowsFormerJob = true
@@ -92,7 +98,8 @@ package struct JobMemory: Hashable, Sendable {
         if present.hasService { wasElectedWithoutJob = false }
         if present.areUnitsKnown { leaderUnits = present.units }
         lost.removeAll { entry in
-            // A host that is booting has no units for a moment.
+            // Forget a unit that the leader now has, or that its owner has removed. An empty list
+            // does not show a removal, because a booting host briefly reports no units.
             let units = placement[entry.owner].units
             return present.units.contains(entry.unit)
                 || !(units.isEmpty || units.contains(entry.unit))
@@ -155,8 +162,8 @@ extension JobMemory {
 }
 
 extension JobMemory.Origin {
-    /// The origin of a leader to which another has handed over by itself, from `Move.reason`.
-    /// Releases before 0.3.0 give no reason, so it may have been a priority.
+    /// Derives the origin from the `Move.reason` of an automatic hand-over. Releases before 0.3.0
+    /// give no reason, which is treated as a move by priority.
     package init(reason: String?) {
         switch reason?.prefix(while: { $0 != ":" }) {
         case nil, "priority": self = .priority

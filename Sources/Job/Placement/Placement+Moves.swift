@@ -27,7 +27,7 @@ package struct LeaderReport: Sendable {
 
     package init() {}
 
-    /// False if no rule can apply, which spares an idle leader the comparison of the hosts.
+    /// Whether any rule for a move could apply. If not, the leader can skip comparing the hosts.
     package var mayMove: Bool {
         job.unreadyReason != nil || job.state?.kind == .absent || preemptAfter != nil
             || memory.wasElectedWithoutJob || !memory.lostUnits.isEmpty
@@ -37,7 +37,8 @@ package struct LeaderReport: Sendable {
 extension Placement {
     /// An unready leader prefers a successor that has not led within this time.
     private static var rotationMemory: Span { .seconds(600) }
-    /// How long a leader keeps a job that the last move has not cured, unless another host is ready.
+    /// How long a leader that took over from an unready host waits before it hands over to a host
+    /// that is still recovering. This limits the rate of moves if the job fails everywhere.
     private static var fruitlessMoveInterval: Span { .seconds(15) }
     /// How long a leader without units waits for an installation or removal to reach all hosts.
     package static var installationGrace: Span { .seconds(10) }
@@ -62,7 +63,8 @@ extension Placement {
                 Move(successor: $0.id, reason: reason)
             }
         }
-        // The other reasons are not worth interrupting the job a second time in this epoch.
+        // After an aborted move, a lost unit or a priority does not justify interrupting the job
+        // again in this epoch.
         guard !leader.hasAborted else { return nil }
         let ready = preferringJob(heard.filter(\.isReady))
         if let host = hostWithLostUnit(among: ready, leader) {
@@ -78,7 +80,8 @@ extension Placement {
     private func hostWithJob(among hosts: [HostReport], _ leader: LeaderReport) -> HostReport? {
         let hasUnits = self[me].hasJob == true
         let state = leader.job.state?.kind
-        // Addresses and mounts must stop before the hand-over, which must continue meanwhile.
+        // A leader with only addresses or mounts is `stopping` once the hand-over has begun. The
+        // rule must still apply then, so that the hand-over continues.
         guard state == .absent || (hasUnits && state == .stopping) else { return nil }
         let runsNothing = !hasUnits && leader.job.isIdle
         let isOverdue = runsNothing && leader.stateAge >= Self.installationGrace
@@ -89,14 +92,16 @@ extension Placement {
 
     private func healthierHost(among hosts: [HostReport], _ leader: LeaderReport) -> HostReport? {
         var better = preferringJob(hosts.filter(\.isReady))
-        // The recovery delay protects a job that runs. Without one, only the rate of moves matters.
+        // If no part of the job runs here, even a host that is still recovering is better, as long
+        // as such moves are not too frequent.
         let isTooSoon =
             leader.memory.origin == .unreadyLeader && leader.ledFor < Self.fruitlessMoveInterval
         if better.isEmpty, leader.job.isIdle, !isTooSoon {
             better = preferringJob(hosts.filter(\.isRecovering))
         }
         if better.isEmpty { better = hosts.filter { isLessBroken($0, than: self[me]) } }
-        // Some failures show only while a host leads. Two such hosts must not take turns forever.
+        // Prefer the host that led longest ago. Some failures show only on a leader, and two hosts
+        // with such a failure must not take turns forever.
         return better.filter { isRetryDue($0, leader) }.min { rest(of: $0) > rest(of: $1) }
     }
 
@@ -135,7 +140,8 @@ extension Placement {
 
     private func outranksLeader(_ host: HostReport) -> Bool {
         guard host.priority > self[me].priority else { return false }
-        // Release 0.2.0 would hand on to a still higher priority, even if that host lacks the job.
+        // Avoid a host of release 0.2.0 if it would hand over again, to a host that has a still
+        // higher priority but lacks the job.
         return host.hasJob != nil
             || !hosts.contains { $0.mayLead && $0.priority > host.priority && lacksJob($0) }
     }
@@ -144,8 +150,8 @@ extension Placement {
         min(host.ledAgo ?? Self.rotationMemory, Self.rotationMemory)
     }
 
-    // A host that was named as the leader and never led may be reachable only from here. Each such
-    // failure doubles the wait before it is named again.
+    // If a chosen successor never became the leader, the other voters may be unable to reach it.
+    // Each such failure doubles the wait before it is chosen again.
 
     /// The back-off while the job is down, which is short: 0, 1, 3, 7 and then 15 leases.
     private func isRetryDue(_ host: HostReport, _ leader: LeaderReport) -> Bool {

@@ -32,8 +32,9 @@ package struct Placement: Sendable {
         (host.hasJob == false && jobExists) || lacksService(host)
     }
 
-    /// To release 0.3.0, an address alone is the job. If hosts disagreed about who has the job, they
-    /// could pass the leadership around forever, so all use that definition while one of them does.
+    /// Whether the host has only addresses or mounts, while another has a service. Always false
+    /// while a possible leader runs release 0.3.0, which counts an address as the job:
+    /// hosts that disagree on this could pass the leadership around forever.
     func lacksService(_ host: HostReport) -> Bool {
         host.hasOnlyAddressesOrMounts && hosts.contains { $0.hasService }
             && !hosts.contains { $0.mayLead && $0.sendsInventory == false }
@@ -71,7 +72,8 @@ package struct Placement: Sendable {
     /// milder. A host that lacks the job is never better than one that has it.
     func isLessBroken(_ host: HostReport, than other: HostReport) -> Bool {
         guard !other.isReady, !lacksJob(host) || lacksJob(other) else { return false }
-        // A peer names no check if something else keeps it from running the job.
+        // An unready peer that lists no failing check cannot run the job at all, so any host on
+        // which only checks fail is better.
         if other.id != me, other.sendsInventory == true, other.failures.checks.isEmpty {
             return host.failures.areOnlyChecks
         }
