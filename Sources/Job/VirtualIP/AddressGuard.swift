@@ -26,13 +26,13 @@ package struct AddressGuard {
         try? pipe.write.close()
     }
 
-    /// The pipe of each `run` above this process, as `PID:DESCRIPTOR`.
+    /// The pipes of all `electctl run` ancestors of this process, each as `PID:DESCRIPTOR`.
     private static var inheritedPipes: [String] {
         (ProcessEnvironment[Self.variable] ?? "").split(separator: ",").map(String.init)
     }
 
-    /// Tells the future children of this process where the pipe is. An outer `run` must learn of their
-    /// addresses too, because it may kill this one.
+    /// Tells future child processes where the pipe is. If `electctl run` is nested, the outer pipes
+    /// stay in the list, because the outer process may kill this one and must then clean up.
     package func export() {
         let pipes = Self.inheritedPipes + ["\(CurrentProcess.id):\(pipe.write.rawValue)"]
         ProcessEnvironment[Self.variable] = pipes.joined(separator: ",")
@@ -46,7 +46,8 @@ package struct AddressGuard {
         }
     }
 
-    /// Puts the names back after reading them, because both processes of `run` may need them.
+    /// Reads the registered addresses from the pipe. They are written back, because both
+    /// `electctl run` and its guard process may need them.
     private func registeredNames() -> Set<String> {
         let bytes = (try? pipe.read.read(upTo: 1 << 16)) ?? []
         _ = try? pipe.write.writeAll(bytes)
@@ -58,7 +59,8 @@ package struct AddressGuard {
 
     static var isUnderRun: Bool { !inheritedPipes.isEmpty }
 
-    /// Returns false if a `run` above this process cannot remove the address.
+    /// Registers the address with every `electctl run` ancestor of this process. Returns false if
+    /// any of them would be unable to remove it.
     static func register(_ virtualIP: InterfaceAddress) -> Bool {
         !inheritedPipes.map { register(virtualIP, at: $0) }.contains(false)
     }
@@ -73,7 +75,8 @@ package struct AddressGuard {
         return (try? pipe.writeAll("\(virtualIP.name)\n".utf8)) != nil
     }
 
-    /// The name is checked because a process ID means another process in another PID namespace.
+    /// Whether the process is a guard that can remove addresses in this network namespace. Its name
+    /// is checked too, because the ID may come from a different PID namespace.
     private static func isCapableGuard(_ process: Int32) -> Bool {
         guard let status = ProcessStatus(of: process) else { return false }
         return status.name == processName && status.mayConfigureNetwork

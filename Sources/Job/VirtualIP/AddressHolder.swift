@@ -24,8 +24,9 @@ struct AddressHolder: ~Copyable {
     /// Reports a lost carrier to electd. Hosts without systemd need this, because they have no
     /// electd-switch to watch the carrier.
     private let readiness: ReadyReporter
-    /// Set only under `electctl run`. electd-switch checks a unit's address itself, and a standalone
-    /// holder is never told to stop, so a hand-over would wait for it in vain.
+    /// Tells electd that the address is on this host, so that a hand-over waits for its removal.
+    /// Set only under `electctl run`: electd-switch checks a unit's address itself, and a
+    /// standalone holder is never told to stop, so the wait would be in vain.
     private let presence: AddressReporter?
     private var page: LeasePageReader?
     private let signals: SignalSource
@@ -80,7 +81,8 @@ struct AddressHolder: ~Copyable {
             if now >= pollAt { pollAt = try poll(now) }
             if let presence, now >= presence.due { presence.report(virtualIP.name) }
             let due = isHeld ? min(pollAt, announce(now)) : pollAt
-            // The watchdog removes the address, so it must wait as long as the lease does.
+            // Extend systemd's watchdog by the rest of the lease, so that a stall that the lease
+            // survives does not cause the address to be removed.
             notifier.finishTurn(at: now, extraTime: leaseLeft(now))
             try timer.arm(at: min(due, notifier.due, presence?.due ?? .never))
             for ready in try poller.wait() {
@@ -107,11 +109,12 @@ struct AddressHolder: ~Copyable {
         if let removeAt = removalTime(now) {
             if !isHeld {
                 try virtualIP.refuseIfConfigured()
-                // If /proc/sys is read-only, another holder adds its address again at once.
+                // Ignore a read-only /proc/sys. Removing this address may then remove other virtual
+                // IPs too, but their holders add them again at once.
                 try? virtualIP.promoteSecondaries()
                 presence?.report(virtualIP.name)
             }
-            // At least half a second longer than until the next poll.
+            // Give the address a lifetime that ends at least half a second after the next poll.
             try virtualIP.set(seconds: Int((removeAt - now + .milliseconds(1500)).wholeSeconds))
             if !isHeld { log("\(host) is on \(virtualIP.interface): this host leads") }
             if !isHeld {
@@ -146,7 +149,8 @@ struct AddressHolder: ~Copyable {
         return max(.zero, Instant(fields.validUntil) - now)
     }
 
-    /// The interval between two announcements applies even after a change of the interface.
+    /// When the next announcement is due. A change of the interface restarts the burst, but does
+    /// not skip the interval.
     private var announceAt: Instant {
         announcedAt
             + (announcementCount < Self.burst.count

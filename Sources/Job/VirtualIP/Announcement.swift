@@ -13,7 +13,8 @@ struct Announcement {
     private static let arpType: UInt16 = 0x0806
     private static let ipv6Type: UInt16 = 0x86dd
 
-    /// - Parameter isRouter: clients drop their routes through a host that denies being a router.
+    /// - Parameter isRouter: Sets the Router flag for IPv6. Without the flag, neighbours drop their
+    ///   routes through this host.
     init(of address: SocketAddress, at sender: [UInt8], isRouter: Bool = false) {
         if address.isIPv4 {
             let host = Array(bytes(address.low).suffix(4))
@@ -26,7 +27,7 @@ struct Announcement {
         }
         let host = bytes(address.high) + bytes(address.low)
         let allNodes: [UInt8] = [0xff, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1]
-        // Override, and perhaps Router.
+        // The Override flag (0x20), plus the Router flag (0x80) on a router.
         let flags: UInt8 = isRouter ? 0xa0 : 0x20
         // Type 136, flags, target, and the option with the link-layer address.
         var message = [136, 0, 0, 0, flags, 0, 0, 0] + host + [2, 1] + sender

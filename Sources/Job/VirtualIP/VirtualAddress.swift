@@ -41,7 +41,7 @@ package struct VirtualAddress: Equatable, Sendable {
         }
     }
 
-    /// Removes the address if an earlier run has left it.
+    /// Removes the address if an earlier holder process has left it on the interface.
     package func removeLeftover(on interface: String) throws {
         do {
             try interfaceAddress(on: interface, among: InterfaceAddress.all()).removeLeftover()
