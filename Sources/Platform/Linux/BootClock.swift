@@ -41,11 +41,12 @@ public enum BootClock {
     public static func offset() -> Int64? {
         guard let own = try? timeNamespace() else { return nil }
         if own == 0 { return 0 }
-        // The file describes the namespace of future children, which may be another one.
+        // `timens_offsets` describes the namespace of future children, so use it only if that is
+        // also the namespace of this process.
         guard own == (try? inode("/proc/self/ns/time_for_children")),
             let bytes = try? File.contents("/proc/self/timens_offsets", limit: 256)
         else { return nil }
-        // Two lines with clock, seconds and nanoseconds. This clock is in the second.
+        // Each line has a clock, seconds and nanoseconds. `CLOCK_BOOTTIME` is on the second line.
         let words = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isWhitespace)
         guard words.count >= 6, let seconds = Int64(words[4]), let rest = Int64(words[5]) else {
             return nil

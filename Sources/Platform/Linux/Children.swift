@@ -85,9 +85,10 @@ public enum Children {
     ) throws(SystemError) -> Bool {
         let found = try descendants(of: clinux_process_id())
         var groups = Set(found.map(\.group))
-        // The number of an empty group may have been given to another program.
+        // Signal `group` only if a child is still in it, because the ID of an empty group may have
+        // been reused.
         if clinux_has_child_in(group) == 1 { groups.insert(group) }
-        // To kill(2), 0 and -1 are not numbers of groups.
+        // Skip the groups 0 and 1: to kill(2), 0 means the caller's group, and -1 all processes.
         groups = groups.filter { $0 > 1 && !shared.contains($0) }
         for group in groups { _ = clinux_signal(-group, signal) }
         for process in found where !groups.contains(process.group) {

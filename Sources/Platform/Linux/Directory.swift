@@ -31,8 +31,8 @@ public struct Directory: ~Copyable, Sendable {
         return OwnedDescriptor(try checked(opened, "open", path))
     }
 
-    /// If root creates files for a daemon that runs as another user, they must belong to that user,
-    /// who owns the directory.
+    /// Wraps an open directory. If this process is root, new files will be given to the directory's
+    /// owner, so that a daemon that runs as that user can use them.
     private init(_ opened: consuming OwnedDescriptor, path: String) throws(SystemError) {
         let status = try opened.status(path: path)
         let owner = (user: status.userID.rawValue, group: status.groupID.rawValue)
@@ -52,7 +52,7 @@ public struct Directory: ~Copyable, Sendable {
         let new = try open(in: Int32(CLINUX_CWD), path, CLINUX_NO_FOLLOW, path: path)
         let parentPath = path + "/.."
         let parent = try Directory(try open(in: new.number, "..", 0, path: path), path: parentPath)
-        // mkdir(2) has applied the umask.
+        // Set the mode again, because mkdir(2) has applied the umask.
         try checked(clinux_set_mode(new.number, mode), "chmod", path)
         try parent.setOwner(new.number, path)
         try parent.sync()
@@ -89,7 +89,7 @@ public struct Directory: ~Copyable, Sendable {
         return try file.contents(limit: limit)
     }
 
-    /// Throws `EEXIST` if the name is taken.
+    /// Creates a new file. Throws `EEXIST` if the name is taken.
     public func create(_ name: String, mode: UInt32) throws(SystemError) -> File {
         let path = path(of: name)
         let flags = CLINUX_READ_WRITE | CLINUX_CREATE_NEW
@@ -119,6 +119,8 @@ public struct Directory: ~Copyable, Sendable {
 
     private func temporaryName(_ name: String) -> String { ".\(name).new" }
 
+    /// Replaces the contents of a file atomically.
+    ///
     /// - Parameter durable: whether the new contents must survive a power cut.
     public func replace(
         _ name: String,
@@ -163,7 +165,7 @@ public struct Directory: ~Copyable, Sendable {
 
 /// Why a directory could not be locked.
 public enum LockError: Error, Equatable, Sendable, CustomStringConvertible {
-    /// The process ID of the holder, if the kernel tells.
+    /// Another process holds the lock. `holder` is its ID, if /proc/locks shows it.
     case locked(path: String, holder: Int32?)
 
     case system(SystemError)

@@ -14,7 +14,7 @@ package struct DirectoryChanges: ~Copyable {
     /// Forgets the changes so far, so call it before reading the directory. Returns false if the
     /// kernel will not report the next ones, because of a limit or a missing directory.
     package func clear() -> Bool {
-        // The name may lead to another directory now.
+        // Add the watch again each time, because the directory may have been replaced.
         let events = UInt32(
             IN_CREATE | IN_MOVED_TO | IN_MOVED_FROM | IN_DELETE | IN_DELETE_SELF | IN_MOVE_SELF
         )

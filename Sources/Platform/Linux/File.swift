@@ -40,8 +40,8 @@ public struct File: ~Copyable, Sendable {
         return File(OwnedDescriptor(try checked(opened, "open", path)), path: path)
     }
 
-    /// Also works in /proc, where files have no size. Throws `EFBIG` if the file is longer than
-    /// `limit`.
+    /// Reads a whole file, even in /proc, where files report no size. Throws `EFBIG` if the file is
+    /// longer than `limit`.
     public static func contents(_ path: String, limit: Int) throws(SystemError) -> [UInt8] {
         let file = try open(path)
         return try file.contents(limit: limit)
@@ -135,7 +135,8 @@ public struct File: ~Copyable, Sendable {
         }
     }
 
-    /// Never retry a failed sync: the kernel has dropped the page and would report success.
+    /// Flushes the file's data to disk. Never retry after a failure: the kernel has given up the
+    /// unwritten data, and would report success.
     public func sync() throws(SystemError) {
         try checked(clinux_sync_data(owned.number), "sync", path)
     }

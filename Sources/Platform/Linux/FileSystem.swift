@@ -91,7 +91,8 @@ package enum FileSystem {
 
     package static func removeDirectoryIfEmpty(_ path: String) { _ = unsafe rmdir(path) }
 
-    /// Ignores the umask. Unlike `Directory.create`, it never waits for a sync or reports an error.
+    /// Creates a directory with exactly this mode, whatever the umask. Unlike `Directory.create`,
+    /// it neither syncs nor reports errors.
     package static func createDirectoryIfMissing(_ path: String, mode: UInt32) {
         if unsafe mkdir(path, mode) == 0 { _ = unsafe chmod(path, mode) }
     }

@@ -7,7 +7,8 @@ internal import SystemPackage
 public struct InterfaceAddress: Hashable, Sendable {
     public var interface: String
 
-    /// An interface that is created again gets a new index.
+    /// The kernel's index of the interface. It changes if the interface is deleted and created
+    /// again.
     public var index: UInt32
 
     /// The port is not used.
@@ -20,7 +21,7 @@ public struct InterfaceAddress: Hashable, Sendable {
     /// minute. The host's own addresses are permanent, or last longer (DHCP).
     public var isFloating = false
 
-    /// The longest lease, and a margin.
+    /// The longest lifetime that electd gives a virtual IP: the longest lease plus a margin.
     private static let longestSeconds: UInt32 = 65
 
     public init(interface: String, index: UInt32, address: SocketAddress, prefixLength: Int) {
@@ -85,7 +86,7 @@ public struct InterfaceAddress: Hashable, Sendable {
         address.high >> 54 == 0xfe80 >> 6 || address.host.hasPrefix("169.254.")
     }
 
-    /// Whether this is that address, in any zone.
+    /// Whether `other` is the same IP address, ignoring the port and the IPv6 zone.
     public func has(_ other: SocketAddress) -> Bool {
         address.high == other.high && address.low == other.low
     }
@@ -110,14 +111,15 @@ public struct InterfaceAddress: Hashable, Sendable {
             && address.commonBits(with: other) >= prefixLength + (address.isIPv4 ? 96 : 0)
     }
 
-    /// The kernel removes the address after `seconds`, even if this process has ended. An IPv6
-    /// address is usable at once, without duplicate address detection.
+    /// Adds or renews the address with a lifetime of `seconds`, after which the kernel removes it
+    /// even if this process has died. An IPv6 address is usable at once, without duplicate address
+    /// detection.
     public func set(seconds: Int) throws(SystemError) {
         precondition(seconds > 0, "an address for \(seconds) s")
         try change(min(UInt32(clamping: seconds), Self.longestSeconds), "add")
     }
 
-    /// A missing address or interface is not an error.
+    /// Removes the address. It is not an error if the address or its interface is already gone.
     public func remove() throws(SystemError) {
         do throws(SystemError) {
             try change(0, "remove")

@@ -18,7 +18,8 @@ package struct Launch {
     /// Descriptors of this process for the standard streams; nil is /dev/null.
     package var streams: (input: Int32?, output: Int32?, errors: Int32?) = (0, 1, 2)
     package var group = Group.same
-    /// A name in /etc/passwd. With a user, this process must have a single thread.
+    /// The user from /etc/passwd that runs the program. If it is set, the calling process must have
+    /// a single thread.
     package var user: String?
     /// The program gets this signal when the thread that started it ends.
     package var signalAtParentEnd: Int32?

@@ -27,8 +27,9 @@ public enum MountPoint {
         return nil
     }
 
-    /// The sandbox of a service mounts a directory on itself. Such a mount shows the same directory
-    /// of the same device as the mount above it, and does not count.
+    /// Whether a real file system is mounted at `point`. A service's sandbox bind-mounts
+    /// directories onto themselves, which does not count. Such a mount shows the same directory of
+    /// the same device as the mount above it.
     private static func isMounted(at point: FilePath, _ mounts: [Mount]) -> Bool {
         let above = mounts.filter { $0.point != point && point.starts(with: $0.point) }
             .max { $0.point.components.count < $1.point.components.count }

@@ -38,7 +38,8 @@ public final class Notifier {
         )
     }
 
-    /// An abstract name starts with `@`; nil means no manager.
+    /// - Parameter path: The service manager's socket, with a leading `@` for an abstract name; nil
+    ///   if there is no service manager.
     public init(path: String?, watchdog: Span? = nil) {
         manager = path.flatMap { ManagerSocket($0) }
         watchdogInterval = manager == nil ? nil : watchdog
@@ -49,6 +50,8 @@ public final class Notifier {
     /// When `finishTurn` must be called again.
     public var due: Instant { min(retryAt, watchdogInterval == nil ? .never : feedAt) }
 
+    /// Sends the notifications that are due. Call this after each iteration of the event loop.
+    ///
     /// The first call reports that the service is ready. Returns whether the watchdog was fed.
     ///
     /// - Parameters:
@@ -78,7 +81,8 @@ public final class Notifier {
         mustSendReady = false
         sentStatus = status
         retryAt = .never
-        // No more often than needed, because all services share one short queue.
+        // Feed the watchdog only four times per timeout, because all services share systemd's short
+        // message queue.
         if let limit {
             feedAt = now + limit / 4
             self.extraTime = extraTime
@@ -86,8 +90,8 @@ public final class Notifier {
         return limit != nil
     }
 
-    /// Reports readiness for a service that exits at once, and waits up to two seconds for the
-    /// manager. It cannot assign a message to a service after the sender has exited.
+    /// Reports readiness for a service that exits at once. Waits up to two seconds for systemd to
+    /// read the message, because systemd cannot identify a sender that has already exited.
     public func finishOnlyTurn() {
         finishTurn()
         // When the manager has taken this second message, it has handled the first.
@@ -95,7 +99,8 @@ public final class Notifier {
         for _ in 0..<200 where manager?.hasUnreadMessages == true { sleep(for: .milliseconds(10)) }
     }
 
-    /// The next turn reports that the service is ready again.
+    /// Reports that a reload has begun. The next `finishTurn` reports that the service is ready
+    /// again.
     public func notifyReloading(at monotonicMicroseconds: UInt64) {
         notify("RELOADING=1", "MONOTONIC_USEC=\(monotonicMicroseconds)")
         mustSendReady = true

@@ -33,7 +33,7 @@ public struct Ready: Equatable, Sendable {
     /// Both directions of the stream have ended.
     public var hangup: Bool { state & UInt32(CLINUX_HANGUP) != 0 }
 
-    /// On a UDP socket, call `UDPSocket.drainErrors()`.
+    /// Whether an error is pending. On a UDP socket, clear it with `UDPSocket.drainErrors()`.
     public var error: Bool { state & UInt32(CLINUX_ERROR) != 0 }
 }
 

@@ -27,7 +27,8 @@ package struct ProcessStatus: Equatable, Sendable {
         }
         process = Int32(value("Tgid")) ?? thread
         parent = Int32(value("PPid")) ?? 0
-        // A process chooses its name, and the kernel does not escape a terminal's control codes.
+        // Keep only printable ASCII, because a process can put terminal control codes into its
+        // name.
         name = value("Name").filter { (" "..."~").contains($0) }
         isInUninterruptibleSleep = value("State").hasPrefix("D")
         let netAdminCapability: UInt64 = 1 << 12

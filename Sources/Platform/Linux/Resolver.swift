@@ -32,12 +32,12 @@ public struct ResolverAnswer: Sendable {
 
 /// Resolves host names in the background. Its descriptor becomes readable when there are answers.
 public struct Resolver: ~Copyable {
-    /// May block. The port is set afterwards.
+    /// A function that resolves one name, and may block. The resolver fills in the ports
+    /// afterwards.
     public typealias LookUp = @Sendable (String) throws(ResolverError) -> [SocketAddress]
 
-    /// With a single thread, one name server that hangs would delay all other names. With one for
-    /// each name, a cluster of seven hosts would need seven. No thread runs while nothing is looked
-    /// up.
+    /// The most lookups that run at once. Several threads keep a hanging lookup from delaying all
+    /// others, and the limit avoids a thread for each host. Threads exit when no lookup is waiting.
     public static let threadsMax = 4
 
     /// NSS modules need a large stack. Only pages that are used cost memory.
@@ -55,8 +55,8 @@ public struct Resolver: ~Copyable {
 
     public var descriptor: FileDescriptor { shared.done.descriptor }
 
-    /// Never blocks. Each request gets one answer, perhaps after minutes. Do not repeat it before
-    /// that.
+    /// Starts a lookup without blocking. Each request gets exactly one answer, perhaps only after
+    /// minutes, so do not repeat a request that is still pending.
     public func lookUp(id: UInt64, host: String, port: UInt16) {
         if let address = SocketAddress(numericHost: host, port: port) {
             shared.answer(ResolverAnswer(id: id, result: .success([address])))
@@ -156,7 +156,7 @@ public struct Resolver: ~Copyable {
     }
 }
 
-/// More addresses than a host of a cluster has.
+/// The most addresses that one lookup returns, which is more than a member is expected to have.
 private let addressesMax = 16
 
 /// getaddrinfo(3), which blocks. A static program has no NSS, so only numeric hosts work there.

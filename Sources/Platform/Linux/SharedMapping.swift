@@ -46,7 +46,8 @@ internal import SystemPackage
 
     public let isWritable: Bool
 
-    /// The file may be closed afterwards. Throws `EINVAL` if it is shorter than `count`.
+    /// Maps the first `count` bytes of the file, which may be closed afterwards. Throws `EINVAL` if
+    /// the file is shorter.
     public init(_ file: borrowing File, count: Int, writable: Bool) throws(SystemError) {
         guard count > 0, try file.size() >= count else {
             throw SystemError("map", file.path, .invalidArgument)

@@ -10,7 +10,8 @@ public import SystemPackage
 public struct SignalSource: ~Copyable {
     private let owned: OwnedDescriptor
 
-    /// The signals stay blocked when this value ends.
+    /// Blocks the signals, so that they can be read instead. They stay blocked after this value is
+    /// destroyed.
     public init(_ signals: [Int32]) throws(SystemError) {
         let opened = unsafe clinux_signals_open(signals, Int32(signals.count))
         owned = OwnedDescriptor(
@@ -22,7 +23,8 @@ public struct SignalSource: ~Copyable {
 
     public func next() throws(SystemError) -> Int32? { try nextWithSender()?.signal }
 
-    /// `isFromKernel` is true for the signal of a key of the terminal, such as Ctrl-C.
+    /// Returns the next pending signal, if any. `isFromKernel` is true if the terminal has
+    /// generated it, as for Ctrl-C.
     public func nextWithSender() throws(SystemError) -> (signal: Int32, isFromKernel: Bool)? {
         var isFromKernel: Int32 = 0
         let signal = unsafe clinux_signals_next(owned.number, &isFromKernel)

@@ -20,7 +20,8 @@ package enum Signals {
 
     /// Ignores a signal in this process, without changing its effect on the programs that it starts.
     package static func ignoreUntilExec(_ number: Int32) {
-        // A program would inherit SIG_IGN, but not a handler. Keep the SIG_IGN of nohup(1).
+        // Install an empty handler, because SIG_IGN would survive exec. If the signal was already
+        // ignored, as under nohup(1), restore that.
         if let inherited = signal(number, { _ in }) { signal(number, inherited) }
     }
 

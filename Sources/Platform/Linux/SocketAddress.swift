@@ -24,7 +24,7 @@ extension SocketAddress {
     public var isOfThisHost: Bool {
         // IPv6 prefers the destination itself as the source (RFC 6724, rule 1).
         guard isIPv4 else { return routedSource?.commonBits(with: self) == 128 }
-        // IPv4 has no route from a foreign source.
+        // For IPv4, try the address as the source: the route lookup fails unless it is local.
         var from = kernelForm
         var destination = kernelForm
         var source = clinux_address()

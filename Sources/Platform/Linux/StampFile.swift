@@ -21,7 +21,8 @@ package struct StampFile {
         return unsafe stat(path, &status) == 0 ? Self.microseconds(status.st_mtim) : nil
     }
 
-    /// Creates the file if necessary. On a read-only file system, it keeps its old time.
+    /// Sets the modification time, and creates the file if necessary. Errors, such as a read-only
+    /// file system, are ignored.
     package func set(to time: UInt64) {
         let file = unsafe open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0o644)
         guard file >= 0 else { return }

@@ -27,7 +27,7 @@ public struct SystemError: Error, Equatable, Sendable, CustomStringConvertible {
     }
 }
 
-/// Returns a result of CLinux, or throws the errno in it.
+/// Returns the result of a CLinux function, or throws if it is a negative errno.
 @discardableResult
 func checked<Number: SignedInteger>(
     _ result: Number,

@@ -26,7 +26,7 @@ public enum SendResult: Equatable, Sendable {
 public struct Arrival: Equatable, Sendable {
     public var count: Int
 
-    /// The address can be forged.
+    /// The sender's address, which may be forged.
     public var source: SocketAddress
 
     /// Whether the datagram was longer than the buffer, so that its end is lost.
@@ -37,10 +37,10 @@ public struct Arrival: Equatable, Sendable {
 public struct UDPSocket: ~Copyable {
     private let owned: OwnedDescriptor
 
-    /// The peers on whose port no process listened, until `drainErrors` returns them.
+    /// The peers for which ICMP "port unreachable" has arrived since the last `drainErrors`.
     private var unreachable: [SocketAddress] = []
 
-    /// Further reports are dropped, so that forged ICMP messages cannot use up memory.
+    /// The limit for `unreachable`, so that forged ICMP messages cannot use up memory.
     private static let unreachableMax = 64
 
     public static let receiveBufferBytes = 1 << 20
@@ -81,7 +81,7 @@ public struct UDPSocket: ~Copyable {
         local = first.local
     }
 
-    /// On an error call `drainErrors()`, or the poller reports it again.
+    /// The descriptor to poll. If the poller reports an error, call `drainErrors()` to clear it.
     public var descriptor: FileDescriptor { owned.descriptor }
 
     /// Returns nil if no datagram is waiting. Throws only if the socket itself is unusable.
@@ -115,7 +115,7 @@ public struct UDPSocket: ~Copyable {
         var errno = sendOnce(bytes, to: peer)
         if errno == nil { return .sent }
         if errno == .wouldBlock { return .wouldBlock }
-        // The error may be about another peer.
+        // The error may belong to an earlier datagram to another peer, so clear it and try again.
         collectErrors()
         errno = sendOnce(bytes, to: peer)
         guard let errno else { return .sent }
@@ -130,8 +130,8 @@ public struct UDPSocket: ~Copyable {
         return result < 0 ? Errno(rawValue: -result) : nil
     }
 
-    /// The peers on whose port no process listened, each once. This is only a hint: it can be
-    /// forged, and a firewall can drop it.
+    /// Clears pending errors, and returns each peer for which ICMP "port unreachable" has arrived.
+    /// This is only a hint, because such messages can be forged, or dropped by a firewall.
     public mutating func drainErrors() -> [SocketAddress] {
         collectErrors()
         defer { unreachable.removeAll() }

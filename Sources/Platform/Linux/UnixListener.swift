@@ -48,12 +48,13 @@ public struct UnixListener: ~Copyable {
     /// The file to remove at the end; nil if the socket was inherited.
     private let file: (path: String, identity: FileIdentity)?
 
-    /// As many as electd serves at once, because a client that does not block is refused when the
-    /// backlog is full. The kernel lowers it to `net.core.somaxconn`.
+    /// The listen backlog. It equals electd's connection limit, because a non-blocking client is
+    /// refused when the backlog is full. The kernel caps it at `net.core.somaxconn`.
     private static let backlog: Int32 = 4096
 
-    /// The file is removed when the listener ends. Its permissions are set before any program can
-    /// connect. Only root, or a member of `group`, can give the file to that group.
+    /// Creates a socket file, which is removed when the listener is destroyed. Its permissions are
+    /// set before any program can connect. Only root, or a member of `group`, can give the file to
+    /// that group.
     public init(path: String, mode: UInt32 = 0o666, group: UInt32? = nil) throws(ListenError) {
         guard path.utf8.count <= 107 else { throw .pathTooLong(path) }
         do throws(SystemError) {

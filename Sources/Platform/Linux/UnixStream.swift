@@ -20,7 +20,7 @@ public enum Received: Equatable, Sendable {
 
 /// The result of a write to a Unix socket.
 public enum Sent: Equatable, Sendable {
-    /// Perhaps not all bytes.
+    /// The number of bytes that were written, which may be fewer than requested.
     case bytes(Int)
 
     /// There was no room before the deadline.
@@ -106,7 +106,7 @@ public struct UnixStream: ~Copyable, Sendable {
         return max(0, (deadline - .now()).nanoseconds)
     }
 
-    /// The peer reads the rest, then `closed`.
+    /// Shuts down the sending direction. The peer reads the remaining data, and then gets `closed`.
     public func finishSending() { _ = clinux_shutdown_write(owned.number) }
 }
 

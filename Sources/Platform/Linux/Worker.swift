@@ -23,7 +23,7 @@ public struct Completion: Equatable, Sendable {
 /// Runs blocking jobs on a thread of its own. Its descriptor becomes readable when one has
 /// completed.
 public struct Worker: ~Copyable, Sendable {
-    /// May block. Its error is in the `Completion`.
+    /// A piece of work that may block. If it throws, the error is returned in its `Completion`.
     public typealias Job = @Sendable () throws(SystemError) -> Void
 
     private let shared: Shared
