@@ -8,9 +8,9 @@ package import ElectTypes
 internal import Glibc
 
 package struct BusError: Error, Equatable, Sendable, CustomStringConvertible {
-    /// As in `StartUnit electd-leader.target`.
+    /// The request that failed, such as `StartUnit electd-leader.target`.
     package var request: String
-    /// As in `org.freedesktop.DBus.Error.AccessDenied`; empty without a reply.
+    /// The D-Bus error, such as `org.freedesktop.DBus.Error.AccessDenied`; empty without a reply.
     package var name: String
     package var message: String
 
@@ -68,11 +68,13 @@ package struct ListedUnit: Equatable, Sendable {
 }
 
 package enum UnitEvent: Equatable, Sendable {
-    /// `state` is nil unless the event has the `ActiveState`. `job` is 0 without one.
+    /// Properties of a unit have changed. `state` is nil unless the event includes `ActiveState`,
+    /// and `job` is 0 unless it names a queued job.
     case changed(unit: UnitName, state: ActiveState?, job: UInt64)
-    /// A run has ended, or a start has failed. `runTime` is that of the main process, in microseconds.
+    /// The unit's main process has exited, or its start has failed. `runTime` is how long that
+    /// process ran, in microseconds.
     case exited(unit: UnitName, isClean: Bool, runTime: UInt64)
-    /// The last `changed` of the unit has the state in which the job has left it.
+    /// A queued job has ended. The unit's last `changed` event shows the resulting state.
     case jobEnded(UInt64, unit: UnitName, result: QueuedJobResult)
     case jobQueued(UInt64, unit: UnitName)
     /// The service manager begins or ends a reload.
@@ -105,8 +107,9 @@ package enum UnitEvent: Equatable, Sendable {
     }
 }
 
-/// No call takes longer than `limit`, even if the service manager hangs. `start`, `stop` and
-/// `reload` do not wait at all; the service manager handles them before later calls.
+/// A connection to systemd for controlling and observing units. No call takes longer than `limit`,
+/// even if systemd hangs. `start`, `stop` and `reload` do not wait at all, but systemd handles them
+/// before later calls.
 @safe package struct UnitBus: ~Copyable {
     private let bus: OpaquePointer
 
@@ -159,19 +162,19 @@ package enum UnitEvent: Equatable, Sendable {
     /// before waiting.
     package var descriptor: Int32 { unsafe sd_bus_get_fd(bus) }
 
-    /// Cancels a job that stops the unit.
+    /// Asks systemd to start the unit, which cancels any queued stop.
     ///
     /// - Parameter alone: whether to start it without the units that it wants or requires.
     package func start(_ unit: UnitName, alone: Bool = false) throws(BusError) {
         try send("StartUnit", [unit.text, alone ? "ignore-requirements" : "replace"])
     }
 
-    /// Does nothing unless the unit is active.
+    /// Asks systemd to restart the unit if it is active.
     package func restart(_ unit: UnitName) throws(BusError) {
         try send("TryRestartUnit", [unit.text, "replace"])
     }
 
-    /// Cancels a job that starts the unit.
+    /// Asks systemd to stop the unit, which cancels any queued start.
     ///
     /// - Parameter alone: whether to stop it at once, and without the units that depend on it.
     package func stop(_ unit: UnitName, alone: Bool = false) throws(BusError) {
@@ -228,8 +231,8 @@ package enum UnitEvent: Equatable, Sendable {
         return question
     }
 
-    /// Returns nil if no reply to `ask` waits, and drops all events. The value of an error is its
-    /// message.
+    /// Returns the next reply to `ask`, or nil if none has arrived. Events are discarded. For an
+    /// error reply, the value is the error message.
     package func nextReply() throws(BusError) -> (question: UInt64, value: BusValue)? {
         while let message = try nextMessage() {
             if let question = message.question { return (question, message.read() ?? .list([])) }
@@ -296,7 +299,8 @@ package enum UnitEvent: Equatable, Sendable {
         return unsafe BusMessage(reply)
     }
 
-    /// A call of the manager, or one for the properties of `unit`.
+    /// Builds a method call to systemd's Manager interface, or to the properties of `unit` if it is
+    /// given.
     private func request(
         _ method: String,
         _ arguments: [BusValue],
@@ -323,7 +327,7 @@ package enum UnitEvent: Equatable, Sendable {
     }
 }
 
-/// The service manager uses this clock for its timestamps.
+/// Reads `CLOCK_MONOTONIC`, the clock of systemd's timestamps.
 package func monotonicMicroseconds() -> UInt64 {
     var time = timespec()
     unsafe clock_gettime(CLOCK_MONOTONIC, &time)
