@@ -9,7 +9,7 @@
 public struct Acceptor<Value: Hashable & Sendable>: Hashable, Sendable {
     /// The open slot: one above the slot of the newest decree that this node knows.
     public private(set) var slot: Slot
-    /// Requests under a lower ballot are refused.
+    /// The highest ballot promised so far. Requests under a lower ballot are refused.
     public private(set) var promised: Ballot
     public private(set) var accepted: Proposal<Value>?
 

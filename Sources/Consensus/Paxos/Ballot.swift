@@ -9,7 +9,7 @@ public typealias Slot = UInt64
 public struct Ballot: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// At least 1 in every ballot that is sent.
     public let round: UInt64
-    /// The only node that may use this ballot, in one run of its process.
+    /// The only node that may use this ballot. It never uses the ballot again after a restart.
     public let owner: NodeID
 
     /// Lower than every ballot: the promise of an acceptor that has promised nothing.
@@ -17,8 +17,8 @@ public struct Ballot: Hashable, Comparable, Sendable, CustomStringConvertible {
 
     /// No round, slot or epoch of this host ever reaches this number (R3).
     public static let roundLimit: UInt64 = 1 << 62
-    /// Decoders refuse numbers from this one on, so that their successors stay far
-    /// below `roundLimit`.
+    /// The exclusive upper bound for received rounds, slots and epochs. It leaves ample room to
+    /// increment them without reaching `roundLimit`.
     public static let heardLimit: UInt64 = 1 << 61
 
     public init(round: UInt64, owner: NodeID) {

@@ -11,7 +11,7 @@ public struct Learner<Value: Chained>: Hashable, Sendable {
     /// Nil before the first decree.
     public private(set) var decided: Value?
 
-    /// 0 before the first decree.
+    /// The slot of the newest decree; 0 before the first decree.
     public var slot: Slot { decided?.slot ?? 0 }
 
     public init(decided: Value? = nil) {

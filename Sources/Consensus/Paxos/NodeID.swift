@@ -4,8 +4,8 @@
 ///
 /// Paxos uses it only as a number that is never used twice (R2, identity).
 public struct PublicKey: Hashable, Comparable, Sendable {
-    /// Each word has eight bytes of the key, the first one in the highest place. Four words are
-    /// compared, hashed and written without an allocation.
+    /// The key as four big-endian words, which can be compared, hashed and written without
+    /// allocating.
     public let words: (UInt64, UInt64, UInt64, UInt64)
 
     public static let length = 32

@@ -116,8 +116,8 @@ public struct Proposer<Value: Hashable & Sendable>: Hashable, Sendable {
         acceptedBy.sort()
     }
 
-    /// The value, if a majority of the slot's voters has accepted it. Only the run that owns the
-    /// ballot may conclude this (R12, chosen).
+    /// The proposed value, if a majority of the slot's voters has accepted it. Only the process
+    /// that owns the ballot may conclude that a value is chosen (R12, chosen).
     public func chosen(by quorum: Quorum) -> Value? {
         guard let proposed, quorum.isMet(where: { acceptedBy.contains($0) }) else {
             return nil

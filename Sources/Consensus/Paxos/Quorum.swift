@@ -31,7 +31,7 @@ public struct Quorum: Hashable, Sendable {
 
     public func isAlone(_ node: NodeID) -> Bool { voters.count == 1 && voters[0] == node }
 
-    /// Without voters this is always false.
+    /// Whether enough voters satisfy the condition. It is always false if there are no voters.
     @inlinable
     public func isMet(where condition: (NodeID) -> Bool) -> Bool {
         var count = 0
