@@ -4,25 +4,25 @@ public import Paxos
 
 /// Everything that can happen to a replica. `Replica.step` handles one input at a time.
 public enum Input: Sendable {
-    /// The first input of a run. The caller must already have written the record again, under
-    /// `Recovered.record.id`, so that each run begins with a write number of its own.
+    /// The first input after the process starts. The caller must already have rewritten the record
+    /// as write `Recovered.record.id`, so that each process begins with a write number of its own.
     case started(Recovered)
     /// A new session is ready. The replica greets the node over it (R23, copies and old images).
     case connected(NodeID)
-    /// The session has authenticated the node (R2, identity). `session` is the time when
-    /// its handshake began.
+    /// A message has arrived from a node that the session layer has authenticated (R2, identity).
+    /// `session` is the time at which the session's handshake began.
     case received(Message, from: NodeID, session: Instant)
     case unusablePatch(UnusablePatch, from: NodeID)
     case stored(RecordID)
-    /// A write or a sync has failed. It is never repeated: this run ends (R4, sync before reply).
+    /// A write or a sync has failed. The replica halts instead of retrying (R4, sync before reply).
     case storageFailed
     case deadline
     case asked(Request)
     /// The peer's port is unreachable, a hint that its process has ended. This host may then
     /// canvass earlier, but no wait that safety needs gets shorter.
     case unreachable(NodeID)
-    /// The address (`host:port`) that the member's authenticated datagrams come from; nil if it is
-    /// one of its own. The leader writes a new address into a decree.
+    /// Reports the source address (`host:port`) of a member's authenticated datagrams, or nil if it
+    /// is one of the member's configured addresses. The leader records a new address in a decree.
     case located(NodeID, address: String?)
 }
 
@@ -34,20 +34,20 @@ public struct Recovered: Sendable {
     public var member: Member
     public var clusterName: String
     public var settings: Settings
-    /// A random number that no other run has.
+    /// A random number that identifies this *run*, the lifetime of one electd process.
     public var run: UInt64
-    /// The end of the lease that the previous run left on the lease page, so that a leader can
-    /// restart without losing it. Nil unless the page was written in this boot, under the record's
-    /// decree.
+    /// The end of the lease that the previous process published in shared memory (the lease page).
+    /// It lets a leader restart without losing its lease. Nil unless it was published during this
+    /// boot, under the record's decree.
     public var inherited: Instant?
     /// If set, a host that has no decree yet joins only this cluster. With nil it joins any
     /// cluster.
     public var wantedCluster: ClusterID?
-    /// `Replica.outlived` of the last run in the cluster of the record.
+    /// The value of `Replica.outlived` that the previous process saved for the record's cluster.
     public var outlived: [NodeID] = []
-    /// `Replica.hasAskedToLeave` of the last run.
+    /// The value of `Replica.hasAskedToLeave` that the previous process saved.
     public var hasAskedToLeave = false
-    /// The text of `Replica.jobMemory` of the last run in this boot.
+    /// The text of `Replica.jobMemory`, if a previous process has saved it since the host booted.
     package var jobMemory = ""
     public var versions = ProtocolVersion.supported
     /// The simulator changes `abilities` and `clocks` to imitate older releases.
@@ -74,10 +74,10 @@ public struct Recovered: Sendable {
 
 /// What the programs and operators on this host can ask of its replica.
 public enum Request: Hashable, Sendable {
-    /// An operator's command. It gets exactly one `Event.answered`, and waits for a leader until
-    /// then. With `retriesIfPostponed` it also waits while the leader refuses it for now.
+    /// An operator's command. It waits for a leader if there is none, and results in exactly one
+    /// `Event.answered`. With `retriesIfPostponed`, it is retried after a temporary refusal.
     case command(Ask, retriesIfPostponed: Bool = false)
-    /// The caller of this command waits no longer, so the answer comes at once.
+    /// The caller of this command has stopped waiting, so report its outcome so far at once.
     case abandon(RequestID)
     /// Replaces the whole list of members, subject to the checks that apply to every command. Only
     /// the explorer and the simulator use it.
@@ -101,7 +101,7 @@ public struct Effects: Hashable, Sendable {
     public var withdraw = false
     /// If this step has learned a new decree, the cause that the decree records.
     public var cause: Cause?
-    /// At most one record is being written at any time.
+    /// The record to write, if any. At most one write is under way at a time.
     public var records: [Record] = []
     public var messages: [Envelope] = []
     public var events: [Event] = []
@@ -109,7 +109,7 @@ public struct Effects: Hashable, Sendable {
     public init() {}
 }
 
-/// One action that the shell must perform for the replica.
+/// One action that the daemon or the simulator must perform for the replica.
 public enum Effect: Sendable {
     /// Take back the published claim to lead: from the lease page first, with a full memory fence,
     /// and then from the files and the socket (R18, release). This must not wait for the disk.
@@ -144,18 +144,18 @@ extension Effects: RandomAccessCollection {
 /// An outgoing message, with its receiver and the instructions for the session layer.
 public struct Envelope: Hashable, Sendable {
     public var to: NodeID
-    /// A message that is sent again keeps its number, so the receiver can use fragments that
-    /// have arrived before.
+    /// Identifies the message. A retransmission keeps the number, so that the receiver can combine
+    /// fragments from several attempts.
     public var number: UInt64
     public var attempt: Int
     /// Whether the receiver has been silent for more than a lease, and so may have lost the
     /// session.
     public var isInDoubt = false
-    /// Whether the session layer should send this message at once and to all addresses, even if
-    /// they are silent or an earlier copy is still being paced.
+    /// Whether the session layer should send this message at once to all of the peer's addresses,
+    /// including those that do not answer, even if an earlier transmission is still being paced.
     public var isUrgent = false
     public var message: Message
-    /// The message's decree as a patch, which the shell may send instead of the whole decree.
+    /// The message's decree as a patch, which the caller may send instead of the whole decree.
     public var patch: DecreePatch?
     /// The priority with which the decree's fragments are sent. It is set only if the message
     /// carries a decree and the receiver acknowledges fragments.
@@ -168,7 +168,7 @@ public struct Envelope: Hashable, Sendable {
         self.message = message
     }
 
-    /// Whether the receiver may have lost the session. Then a new handshake should begin, but not
-    /// with every attempt.
+    /// Whether to start a new handshake because the receiver may have lost the session. This is
+    /// true if the receiver has not been heard for a lease, and on every third retransmission.
     public var doubtsSession: Bool { isInDoubt || (attempt > 0 && attempt.isMultiple(of: 3)) }
 }

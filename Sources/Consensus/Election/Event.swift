@@ -16,8 +16,8 @@ public enum Event: Hashable, Sendable {
     case answered(RequestID, Outcome)
     /// This host has given up its lease and ballots, and the process may end.
     case stopped
-    /// Another founder was prepared with a different initial list. `theirs` is empty if that
-    /// founder has not sent the names on its list.
+    /// `electctl init` was given different initial members on this node than on this host. `theirs`
+    /// is empty if the node has not sent its list of names.
     case listsDiffer(NodeID, theirs: [String], ours: [String])
     /// A host was prepared to create a cluster, but others have created one without it. The host and
     /// the members report this about each other. On that host, `ours` is its initial list. On a
@@ -32,7 +32,8 @@ public enum Event: Hashable, Sendable {
     /// This host is no longer a member. If it was a voter, a majority of the new voters has that
     /// decree on disk (R22, leaving).
     case removed
-    /// This host no longer votes, because a voter was recovered without it (R25, recovery).
+    /// This host has stopped voting, because `electctl recover` was run on another voter and
+    /// created a cluster that replaces this one (R25, recovery).
     case superseded(by: NodeID)
     case storageFailed
     /// A node of another cluster has this cluster's key.

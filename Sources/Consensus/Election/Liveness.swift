@@ -52,8 +52,7 @@ struct Liveness: Hashable, Sendable {
     }
 
     /// Whether this ack may have been sent before the peer announced its stop, and so is no sign of
-    /// life. If the heartbeat was sent after the stop, only a new run of the peer can have answered
-    /// it.
+    /// life. An ack for a heartbeat sent after the stop shows that the peer has restarted.
     func isLate(_ ack: Ack) -> Bool { stoppedAt.map { ack.sentAt <= $0 } ?? false }
 
     private func isRecent(_ time: Instant?, _ window: Span, _ now: Instant) -> Bool {

@@ -12,14 +12,14 @@ struct Peer: Hashable, Sendable {
 
     var liveness = Liveness()
 
-    /// Whether its last message named another cluster.
+    /// Whether the peer's last message named another cluster.
     private(set) var isOfOtherCluster = false
     /// The last time at which the peer is known to have belonged to this cluster, from its own
     /// messages or from the leader's heartbeats (R25, recovery).
     private(set) var seenInClusterAt: Instant?
     /// The highest slot that the peer's messages have carried since it started.
     private(set) var shownSlot: Slot = 0
-    /// The newest slot that it holds on disk.
+    /// The newest slot that the peer has reported to be on its disk.
     private(set) var durableSlot: Slot = 0
     private var offeredSlot: Slot = 0
     private var offeredAt = Instant.zero
@@ -32,13 +32,13 @@ struct Peer: Hashable, Sendable {
     /// Whether the peer is ready, according to its last Hello or ack, or the leader's last
     /// heartbeat.
     private(set) var isReady = true
-    /// From its last ack; see `LocalJob.isRecovering`.
+    /// The peer's `LocalJob.isRecovering`, as reported in its last ack.
     private var isRecovering = false
     /// Whether the peer has leader units, from the same sources as `isReady`. Nil if that is
     /// unknown, for example because the peer runs an older release.
     private(set) var hasJob: Bool?
     var inventory = InventoryExchange()
-    /// When it was last heard as the leader.
+    /// When this host last heard the peer as the leader.
     private(set) var ledAt: Instant?
     /// How often this host has tried to hand over to the peer automatically since it last heard the
     /// peer lead. Each such failure lengthens the back-off in `Placement`.
@@ -78,7 +78,8 @@ struct Peer: Hashable, Sendable {
         versions = hello.versions
         let before = copies.run
         let isCopy = copies.greeted(hello, session: session, quarantine: quarantine, at: now)
-        // A new run may have lost its last decree (R5, learned decrees).
+        // The peer has restarted, so forget what it reported. It may even have lost a decree that
+        // was not on its disk yet (R5, learned decrees).
         if before != nil, copies.run != before {
             shownSlot = 0
             isRecovering = false
@@ -113,11 +114,14 @@ struct Peer: Hashable, Sendable {
         alsoHears = ack.alsoHears
     }
 
-    /// - Parameter knowsJobs: False for a leader of an older release.
+    /// Updates the peer from its entry in the leader's heartbeat.
+    ///
+    /// - Parameter knowsJobs: False if the leader runs an older release that reports no jobs.
     mutating func described(by entry: Heartbeat.TableEntry, knowsJobs: Bool, at now: Instant) {
         let hasLostJob = knowsJobs && entry.isHeard && hasJob == true
         hasJob = entry.hasJob ?? (hasLostJob ? false : hasJob)
-        // A leader that has just started takes a member for ready until it has heard it.
+        // An unready peer becomes ready only if the leader has heard it, because a leader that has
+        // just started reports all unheard members as ready.
         isReady = entry.isReady && (entry.isHeard || isReady)
         copies.wrote(entry.writeNumber, at: now)
         liveness.describedByLeader(isHeard: entry.isHeard, at: now)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The parts of a replica's state that do not matter to safety. The explorer removes them after each
-// step, so that two replicas with the same future are equal.
+// Support for the explorer, which searches all reachable states in tests. After each step it resets
+// the state that does not affect safety, so that equivalent replicas compare as equal.
 
 extension Replica {
     /// Resets the state that depends only on measured round trips, sync times and the random seed.

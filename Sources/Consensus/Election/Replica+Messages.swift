@@ -11,8 +11,8 @@ extension Replica {
         session: Instant,
         at now: Instant
     ) {
-        // A message with this host's own key comes from a copy of the host, or is an echo.
-        // It does not count.
+        // Ignore a message with this host's own identity, which is an echo or comes from a cloned
+        // host.
         guard node != me, !isHalted else { return }
         if let theirs = message.cluster, let ours = learner.decided?.cluster ?? own.wantedCluster,
             theirs != ours
@@ -40,11 +40,13 @@ extension Replica {
             // Later messages have overtaken this request, so the node may have joined and left
             // since. If it still wants to join, it asks again.
         } else if message.cluster != nil || learner.decided == nil || message.body.isCanvass {
-            // A node without a decree may canvass. It gets the newest decree in any case.
+            // Once the cluster exists, a node without a decree may only canvass. Whatever it has
+            // sent, it is offered the newest decree below.
             dispatch(message.body, from: node, at: now)
         }
         if message.body.isAnswer { withPeer(node) { $0.liveness.replied(at: now) } }
-        // This comes after the message, because a Decided may just have closed the gap.
+        // Compare slots only after handling the message, because it may have delivered a newer
+        // decree.
         if message.slot < learner.slot { helpCatchUp(node, isBack: hasMissedDecree, at: now) }
         revisePatches(for: node, at: now)
         if message.slot > learner.slot { pull(from: node, at: now) }
@@ -231,8 +233,8 @@ extension Replica {
             let late = peers[index].requests.resend(sync: recordState.syncTime, at: now)
             for envelope in late { outgoing.deliver(envelope, from: me) }
             guard peers[index].requests.pending.contains(where: \.isExhausted) else { continue }
-            // A host that no voter has greeted may not answer and sends no other requests. So it
-            // never gives up its greetings.
+            // Keep repeating the Hello while this host may not vote. It sends no other requests
+            // then, and needs another voter's Hello before it can take part.
             peers[index].requests.dropExhausted(keepingHello: !mayRespond)
         }
     }
@@ -325,8 +327,9 @@ extension Replica {
         let observers = decided.state.members.count - decided.quorum.voters.count
         let isVoter = isVoter
         for member in decided.state.members where member.id != me {
-            // All observers get a decree, or miss the leader, at the same moment, so their messages
-            // queue up. Early repetitions would flood the voters.
+            // Retransmit more slowly to and from observers. They all get a decree, or lose the
+            // leader, at the same moment, so their messages queue up and early retries would flood
+            // the voters.
             let wait = isVoter && member.role.votes ? .zero : RoundTrip.shortest * observers
             withPeer(member.id) { peer in
                 peer.requests.pace(atLeast: wait)
@@ -348,7 +351,7 @@ extension Message.Body {
         return false
     }
 
-    /// Whether it shows that the sender receives this host's messages.
+    /// Whether this message is a reply, which shows that its sender receives this host's messages.
     fileprivate var isAnswer: Bool {
         switch self {
         case .canvassReply, .promise, .accepted, .ack, .refuse, .answer, .joinAnswer: true

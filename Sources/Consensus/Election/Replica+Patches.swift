@@ -39,8 +39,8 @@ enum PeerBase: Hashable, Sendable {
     /// decree before that one.
     case presumed
     case shown(Slot)
-    /// Its decree of this slot differs from ours, as after a disk was copied (R23, copies and old
-    /// images).
+    /// The peer's decree for this slot differs from this host's, so patches cannot be used. A
+    /// cloned disk can cause that (R23, copies and old images).
     case different(Slot)
 
     mutating func heard(_ message: Message) {
@@ -67,7 +67,7 @@ extension Replica {
     /// The decrees to which received patches are applied.
     public var patchBases: [PatchBase] { recentDecrees.bases }
 
-    /// Returns nil if the message has no decree, or if the node needs the whole decree.
+    /// The message's decree as a patch for this node; nil if there is no decree or no usable base.
     mutating func patch(of body: Message.Body, for node: NodeID) -> DecreePatch? {
         guard let decree = body.decree, let index = index(of: node),
             peers[index].abilities.contains(.patches)
@@ -76,8 +76,8 @@ extension Replica {
         case (.different, _): return nil
         case (.shown(let slot), .decided): return recentDecrees.patch(from: slot, to: decree)
         case (.presumed, .decided) where decree.state.member(node)?.isUp != true:
-            // A member that receives but cannot send is unable to report a lost patch. So this one
-            // also covers the decrees that it has not confirmed.
+            // A member that is down may still receive, but cannot report a lost patch. So use the
+            // last decree that it confirmed as the base, or else the oldest that is kept.
             let oldest = max(peers[index].shownSlot, recentDecrees.bases.first?.slot ?? 0)
             return recentDecrees.patch(from: min(oldest, decree.slot - 1), to: decree)
         // A proposal is of use only to a host that has the decree before it (R11, Accept).

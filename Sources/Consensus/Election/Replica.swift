@@ -151,13 +151,14 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
             if let due = contactDue, due <= now { retryContact(at: now) }
         case .halted: break
         }
-        // A host that was elected again at once may begin its next hand-over while it still
-        // releases.
+        // Stop repeating an earlier Release if this host was re-elected and is already handing over
+        // again.
         if handover.endsJob { stopResending(.release) }
     }
 
     private var nextDeadline: Instant? {
-        // A halted run waits for nothing. Without this, something would be due forever.
+        // A halted replica has no deadline. It no longer handles timers, so they would stay due
+        // forever.
         guard !isHalted else { return nil }
         var next = min(publishing.deadline, commands.deadline, recovery.deadline)
         next = min(next, min(phaseDue ?? .never, handover.deadline ?? .never))
@@ -225,7 +226,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         }
     }
 
-    // The start, the disk and the end of a run.
+    // Starting, writing the record, and halting.
 
     private mutating func start(_ recovered: Recovered, at now: Instant) {
         let record = recovered.record
@@ -292,15 +293,17 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
             shortenBallotDeadline(roundTrip: usualLease, at: now)
         }
         currentList.stored(recordState.decided)
-        // A ballot may be used once it is on disk (R3, ballots), and its time begins then.
+        // Start the ballot's timeout now, because a ballot may be used only once it is on disk (R3,
+        // ballots).
         if isBallotPending, recordState.after(.promised) == nil { resetBallotDeadline(at: now) }
         for index in peers.indices {
             peers[index].requests.stored(id, sync: recordState.syncTime, at: now)
         }
     }
 
-    /// A failed write or sync is not repeated: after a failed sync the kernel may mark the pages as
-    /// clean although the disk does not have them (R4, sync before reply).
+    /// Halts after a failed write or sync. Retrying would be unsafe, because the kernel may have
+    /// marked the cached pages as clean although they never reached the disk (R4, sync before
+    /// reply).
     private mutating func storageFailed(at now: Instant) {
         guard !isHalted else { return }
         // A Release waits for no disk, because it only gives something up.
@@ -319,7 +322,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         heardLeader = nil
         for index in peers.indices { peers[index].requests.stopAll() }
         dropQueuedCommands()
-        // This run will not learn another decree.
+        // Answer the open commands now, because a halted replica will never learn their results.
         closeAllCommands()
     }
 
@@ -351,7 +354,7 @@ enum Phase: Hashable, Sendable {
     case halted
 }
 
-/// The facts of this run, which do not change after its start.
+/// This host's identity and configuration, which are fixed for the lifetime of the process.
 struct OwnHost: Hashable, Sendable {
     /// This host's member entry, which goes into the first decree or into a request to join.
     private(set) var member = Member(id: .nobody)
@@ -363,8 +366,8 @@ struct OwnHost: Hashable, Sendable {
     private(set) var clocks = ClockBound.slewed
     private(set) var limits = Limits()
     private(set) var wantedCluster: ClusterID?
-    /// The number of this run's first write. A node that reports this number or a later one has
-    /// heard this run.
+    /// The number of this process's first write of the record. A peer that reports this number or a
+    /// higher one has heard from this host since it started.
     private(set) var firstWrite: UInt64 = 0
 
     init() {}

@@ -5,7 +5,7 @@ struct Retransmission: Hashable, Sendable {
     /// At most one of each kind.
     private(set) var pending: [PendingRequest] = []
     var roundTrip = RoundTrip()
-    /// Requests are not repeated sooner, however short the round trip is.
+    /// A lower bound for the retransmission timeout, however short the round trip is.
     private var shortestTimeout = Span.zero
 
     var deadline: Instant { pending.indices.reduce(.never) { min($0, pending[$1].due) } }
@@ -43,7 +43,7 @@ struct Retransmission: Hashable, Sendable {
         at now: Instant
     ) {
         stopResending(kind)
-        // A request that has not left yet is not due.
+        // If the request must wait for a write, its timer starts only when that write is on disk.
         let due = after == nil ? now + timeout(of: kind, sync) : .never
         pending.append(
             PendingRequest(kind: kind, since: now, envelope: envelope, after: after, due: due)
@@ -125,7 +125,7 @@ struct PendingRequest: Hashable, Sendable {
     let kind: Kind
     var since: Instant
     var envelope: Envelope
-    /// The write that must be on disk before it is sent; nil once it was sent.
+    /// The write that must be on disk before the request is sent; nil once it has been sent.
     var after: RecordID?
     var due: Instant
 

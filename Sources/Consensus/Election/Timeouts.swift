@@ -23,8 +23,8 @@ extension Settings {
     /// The liveness window while there is no leader, and therefore no heartbeat.
     var contactWindow: Span { contactInterval * 2 }
 
-    /// How long one of two copies of a host must be silent before the other one counts (R23, copies
-    /// and old images).
+    /// After two hosts were found to share an identity, how long only one of them must be heard
+    /// before its messages count again (R23, copies and old images).
     var copyQuarantine: Span { max(lease * 2, .seconds(1)) }
 
     /// How long a member that keeps going down must answer before it is marked as up again.
@@ -39,6 +39,6 @@ extension Backoff {
 }
 
 extension Span {
-    /// The same mistake of another host is reported at most once in this time.
+    /// The minimum time between two log messages about the same problem with a peer.
     static var reportInterval: Span { .seconds(60) }
 }

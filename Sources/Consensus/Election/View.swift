@@ -21,7 +21,7 @@ public struct View: Hashable, Sendable {
     /// Why this host's request to join was last refused. Empty if it has not been refused, and nil
     /// if this host is not asking to join.
     public var refusal: String?
-    /// Whether this host has met a voter that was recovered without it, and does not vote.
+    /// Whether this host has suspended voting because `electctl recover` was run on another voter.
     public var abstains = false
 
     /// What this host knows about its connection to one member.
@@ -30,11 +30,12 @@ public struct View: Hashable, Sendable {
         /// Whether the member answers. Followers do not talk to each other, so for the other
         /// followers they take this from the leader's last heartbeat.
         public var isReachable: Bool
-        /// Whether its messages arrive, but it does not receive this host's messages.
+        /// Whether the member's messages arrive here, although it does not receive this host's
+        /// messages.
         public var isDeaf = false
         public var isOfOtherCluster = false
         public var heardAt: Instant?
-        /// Smoothed (RFC 6298).
+        /// The smoothed round-trip time to the member (RFC 6298).
         public var roundTrip: Span?
         public var versions: ClosedRange<UInt8>?
 
@@ -75,10 +76,12 @@ extension Replica {
         func isReachable(_ node: NodeID) -> Bool {
             if node == me { return true }
             guard let liveness = peer(node)?.liveness, !liveness.hasStopped else { return false }
-            // Only a leader sends all members requests all the time.
+            // A leader can expect replies from every member, because it sends heartbeats to all of
+            // them.
             if leads { return liveness.isAnswering(within: window, at: now) }
             if follows, heardLeader?.leader != node { return liveness.answersLeader }
-            // While there is a leader, an unanswered canvass from before its return proves nothing.
+            // Unanswered canvasses matter only while there is no leader; otherwise they are
+            // outdated.
             let isUnanswered =
                 !follows && liveness.ignoresCanvass(for: settings.lease, at: now)
             return liveness.isHeard(within: window, at: now) && !isUnanswered

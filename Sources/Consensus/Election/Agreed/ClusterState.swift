@@ -70,10 +70,10 @@ public struct Announcement: Hashable, Sendable {
 
 /// A pause of elections: only the present leader may lead.
 public struct Pause: Hashable, Sendable {
-    /// The length of the pause. Clocks are never compared, so each host counts it from when its
-    /// current run learned of the pause.
+    /// The length of the pause. Hosts never compare clocks, so each electd process counts this time
+    /// from when it learned of the pause.
     public var milliseconds: UInt64
-    /// The slot of the decree that began it, which tells one pause from another.
+    /// The slot of the decree that began the pause. It distinguishes this pause from earlier ones.
     public var since: Slot
 
     public init(milliseconds: UInt64, since: Slot) {
@@ -92,7 +92,7 @@ public struct Pause: Hashable, Sendable {
 /// The content of a decree. Each decree holds the whole state of the cluster, so there is no log to
 /// replay or to compact, and a change of voters is a decree like any other.
 public struct ClusterState: Hashable, Sendable {
-    /// Nil in the first decree, whose own digest names the cluster.
+    /// The cluster's ID. It is nil in the first decree, because the ID is that decree's digest.
     public var cluster: ClusterID?
     public var slot: Slot
     public var previous: DecreeID
@@ -101,10 +101,11 @@ public struct ClusterState: Hashable, Sendable {
     public var leader: NodeID
     public var name: String
     public var settings: Settings
-    /// In the order in which they joined. No name and no key occurs twice (R2, identity).
+    /// The members, in the order in which they joined. Names and keys are unique (R2, identity).
     public var members: [Member]
     public var cause: Cause
-    /// `initiator` as it is stored. Any text is kept, so that a decree keeps its bytes.
+    /// The stored form of `initiator`. It is kept verbatim, so that decoding and encoding a decree
+    /// does not change its bytes.
     var initiatorText = ""
     /// The last command that was carried out.
     public var lastRequest: RequestID?

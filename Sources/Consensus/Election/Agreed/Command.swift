@@ -8,7 +8,7 @@ public enum Command: Hashable, Sendable {
     /// Hands the leadership over to the named member. With nil, the leader chooses the best
     /// successor.
     case transfer(to: String?)
-    /// A host of this name may join with this role, even if each host must be approved.
+    /// Announces a host, so that it may join with this role even if the cluster requires approval.
     case admit(name: String, role: Role)
     /// Removes a member or an announcement. A leader names its successor in the same decree
     /// (R21, successor).
@@ -63,11 +63,12 @@ public struct MemberChange: Hashable, Sendable {
     /// Setting the addresses also removes the member's learned address.
     public var addresses: [String]?
     public var labels: [Label]?
-    /// If not empty, only the labels with these keys are replaced or removed. `labels` still has
-    /// the whole list as the client saw it, for a leader of release 0.1.0.
+    /// The keys of the labels to replace or remove; if empty, all labels are replaced. `labels`
+    /// still holds the complete list, because a leader of release 0.1.0 ignores this field.
     public var labelKeys: [String]
 
-    /// Enough to remove all labels and add as many.
+    /// The maximum count of `labelKeys`, which lets one command remove every label and add a full
+    /// set of new ones.
     public static let labelKeyLimit = 2 * Member.labelLimit
 
     public init(

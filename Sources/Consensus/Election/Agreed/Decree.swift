@@ -12,7 +12,8 @@ public final class Decree: Chained {
     public let state: ClusterState
     public let bytes: [UInt8]
     public let id: DecreeID
-    /// A host that does not understand every field may vote, but may not lead (R11, Accept).
+    /// Whether this release knows every field of the decree. If it does not, this host may vote but
+    /// may not lead (R11, Accept).
     public let isUnderstood: Bool
     /// The voters of the next slot.
     public let quorum: Quorum
@@ -21,8 +22,9 @@ public final class Decree: Chained {
     /// The size limit for a decree in which the leader changes something. It is below
     /// `lengthLimit`, so that the next leader's name still fits if it is longer.
     static let changeLimit = 64_900
-    /// The limit for the first decree, and for new members, labels, addresses and announcements.
-    /// The rest is for changes that must always be possible, such as a hand-over or a pause.
+    /// The size limit for the first decree, and for adding members, labels, addresses or
+    /// announcements. The space above it is reserved for changes that must always be possible, such
+    /// as a hand-over or a pause.
     public static let roomLimit = 64_000
 
     /// The size in bytes from which a decree counts as long: it needs more datagrams than some

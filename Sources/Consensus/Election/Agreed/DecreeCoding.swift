@@ -51,8 +51,8 @@ extension Label {
 
     public var text: String { key + "=" + value }
 
-    /// The key ends before the first `=`. The bytes are searched, not the characters, because `=`
-    /// and a combining mark after it are one character.
+    /// Decodes `key=value`, splitting at the first `=`. The search is by bytes, because Swift
+    /// treats `=` and a following combining mark as a single character.
     public init(_ field: Field) throws(FieldError) {
         let text = try field.text(atMost: Member.labelLength)
         guard let end = text.utf8.firstIndex(of: Self.equals) else {
@@ -212,8 +212,9 @@ extension ClusterState {
 
 extension Settings {
     public func encode(into writer: inout FieldWriter) {
-        // If a longer lease is in force than was set, both are written. Release 0.1.0 uses the last
-        // one, and understands the whole decree, so it may lead (R11, Accept).
+        // If the leader has lengthened the lease, the field appears twice: first the configured
+        // value, then the value in force. Release 0.1.0 uses the last value and sees no unknown
+        // tag, so it may still lead (R11, Accept).
         if let configuredLeaseMilliseconds {
             writer.put(Setting.lease.rawValue, configuredLeaseMilliseconds)
         }
@@ -222,7 +223,8 @@ extension Settings {
             let isAlwaysWritten = [.lease, .heartbeat, .drift].contains(setting)
             guard isAlwaysWritten || self[setting] != usual[setting] else { continue }
             writer.put(setting.rawValue, word: UInt64(self[setting]), width: setting.width)
-            // The same for `down-after`: release 0.1.0 refuses one that is shorter than the lease.
+            // Release 0.1.0 rejects a `down-after` that is shorter than the lease. It uses the last
+            // value, so repeat the field with the length of the lease.
             if setting == .downAfter, downAfterMilliseconds < leaseMilliseconds {
                 writer.put(setting.rawValue, leaseMilliseconds)
             }

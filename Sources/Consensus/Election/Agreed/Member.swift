@@ -44,14 +44,15 @@ public struct Member: Hashable, Sendable {
     /// `host:port`, one for each network.
     public var addresses: [String]
     public var labels: [Label]
-    /// False after the leader has not heard it for `Settings.downAfter`. A voter that is down still
-    /// counts for the quorum.
+    /// Whether the member is up. The leader marks it as down after a clean stop, or after not
+    /// hearing it for `Settings.downAfter`. A voter that is down still counts in the size of the
+    /// quorum.
     public var isUp: Bool
     public var isDrained = false
     /// The role that this observer is waiting for, usually the one that it asked for when it
     /// joined. Nil once it has that role, or an operator has set one.
     public var asked: Role?
-    /// The address that its messages come from, if that is not one of `addresses`.
+    /// The observed source address of the member's messages, if `addresses` does not list it.
     public var learnedAddress: String?
 
     public init(

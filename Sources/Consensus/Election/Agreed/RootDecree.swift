@@ -16,7 +16,7 @@ import Paxos
 public enum RootError: Error, Hashable, Sendable, CustomStringConvertible {
     case noMember(String, members: [String])
     case isNoMember(String)
-    /// The survivor could not vote in the new cluster.
+    /// This host's release does not support the cluster's protocol version, so it could not vote.
     case speaksOther(String, version: UInt8)
     case noEpochLeft
 
@@ -82,8 +82,8 @@ extension Record {
         state.members = old.members.compactMap { member in
             if member.id == node { return survivor }
             guard kept.contains(member.id.name) else { return nil }
-            // Its old identity belongs to the old cluster. It is down until a new
-            // one takes its place.
+            // A kept member's identity belongs to the old cluster, so the member stays down until
+            // its host rejoins with a new identity.
             var other = member
             other.asked = member.asked ?? member.role
             other.role = .observer
@@ -108,7 +108,8 @@ extension Record {
         let period = min(wallClock >> 21, 1 << 21)
         let within = (wallClock % (1 << 21)) << 9
         let next = (highest >> 32) + 1
-        // A recovery that must borrow the next period stays below those that are made in it.
+        // If the clock has not reached period `next`, use that period anyway but leave bit 30
+        // clear. A later recovery that really happens in that period then gets a higher epoch.
         return period < next ? next << 32 | within : period << 32 | 1 << 30 | within
     }
 

@@ -22,8 +22,8 @@ public struct Settings: Hashable, Sendable {
     public var autoReplace = true
     /// The greatest number of voters that automatic promotion makes: 1 to 31.
     public var maxVoters: UInt8 = 7
-    /// How long a member must be silent to be down; 0 means 2 s or 4 leases, whichever is longer.
-    /// If the lease is longer than this, the lease applies.
+    /// How long a member may go unheard before it is marked as down, but never less than a lease. 0
+    /// selects the default: 2 s or 4 leases, whichever is longer.
     public var downAfterMilliseconds: UInt32 = 0
     public var admission = Admission.open
     /// How long a better candidate must answer before it takes over; 0 means never.
@@ -43,8 +43,8 @@ public struct Settings: Hashable, Sendable {
     }
 
     public var lease: Span { .milliseconds(leaseMilliseconds) }
-    /// The longest time between two heartbeats. They are sent more often: see
-    /// `ClockBound.shortened`.
+    /// The configured heartbeat interval. The actual interval is somewhat shorter, to allow for
+    /// clock error (see `ClockBound.shortened`).
     public var heartbeat: Span { .milliseconds(heartbeatMilliseconds) }
     public static let leaseLimits: ClosedRange<UInt32> = 20...60_000
     public var downAfter: Span {

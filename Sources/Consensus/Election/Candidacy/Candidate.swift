@@ -29,8 +29,8 @@ struct Candidate: Hashable, Sendable {
         highestRound = max(highestRound, ballot.round)
     }
 
-    /// A ballot above all that this host has seen; nil if its round would reach the limit from
-    /// which other hosts refuse it.
+    /// A ballot higher than any that this host has seen. Nil if its round would reach
+    /// `Ballot.heardLimit`, because other hosts would reject it.
     func nextBallot(of me: NodeID, after promised: Ballot) -> Ballot? {
         let round = max(highestRound, promised.round) + 1
         return round < Ballot.heardLimit ? Ballot(round: round, owner: me) : nil

@@ -6,7 +6,8 @@ import Paxos
 /// needed only until the first decree (R10, founding).
 struct Founding: Hashable, Sendable {
     private(set) var origin = Origin.join
-    /// The operator's initial list; nil if this host founds nothing, or has a decree.
+    /// The initial members that were given to `electctl init`; nil if this host only joins a
+    /// cluster, or already has a decree.
     private(set) var list: InitialList?
     private(set) var digest: Digest?
     private(set) var members: [Member] = []
@@ -81,17 +82,16 @@ struct Founding: Hashable, Sendable {
         return request.ids.contains(node) ? nil : .standing
     }
 
-    /// Returns whether to report a mistake of this node. Each node is reported once, and 64 nodes
-    /// at most.
+    /// Returns whether to log that this node is misconfigured. Each node is logged only once, and
+    /// at most 64 nodes are logged.
     mutating func reportOnce(of node: NodeID) -> Bool {
         guard !reported.contains(node), reported.count < 64 else { return false }
         reported.append(node)
         return true
     }
 
-    /// Ends the founding, because a host that has a decree can only join from then on
-    /// (R10, founding). Returns whether that changes the origin, which must then be written to the
-    /// record.
+    /// Discards this state, because a host that has a decree must never create a cluster again
+    /// (R10, founding). Returns whether `origin` has changed and must be written to the record.
     mutating func end() -> Bool {
         defer { self = Founding() }
         return origin != .join
@@ -131,8 +131,8 @@ extension Replica {
         return max(complete + wait, candidate.backoffUntil)
     }
 
-    /// Whether the sender may found the cluster with this host. If its list or its founders do not
-    /// fit, it is sent a refusal.
+    /// Whether the sender of this Prepare may create the cluster together with this host. The
+    /// sender gets a refusal if its initial list differs, or if its request omits either host.
     mutating func isFoundedBy(_ request: PrepareRequest) -> Bool {
         let ballot = request.prepare.ballot
         let node = request.prepare.ballot.owner
@@ -177,7 +177,7 @@ extension Replica {
         return common.lowerBound
     }
 
-    // Mistakes of founders. Each is reported once.
+    // Checks for misconfigured initial members. Each such host is reported once.
 
     mutating func checkFounder(_ blank: Blank?, _ node: NodeID) {
         guard let blank else {
@@ -209,9 +209,9 @@ extension Replica {
         reportOnce(of: node, .listsDiffer(node, theirs: names, ours: founding.names))
     }
 
-    /// The event that tells the operator why this host joins a cluster although it was prepared to
-    /// found one: other hosts have founded it already. Nil if this host is a member, or if the
-    /// members have the names on its initial list.
+    /// The event that explains why this host joins a cluster although `electctl init` prepared it
+    /// to create one: other hosts have already done so. Nil if this host is a member, or if the
+    /// members' names match its initial list.
     func foundedBefore(_ decree: Decree, by node: NodeID) -> Event? {
         guard let ours = founding.list?.names,
             !decree.state.members.contains(where: { $0.id == me })
@@ -220,7 +220,7 @@ extension Replica {
         return theirs == ours ? nil : .foundedBefore(node, theirs: theirs, ours: ours)
     }
 
-    /// Reports a host that still tries to found this cluster, with an initial list that differs
+    /// Reports a host that still tries to create this cluster, with an initial list that differs
     /// from the current members.
     mutating func checkLatecomer(_ names: [String], _ node: NodeID) {
         guard let decided = learner.decided, !names.isEmpty, !isMember(node),

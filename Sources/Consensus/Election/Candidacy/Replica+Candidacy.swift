@@ -10,9 +10,9 @@ extension Replica {
     /// capped at the slowest reply in this election.
     private var turnStep: Span { stagger(roundTrip: min(longestTrip, candidate.slowestAnswer)) }
 
-    /// How long a founder waits for each one ahead of it. A single rival spoils a ballot for
-    /// slot 1, which needs every promise. After failed ballots the wait may therefore exceed a
-    /// lease, as does the time in which a slow disk stores a ballot.
+    /// How long this host waits for each candidate ahead of it when a cluster is created. The first
+    /// ballot needs every host's promise, so a single rival defeats it. After failed ballots the
+    /// wait may exceed a lease, because a slow disk can take that long to store a ballot.
     var foundingStep: Span { stagger(roundTrip: longestTrip, leases: 1 << candidate.failedBallots) }
 
     private func stagger(roundTrip: Span, leases: Int = 1) -> Span {
@@ -121,8 +121,8 @@ extension Replica {
                 transferTime: Decree.transferTime(length: length),
                 at: now
             )
-            // A departing host asks until the node holds the decree (R22, leaving), any other host
-            // only until it is answered.
+            // A departing host repeats its canvass until the node has stored the newest decree
+            // (R22, leaving). Any other host stops at the first reply.
             if !isDeparting || reply.durableSlot >= newest { peer.requests.stopResending(.canvass) }
             peer.recordDurableSlot(reply.durableSlot, at: now)
         }
@@ -182,14 +182,14 @@ extension Replica {
         let wait = voter.voterGuard.waitOfProposer(me, promised: voter.promised, at: now)
         guard wait == .zero else { return abandonBallots() }
         guard let ballot = candidate.nextBallot(of: me, after: voter.promised) else {
-            // An immediate new attempt would fail as well.
+            // The round numbers are exhausted, so wait instead of retrying in a tight loop.
             candidate.wait(until: now + settings.lease)
             return abandonBallots()
         }
         voter.promiseOwn(ballot, &recordState)
         recordNewBallot(of: me, at: now)
         leader.begin(ballot, after: learner.decided, at: now)
-        // The proposal has ended with the old ballot, and so has a hand-over that rests on it.
+        // The new ballot discards the current proposal, so abort a hand-over that depends on it.
         if handover == .proposing { handover.abort() }
         handover.withdraw(.chosenDecree)
         if case .canvassing(let canvassing) = phase,
@@ -215,7 +215,8 @@ extension Replica {
         where !newest.proposer.hasPromise(of: node, for: voter.slot) {
             if node == me ? isAskingItself : isAsking(node, .prepare) { continue }
             request.isForFutureVoter = futureVoters.contains(node)
-            // Release 0.1.0 would never reply. A grant shows that the node knows the tag.
+            // Ask a future voter only after it has granted a lease, which proves that it
+            // understands `isForFutureVoter`. Release 0.1.0 does not, and would never reply.
             if request.isForFutureVoter, !newest.hasGrant(of: node, at: now) { continue }
             ask(node, .prepare, .prepare(request), after: after, at: now)
         }
@@ -229,8 +230,9 @@ extension Replica {
     mutating func handlePromise(_ reply: PromiseReply, from node: NodeID, at now: Instant) {
         let promise = reply.promise
         guard isElector(node), leader.holds(promise.ballot) else { return }
-        // No voter was asked for a later slot. A value reported for the open slot would have to be
-        // proposed (R13, proposing).
+        // Ignore a promise for a later slot, which this host has not asked for. A value reported
+        // for the open slot is validated next, because this host may have to propose it (R13,
+        // proposing).
         guard promise.slot <= voter.slot else { return }
         if node != me, let accepted = promise.accepted, accepted.value.slot == voter.slot,
             let inconsistency = inconsistency(of: accepted.value)
@@ -251,9 +253,9 @@ extension Replica {
         else { return }
         switch refusal.reason {
         case .promised where refusal.promised > newest.ballot:
-            // A leader takes a higher ballot, and leads by the old one meanwhile (hazard 1).
-            // While its disk hangs, it has only the old one. The refusal comes again with
-            // the next heartbeat.
+            // The voter has promised a higher ballot. A leader outbids it, and keeps its lease
+            // under the old ballot meanwhile (hazard 1). If a write is under way, the leader waits
+            // for the next heartbeat, which will be refused again.
             guard leaseEnd(at: now) != nil else { return backOff(at: now) }
             if recordState.writing == nil { startBallot(at: now) }
         case .list:
@@ -380,8 +382,8 @@ extension Replica {
         stopResending(.canvass)
     }
 
-    /// Whether the session with a node is in doubt: the node may have been restarted, and may look
-    /// for this host at an old address.
+    /// Whether nothing has arrived from the node for a lease. A new handshake may then be needed,
+    /// because the node may have restarted, or may be sending to an old address of this host.
     func isSilent(_ node: NodeID, at now: Instant) -> Bool {
         !isHeard(node, within: settings.lease, at: now)
     }

@@ -14,7 +14,7 @@
 /// `proposing` is idle again too. If it gives up while programs still hold its leadership, it skips
 /// `releasing`, and the voters wait for the lease.
 enum Handover: Hashable, Sendable {
-    /// Who waits for the programs of this host to end.
+    /// The reason for a hand-over that is waiting for this host's job to stop.
     enum Waiter: Hashable, Sendable {
         /// An operator's command that names another leader, such as `transfer` or `drain`.
         case command(RequestID)

@@ -43,8 +43,8 @@ extension Replica {
         leader.dropInheritedLease()
         abandonBallots()
         guard highest > .zero else { return }
-        // Programs that still hold the leadership learn only now that it ends, as after a failed
-        // sync. They may use the rest of the lease to end, so the voters are not released from it.
+        // If programs still hold the leadership, for example after a failed sync, they need the
+        // rest of the lease to stop. So let the lease expire instead of releasing the voters.
         if leader.isHeld { return resign(isUnfit ? .unfit : isStopping ? .stop : .steppedDown) }
         voter.release(highest)
         let release = Release(ballot: highest, successor: successor, isUnfit: isUnfit)

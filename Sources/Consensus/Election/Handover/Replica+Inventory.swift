@@ -15,7 +15,7 @@ import Paxos
 /// This host's lists, with the versions by which peers acknowledge them.
 struct OwnInventory: Hashable, Sendable {
     private(set) var lists = Inventory()
-    /// Version 0 is the empty list, which is never sent.
+    /// The version of each list. Version 0 is the initial empty list, which is never sent.
     private(set) var versions = PerTopic<UInt64>(0)
 
     mutating func update(_ local: LocalJob) {
@@ -27,7 +27,7 @@ struct OwnInventory: Hashable, Sendable {
     }
 }
 
-/// What this host and the present run of a peer have told each other.
+/// The lists received from a peer, and the versions exchanged with it since it last started.
 struct InventoryExchange: Hashable, Sendable {
     fileprivate(set) var lists = Inventory()
     fileprivate var received = PerTopic<UInt64>(0)
@@ -62,8 +62,9 @@ extension Replica {
             topic.isForObservers ? isMember(node) : learner.decided?.quorum.contains(node) == true
         else { return false }
         if peers[index].inventory.sent[topic] < job.inventory.versions[topic] { return true }
-        // An update that was given up is tried again when the peer is back. Followers do not talk
-        // to each other, so they learn that from the leader.
+        // If retransmission has given up, send the update again once the peer is reachable.
+        // Followers rarely hear each other, so they also rely on the leader's heartbeats to know
+        // that.
         let answersLeader = heardLeader(at: now) != nil && peers[index].liveness.answersLeader
         return (answersLeader || isHeard(node, at: now)) && !isAsking(node, .inventory(topic))
     }

@@ -7,10 +7,10 @@ import Paxos
 //
 //     member ── ack: has units ──▶ leader ── heartbeat: these have units; the state ──▶ all members
 
-/// What the shell has last reported about this host's job in a `LocalJob`, and what the replica
-/// remembers of earlier reports.
+/// What the daemon last reported about this host's job, and what the replica remembers of earlier
+/// reports.
 struct OwnJob: Hashable, Sendable {
-    /// The last report. The replica adds since when the job has been in its state.
+    /// The last report, with `state.since` filled in by the replica.
     var local = LocalJob()
     var inventory = OwnInventory()
     var memory = JobMemory()
@@ -65,7 +65,8 @@ extension Replica {
         if jobExists || old.hasJob == true { updateJobMemory() }
         guard leaseEnd(at: now) != nil else { return }
         if job.local.state != old.state { leader.scheduleHeartbeat(at: now) }
-        // The service is down on such a leader, so its hand-over does not wait for a heartbeat.
+        // While the leader is unready or is stopping its job to hand over, the service is down. So
+        // check for a hand-over now instead of at the next heartbeat.
         let isDown = !isReady || handover.waiters.contains(.leader)
         let before = (old.isHeld, old.unreadyReason == nil, old.isIdle)
         if isDown, before != (local.isHeld, isReady, local.isIdle) {

@@ -6,7 +6,8 @@ public import Paxos
 // of a leader.
 
 extension Replica {
-    /// The reports of the voters. Observers matter only to a command that makes one the leader.
+    /// Collects what is known about each voter, for choosing a leader. `withObservers` is for
+    /// commands, which can promote an observer and make it the leader in one decree.
     func placement(withObservers: Bool = false) -> Placement {
         let members = (learner.decided?.state.members ?? []).filter {
             withObservers || $0.role.votes
@@ -33,7 +34,7 @@ extension Replica {
         return host
     }
 
-    /// What the shell should keep for the next run; nil before the first decree.
+    /// The job history that the daemon should save across a restart; nil before the first decree.
     package var jobMemory: JobMemory? { learner.decided == nil ? nil : job.memory }
 
     mutating func restoreJobMemory(from recovered: Recovered) {
@@ -49,7 +50,7 @@ extension Replica {
         updateJobMemory(keepsJob: recovered.inherited != nil)
     }
 
-    /// Called after a new decree or report.
+    /// Brings `job.memory` up to date after a new decree, or a new report about a host's job.
     mutating func updateJobMemory(keepsJob: Bool = false) {
         guard let state = learner.decided?.state else { return }
         let placement = placement()

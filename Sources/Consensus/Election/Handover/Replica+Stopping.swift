@@ -10,11 +10,12 @@ extension Replica {
     mutating func stop(at now: Instant) {
         guard !isStopping else { return }
         isStopping = true
-        // Only a leader waits for its commands. A follower that lingers could be named as
-        // successor.
+        // Only a leader delays its exit for open commands. A follower exits at once, because it
+        // could otherwise be named as the successor while it is stopping.
         commands.finish(by: acceptsCommands(at: now) ? now + settings.lease : now)
         if isHalted { return emit(.stopped) }
-        // The daemon stops a leader that is still held only when it has given up waiting.
+        // Hand over only if the job has stopped. If programs still hold the leadership at this
+        // point, the daemon has already given up waiting for them.
         if acceptsCommands(at: now), !leader.isHeld {
             handover = .stopping(until: now + settings.lease)
             let request = Ask(
@@ -42,7 +43,7 @@ extension Replica {
     /// leadership without naming a successor.
     func isStopOverdue(at now: Instant) -> Bool {
         guard isStopping else { return false }
-        // The voters may be bound for longer than this lease lasted, so they must be released.
+        // The lease has expired here, but the voters' grants may last longer, so release them now.
         if leaseEnd(at: now) == nil { return true }
         guard let request = leader.proposal else { return false }
         return queue.waiting.contains {

@@ -8,7 +8,7 @@ struct HeartbeatHistory: Hashable, Sendable {
     /// may have answered a retry, or refused a heartbeat because it has just restarted
     /// (R7, hold-off after a start).
     private var heardAt: Instant?
-    /// Since when it has answered without a gap.
+    /// Since when the member has answered heartbeats without interruption.
     private(set) var steadySince = Instant.zero
     private var unreadyAt = Instant.zero
     private(set) var streak = 0
@@ -28,7 +28,7 @@ struct HeartbeatHistory: Hashable, Sendable {
 
     mutating func wasUnready(at now: Instant) { unreadyAt = now }
 
-    /// Since when it has answered as a ready host without a gap.
+    /// Since when the member has been both answering and ready without interruption.
     var readySince: Instant { max(steadySince, unreadyAt) }
 
     mutating func heard(at now: Instant) { heardAt = now }

@@ -9,8 +9,8 @@ import Paxos
 ///     leader ── heartbeat, sent at 100 ──▶ voter   granted until 102 + lease
 ///     leader ◀──── ack of 100 ──────────── voter   counted until 100 + lease - clock error
 struct Leader: Hashable, Sendable {
-    /// The ballots of this run that still matter, oldest first. An older one stays while its lease
-    /// lasts (R14, who leads).
+    /// The ballots in use, oldest first. An older ballot is kept until the lease that was granted
+    /// under it expires (R14, who leads).
     private(set) var ballots: [LeaderBallot] = []
     private(set) var proposal: AcceptRequest?
     /// Set while the proposal is chosen, but this host delays learning it (R24, change of voters).
@@ -25,12 +25,12 @@ struct Leader: Hashable, Sendable {
     /// moves back, because even after a withdrawal they may use the time until then to stop.
     private var publishedEnd = Instant.zero
     private(set) var restarting: Restarting?
-    /// The slot in which this run has last changed the voters.
+    /// The slot of the last decree with which this process changed the voters.
     private(set) var changedVotersIn: Slot?
     private(set) var inherited: Inherited?
 
-    /// The lease that the last run left on the lease page. It ends early if a
-    /// newer decree is known.
+    /// A lease taken over from the previous process after a restart. It ends early if a newer
+    /// decree is learned.
     struct Inherited: Hashable, Sendable {
         let end: Instant
         let decree: DecreeID
@@ -44,8 +44,8 @@ struct Leader: Hashable, Sendable {
 
     mutating func dropInheritedLease() { inherited = nil }
 
-    /// The end of the lease according to the grants that this run has received, without any
-    /// inherited lease.
+    /// The end of the lease according to the grants that this process has received, ignoring any
+    /// lease inherited across a restart.
     func renewedUntil(by decided: Decree) -> Instant {
         var end = Instant.zero
         for index in ballots.indices {
@@ -150,12 +150,11 @@ struct Leader: Hashable, Sendable {
         endProposal()
     }
 
-    /// The ballot to name in a Release: the highest that this host can have used, in this run or an
-    /// earlier one. A restarted leader thereby also frees the voters that are bound to its previous
-    /// run.
+    /// The ballot to name in a Release: the highest that this host can have used, even before a
+    /// restart. This also frees voters that are still bound to the previous process.
     ///
-    /// A ballot that is not on disk yet must not be in a Release. After a crash the next run would
-    /// take the same ballot, and a late Release would end grants that are in use.
+    /// A ballot that is not on disk yet must not be released. After a crash the next process would
+    /// take the same ballot, and a delayed Release would end grants that are in use.
     func highestUsed(by me: NodeID, promised: Ballot, isPending: Bool) -> Ballot {
         var highest = Ballot.zero
         for used in ballots where !(isPending && used.ballot == promised) {
@@ -180,7 +179,8 @@ struct Leader: Hashable, Sendable {
         ballots[index].recordPromise(of: node)
     }
 
-    /// Records a voter that is bound to another node. Returns whether the others can make a quorum.
+    /// Records that a voter has refused the newest ballot because it is bound to another node.
+    /// Returns whether the remaining voters can still form a quorum.
     mutating func refused(by node: NodeID, of quorum: Quorum) -> Bool {
         guard let index = ballots.indices.last else { return false }
         ballots[index].recordRefusal(of: node)
@@ -239,8 +239,8 @@ struct Leader: Hashable, Sendable {
     }
 }
 
-/// A ballot of this run, and the grants under it. Grants of two ballots are never mixed (R14, who
-/// leads).
+/// One of this host's ballots, with the grants received under it. Grants under different ballots
+/// are never combined into a majority (R14, who leads).
 struct LeaderBallot: Hashable, Sendable {
     private struct Grant: Hashable, Sendable {
         let voter: NodeID
@@ -321,7 +321,7 @@ struct Restarting: Hashable, Sendable {
     let grace: Span
     /// When this host began to ask for the grace.
     let since: Instant
-    /// The process ends then, even if the grace is not granted.
+    /// The time after which the restart goes ahead even if the longer lease has not been granted.
     let until: Instant
     /// Whether the other hosts have been sent the end of the grace.
     fileprivate(set) var isAnnounced = false

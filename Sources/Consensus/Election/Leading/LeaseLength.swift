@@ -138,7 +138,8 @@ extension Replica {
         if state.settings == decided.state.settings {
             let configured = state.settings.withConfiguredLease ?? state.settings
             let needs = leaseNeeds()
-            // Syncs do not count here: until the next decree, the last ones are those of the burst.
+            // Judge the end of a burst of joins by round trips alone. Sync times are not measured
+            // again until the next decree, so they still reflect the burst.
             if configured.heartbeat * 2 + needs.trip * 2 > configured.lease {
                 leader.joins.recordSlowNetwork(at: now)
             }

@@ -128,7 +128,7 @@ struct Maintenance: Hashable, Sendable {
         if applicants.count > Heartbeat.applicantLimit { applicants.removeFirst() }
     }
 
-    /// - Parameter wait: How long an answer to a heartbeat may take.
+    /// Remembers when a regular heartbeat was sent, so that acks can be matched to it for `wait`.
     mutating func recordHeartbeat(at now: Instant, wait: Span) {
         heartbeatCount += 1
         sendTimes.removeAll { now - $0 > wait }

@@ -55,12 +55,13 @@ struct SentTable: Hashable, Sendable {
     private var version: UInt64 = 0
     private var rows: [Row] = []
 
-    /// Takes the whole table of a heartbeat that is about to be sent.
+    /// Updates the rows and their versions from the full table of a heartbeat about to be sent.
     mutating func update(to heartbeat: Heartbeat, of members: [Member]) {
         if ballot != heartbeat.ballot { self = SentTable() }
         let next = version + 1
         if slot != heartbeat.slot {
-            // A member that gets a vote starts over, because it lacks the observers' write numbers.
+            // A newly promoted voter gets a fresh row, and so receives the whole table again. As an
+            // observer it was not sent the other observers' write numbers.
             rows = zip(members, heartbeat.table).map { member, entry in
                 rows.first { $0.node == member.id && $0.votes == member.role.votes }
                     ?? Row(
@@ -93,7 +94,7 @@ struct SentTable: Hashable, Sendable {
         rows[index].acknowledged = ack.tableVersion
     }
 
-    /// The node may have restarted, so its next heartbeat has the whole table.
+    /// Makes the next heartbeat to the node carry the whole table, because it may have restarted.
     mutating func startOver(for node: NodeID) {
         if let index = index(of: node) { rows[index].acknowledged = nil }
     }
@@ -109,7 +110,8 @@ struct SentTable: Hashable, Sendable {
         let indices = rows.indices.filter {
             $0 == own || (votes ? rows[$0].changedIn : rows[$0].changedForAllIn) > since
         }
-        // A change takes almost twice as many bytes as an entry of the whole table.
+        // If most entries have changed, send the whole table, which takes about half as many bytes
+        // per entry.
         guard indices.count <= rows.count / 2 else { return heartbeat }
         heartbeat.table = []
         heartbeat.changes = TableChanges(

@@ -58,8 +58,8 @@ struct Renewal: Hashable, Sendable {
 }
 
 extension Replica {
-    /// The send time of the last successful renewal in this run. The end of the lease does not show
-    /// every renewal, because it stays the same while an earlier, longer grant lasts.
+    /// The send time of the last successful renewal. The end of the lease does not show every
+    /// renewal, because it stays the same while an earlier, longer grant lasts.
     public var renewedAt: Instant { leader.renewal.renewedAt }
 
     var renewingVoters: Quorum {

@@ -95,7 +95,7 @@ extension Replica {
         }
         state.leader = me
         state.epoch += 1
-        // If the decree said that the leader is down, no other host could correct that.
+        // The new leader marks itself as up, because no other host could do that later.
         if let own = state.members.firstIndex(where: { $0.id == me }) {
             state.members[own].isUp = true
         }
@@ -157,12 +157,14 @@ extension Replica {
         decide(decree, at: now)
         // Members that were just removed also get the decree.
         let removed = before?.state.members.filter { decree.state.member($0.id) == nil } ?? []
-        // A new leader must store the decree before it leads. Observers wait for that, because
-        // their syncs may go to the same storage.
+        // Send the decree to observers only after a new leader has stored it. If the hosts share
+        // storage, the observers' syncs would otherwise delay the sync that it needs in order to
+        // lead.
         let stored = before?.leader != me && decree.leader == me ? recordState.after(.decided) : nil
         for member in decree.state.members + removed where member.id != me {
             let after = member.role.votes ? nil : stored
-            // A member that receives but cannot send never asks for the decree.
+            // Send urgently, even to addresses that do not answer, because a member that can
+            // receive but not send cannot ask for the decree.
             ask(member.id, .decided, .decided(decree), after: after, isUrgent: true, at: now)
         }
         if let before { recordMemberChanges(decree, after: before, at: now) }
@@ -177,7 +179,8 @@ extension Replica {
             // with the next slot, if it may lead (R21, successor).
             release(to: decree.leader, at: now)
         }
-        // A host that is not in the first decree, or that was forgotten, asks to join.
+        // Depart only if this host was removed. If the first decree omits it, or it was dropped as
+        // an absent ephemeral member, it asks to join instead.
         if joining.wasMember, decree.state.member(me) == nil { depart(at: now) }
     }
 
@@ -289,7 +292,7 @@ extension Replica {
         leader.renewal.granted(by: node, sentAt: sentAt, of: renewingVoters)
         candidate.succeeded()
         if node != me { shortenBallotDeadline(roundTrip: now - sentAt, at: now) }
-        // The grant has ended when it arrives: the lease is too short for the network.
+        // The grant expired before it arrived, so the lease is too short for this network.
         if end <= now, leaseEnd(at: now) == nil { countLeaseFailure(at: now) }
     }
 
@@ -305,7 +308,8 @@ extension Replica {
         let asked = leader.demand.length
         let needed = leaseNeeds().shortestLease(by: settings)
         leader.demand.failed(by: settings, needed: needed, trial: ballotTimeout, at: now)
-        // The ballot gets new time with the longer lease (R17, a leader that hears nothing).
+        // If a longer lease is now requested, restart the ballot's timeout to give that a chance
+        // (R17, a leader that hears nothing).
         if leader.demand.length != asked { resetBallotDeadline(at: now) }
     }
 

@@ -24,7 +24,8 @@ extension Replica {
             return
         }
         let gap = settings.livenessWindow
-        // An address that was reported for an older decree may be in the newest one.
+        // Use `leaderAddress` only from an ack for the newest decree. An older ack may report an
+        // address that has been added since.
         let isOfNewest = ack.slot == learner.slot
         withPeer(node) { peer in
             peer.answered(beat, with: ack, gap: gap, at: now)
@@ -36,7 +37,8 @@ extension Replica {
         guard maintenance.beginCheck(nextHeartbeat: leader.nextHeartbeat, at: now) else {
             return nil
         }
-        // A new leader has measured no member before its first decree is on disk.
+        // Wait until this host has begun to lead in this epoch, because until then it has no
+        // current measurements of the members.
         guard leaseEnd(at: now) != nil, decided.leader == me, maintenance.epoch == decided.epoch
         else {
             return nil
@@ -62,7 +64,7 @@ extension Replica {
 
     // Each of these returns whether it has changed the state.
 
-    /// Marks members as down after a clean stop or a long silence, and as up when they are back.
+    /// Marks members as down when they stop cleanly or stop answering, and as up when they return.
     private mutating func updateLiveness(_ state: inout ClusterState, at now: Instant) -> Bool {
         var changed: [Int] = []
         for index in state.members.indices where state.members[index].id != me {
@@ -77,8 +79,8 @@ extension Replica {
         }
         let down = changed.filter { state.members[$0].isUp }
         let stopped = down.filter { peer(state.members[$0].id)?.liveness.hasStopped == true }
-        // Members that are silent get a later decree than those that have stopped, because a decree
-        // has only one cause.
+        // If some members have stopped cleanly and others have timed out, the timeouts wait for the
+        // next decree, because a decree records only one reason.
         for index in changed where !state.members[index].isUp { state.members[index].isUp = true }
         for index in stopped.isEmpty ? down : stopped { state.members[index].isUp = false }
         state.cause = down.isEmpty ? .up : .down
@@ -111,7 +113,8 @@ extension Replica {
     private func shouldMarkDown(_ node: NodeID, at now: Instant) -> Bool {
         guard let peer = peer(node) else { return false }
         if peer.liveness.hasStopped { return true }
-        // The silence may have begun under an earlier leader, but this one listens for a lease.
+        // Time without an answer under the previous leader counts too. However, a new leader waits
+        // at least one lease before it declares a timeout.
         let seen =
             peer.heartbeatHistory.seenAt ?? min(peer.liveness.silentSince ?? now, maintenance.since)
         // A member that has just joined has had no time to reply.
@@ -128,7 +131,8 @@ extension Replica {
             >= heartbeatHistory.probation(settings.flappingBackoff)
     }
 
-    /// Removes a pause that has ended, so that no host counts it again after a start.
+    /// Removes an expired pause from the state. Otherwise a host would begin the pause again
+    /// whenever it restarts.
     private func endPause(_ state: inout ClusterState, at now: Instant) -> Bool {
         guard state.pause != nil, pauseEnd(at: now) == nil else { return false }
         ChangeRules.resume(&state)

@@ -67,7 +67,8 @@ extension Replica {
     mutating func conclude(_ decree: Decree, at now: Instant) {
         guard leader.transition == nil else { return }
         let staysLeader = decree.leader == me
-        // Any decree ends an inherited lease, and this run may have no grants of its own yet.
+        // Learning any decree ends a lease that was inherited across a restart, and this process
+        // may have no grants of its own yet.
         let endsHeldLease =
             leader.isHeld && leaseEnd(at: now) != nil && leader.renewedUntil(by: decree) <= now
         if staysLeader, decree.quorum == learner.decided?.quorum, !endsHeldLease {
@@ -84,7 +85,7 @@ extension Replica {
             if leader.transition?.interrupts == true { handover.endJob(for: .chosenDecree) }
             return
         }
-        // These requests are for the slot that is decided now.
+        // Pending Prepares are obsolete, because their slot is now decided.
         stopResending(.prepare)
         chose(decree, at: now)
     }

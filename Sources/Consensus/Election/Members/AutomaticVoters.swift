@@ -14,7 +14,7 @@ import Paxos
 //          └────────── ephemeral, and down for its time: forgotten ◀─────────────────┘
 
 extension Member {
-    /// How long it may be down before it is forgotten; nil for a permanent host.
+    /// How long an ephemeral member may be down before it is removed; nil for a permanent member.
     public var forgetAfter: Span? {
         labels.first { $0.key == ForgetAfter.label }.flatMap { ForgetAfter.time($0.value) }
     }
@@ -139,7 +139,7 @@ extension Replica {
     /// then asks to join again, with the same identity and all its promises.
     func isForgotten(by decree: Decree) -> Bool {
         guard !hasAskedToLeave else { return false }
-        // A founder may have missed even the first decree.
+        // An initial member may have missed even the first decree; use its configured entry then.
         let entry = learner.decided.map { $0.state.member(me) } ?? own.member
         guard decree.state.member(me) == nil, entry?.isEphemeral ?? false else { return false }
         let isCommanded = decree.slot == learner.slot + 1 && decree.state.initiator != .proposer

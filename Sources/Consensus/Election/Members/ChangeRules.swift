@@ -15,8 +15,8 @@ struct Refused: Error, Hashable {
     let reason: String
     /// Whether the command may succeed in a moment.
     var isTemporary = false
-    /// Whether that may take up to a minute. The leader then answers at once and lets the asking
-    /// host retry, so that a caller who gives up knows that nothing has changed.
+    /// Whether a temporary refusal may last up to a minute. The leader then answers at once and
+    /// lets the asking host retry, so that a caller who gives up knows that nothing has changed.
     var takesLong = false
 
     init(_ reason: String, isTemporary: Bool = false, takesLong: Bool = false) {
@@ -159,7 +159,8 @@ struct ChangeRules {
                     takesLong: true
                 )
             }
-            // The next reports may show that a restarted program is back.
+            // Retry until the command's deadline, because the successor may be unready only while
+            // one of its programs restarts.
             throw Refused(
                 "\(successor) is not ready; run 'electctl status' there to see why",
                 isTemporary: mayWait
@@ -307,7 +308,8 @@ struct ChangeRules {
     /// keeps the length that its heartbeat asked for (R15, heartbeats and grants).
     private func set(_ state: inout ClusterState, _ change: SettingsChange) throws(Refused) {
         let new = state.settings.changed(by: change)
-        // The lease may be a longer one than was set, and the other settings must fit both.
+        // If the leader has lengthened the lease, the settings must be valid with both that lease
+        // and the configured one.
         if let objection = new.objection ?? new.withConfiguredLease?.objection {
             throw Refused(objection)
         }
@@ -318,7 +320,8 @@ struct ChangeRules {
                     + "\(exactText(milliseconds: lease))"
             )
         }
-        // A change that gives a lease more time is allowed, even if that is still too little.
+        // Check against the measured delays only if the change leaves less time for a renewal. An
+        // improvement is always allowed, even if it is not enough.
         let old = state.settings
         if new.lease - new.heartbeat * 2 < old.lease - old.heartbeat * 2 {
             try requireSufficientLease(new)
@@ -339,12 +342,12 @@ struct ChangeRules {
     /// A leader that may no longer lead names its successor in the same decree (R21, successor).
     private func nameSuccessor(in state: inout ClusterState) throws(Refused) {
         if state.leader != leader || state.member(leader)?.mayLead ?? false { return }
-        // The new list shows which members may lead. Their order comes from the old list, which has
-        // a place for the leader.
+        // Rank the successors by the current decree, but keep only those that may still lead after
+        // the change.
         let successors = Succession.successors(of: decided, placement.handicap).filter {
             state.member($0)?.mayLead ?? false
         }
-        // Some members may be able to lead only by this change.
+        // Also consider members that become eligible only through this change.
         let others = state.members.filter { $0.mayLead && $0.isUp }.map(\.id)
         guard let successor = try bestSuccessor(among: successors + others) else {
             try requireRelease(of: successors, for: state.settings)
@@ -418,7 +421,8 @@ struct ChangeRules {
             ? "2 voters would be left and both are needed: one failure stops the cluster"
             : "this change would leave \(liveCount) of \(count) voters reachable, and a majority is "
                 + "\(needed): one failure stops the cluster"
-        // A member that waits may be fit for the vacated vote in a moment.
+        // The refusal is temporary if a waiting observer may soon be able to replace the removed
+        // voter.
         let awaitsReplacement = decided.state.members.contains { old in
             state.member(old.id) == nil && !state.replacements(to: old.role).isEmpty
         }

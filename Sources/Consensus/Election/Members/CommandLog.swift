@@ -19,7 +19,9 @@ struct CommandLog: Hashable, Sendable {
 
     private static let limit = 256
 
-    /// - Parameter before: This host's newest decree until now; nil at the start of a run.
+    /// Adds the command that this decree names, if it is new.
+    ///
+    /// - Parameter before: The previous newest decree; nil when the process starts.
     mutating func record(_ decree: Decree, after before: Decree?) {
         // If the last command is still the same, the skipped decrees have carried out none.
         guard let id = decree.state.lastRequest, id != before?.state.lastRequest else { return }

@@ -9,9 +9,10 @@ struct QueuedCommand: Hashable, Sendable {
     /// Until this time, the leader retries the command after a temporary refusal, for example
     /// because a voter has not yet confirmed the newest decree.
     var deadline = Instant.zero
-    /// Whether this host gave the command to itself, in order to stop.
+    /// Whether this is the transfer that a stopping leader queues for itself.
     var isStop = false
-    /// A whole list of members, in place of the command.
+    /// If set, the new list of members, which is applied instead of the command
+    /// (`Request.members`).
     var members: [Member]?
 
     var id: RequestID { ask.id }

@@ -2,14 +2,13 @@
 
 import Paxos
 
-/// Tracks a peer's runs and write numbers, to detect that its state directory was copied or rolled
-/// back (R23, copies and old images).
+/// Detects that a peer's state directory was cloned or rolled back (R23, copies and old images).
 ///
-/// A write number that goes back reveals an old image. A run that reappears after another run has
-/// replaced it reveals two copies. Sessions are identified by the time at which their handshake
-/// began.
+/// A write number that decreases reveals a rollback. Each electd process, or *run*, has a random
+/// number; if a run reappears after another has replaced it, two hosts share the identity. Sessions
+/// are identified by the time at which their handshake began.
 struct CopyDetector: Hashable, Sendable {
-    /// The highest known write number of its record (R23, copies and old images).
+    /// The highest known write number of the peer's record (R23, copies and old images).
     private(set) var writeNumber: UInt64 = 0
     private var writeHeardAt = Instant.zero
     /// The run of the peer that reported `writeNumber`. Nil if the number came from another host,
@@ -25,7 +24,7 @@ struct CopyDetector: Hashable, Sendable {
     private var replacedRuns: [UInt64] = []
     /// The end of the quarantine that begins when two hosts are found to use this identity.
     private(set) var copiedUntil = Instant.zero
-    /// The start of the session over which it was last heard.
+    /// The start time of the session in which the peer was last heard.
     private var session = Instant.zero
 
     /// Raises the peer's highest known write number. `run` is nil if it is uncertain which run
@@ -61,15 +60,16 @@ struct CopyDetector: Hashable, Sendable {
             helloSessionStart = session
             return false
         }
-        // If the handshake is older than the present run, the greeting proves nothing: it may
-        // have been delayed.
+        // Ignore a Hello whose session began before the peer's current run was first seen, because
+        // it may be a delayed message from an earlier process.
         guard session > runSince else {
-            // Two runs can answer one handshake if a copy of its first message was late.
+            // Two processes can answer the same handshake if a duplicate of its first message
+            // arrives late. The session's start time then no longer identifies the sender.
             if session == helloSessionStart { helloSessionStart = .zero }
             return false
         }
-        // A run returns that another run had replaced, over a later handshake: both are alive
-        // (R23b, copies and old images).
+        // If a run that had been replaced reappears in a newer session, two processes are using
+        // this identity at once (R23b, copies and old images).
         let isBack = replacedRuns.contains(hello.run)
         if isBack {
             copiedUntil = now + quarantine

@@ -24,8 +24,9 @@ struct CurrentList: Hashable, Sendable {
 }
 
 extension Replica {
-    /// The members of `answer(at:)` are current before this time: they were the newest list at most
-    /// one lease ago, plus the network's delay. It is zero until this run has heard a leader.
+    /// Until when the member list in `answer(at:)` counts as current, meaning that it was the
+    /// newest list at most one lease ago, plus network delay. Zero until this process has heard a
+    /// leader.
     public var membersUntil: Instant { currentList.until }
 
     /// Extends `membersUntil` after a heartbeat of the leader, which also receives its own

@@ -6,17 +6,18 @@ import Paxos
 struct HostHealth: Hashable, Sendable {
     let id: NodeID
     var isHeard = false
-    /// Whether it holds the newest decree on disk, by its last report.
+    /// Whether the host has reported that the newest decree is on its disk.
     var isUpToDate = false
-    /// Whether that report came within two heartbeats.
+    /// Whether the host's last report arrived within two heartbeat intervals.
     var isReportFresh = false
-    /// How many heartbeats in a row it has answered.
+    /// How many consecutive heartbeats the host has answered.
     var streak = 0
     var versions: ClosedRange<UInt8>?
     /// Whether the host is known to run a release that lacks the setting `jobs=off`.
     var isOlder = false
 
-    /// Whether it could lead by these settings (R11, Accept).
+    /// Whether the host's release knows these settings, which it must in order to lead (R11,
+    /// Accept).
     func understands(_ settings: Settings) -> Bool { settings.runsJobs || !isOlder }
 
     func canTakeOver(_ settings: Settings) -> Bool { isLive && understands(settings) }

@@ -13,7 +13,7 @@ struct OpenCommand: Hashable, Sendable {
     enum Stage: Hashable, Sendable {
         case waiting
         case sent
-        /// The leader has turned the command down for now, and is not asked again before then.
+        /// The leader could not take the command yet, so it is sent again at this time.
         case backingOff(until: Instant)
     }
 
@@ -31,7 +31,8 @@ struct OpenCommand: Hashable, Sendable {
     /// The command as it is sent. Unlike `id`, its number changes after each temporary refusal,
     /// because a leader would only repeat its answer to a number that it knows.
     private(set) var ask: Ask
-    /// A whole list of members, in place of the command.
+    /// If set, the new list of members, which is applied instead of the command
+    /// (`Request.members`).
     let members: [Member]?
     /// Whether the caller wants to wait while the leader refuses the command for now.
     let retriesIfPostponed: Bool
@@ -74,7 +75,9 @@ struct OpenCommand: Hashable, Sendable {
     }
 
     mutating func send(_ command: Command, to leader: NodeID, epoch: UInt64, with ticket: Ticket) {
-        // A new epoch needs a decree, which ends all earlier proposals. A new ballot does not.
+        // Tell the leader if it may already have proposed this command under an earlier ballot.
+        // That matters only within an epoch, because the decree that begins an epoch rules out
+        // earlier proposals.
         let mayBeProposed = transmission.map {
             $0.epoch == epoch && ($0.mayBeProposed || $0.ticket.ballot != ticket.ballot)
         }

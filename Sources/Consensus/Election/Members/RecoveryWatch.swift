@@ -18,36 +18,38 @@ struct RecoveryWatch: Hashable, Sendable {
     /// From this time on, the host has had no leader for so long that an operator may have run
     /// `electctl recover` elsewhere. A process that has just started must assume the same.
     private var longOutageAt = Instant.zero
-    /// Until then this host waits for silent voters before it takes a ballot.
+    /// Until when this host delays its ballot, in case a voter that it has not heard was recovered.
     private(set) var waitUntil = Instant.zero
     /// The survivor that this host has met, while it is undecided whether to halt or to continue.
     private(set) var survivor: NodeID?
     private(set) var metAt = Instant.zero
     private var haltsFrom = Instant.zero
-    /// Whether this host neither votes nor becomes a candidate until that is decided. A host that
-    /// recently had a leader keeps doing both, because an ordinary election may be under way.
+    /// Whether this host neither votes nor becomes a candidate while it decides whether to halt. A
+    /// host that recently had a leader keeps doing both, because an ordinary election may be under
+    /// way.
     private(set) var abstains = false
     /// The survivors that this host ignores, because its cluster still had a leader after their
     /// recovery.
     private(set) var outlived: [NodeID]
-    /// Until then no lease counts as a sign of a live leader, because this host was frozen.
+    /// Until when leases are not taken as evidence of a live leader. After this host was frozen,
+    /// the heartbeats that it reads may be old.
     private(set) var distrustsUntil = Instant.zero
-    /// When this run began, if it began in a recovered cluster.
+    /// When this process started, if its cluster was created by `electctl recover`.
     private var apartSince: Instant?
 
     init(outlived: [NodeID] = []) { self.outlived = outlived }
 
     mutating func startedInRecoveredCluster(at now: Instant) { apartSince = now }
 
-    /// For how long this run has been in a recovered cluster, as sent in `Hello.apart`.
+    /// How long this process has been running in a recovered cluster, as sent in `Hello.apart`.
     func timeApart(at now: Instant) -> Span { apartSince.map { now - $0 } ?? .zero }
 
-    /// When this host halts.
+    /// When this host gives way to the survivor and halts, unless it hears a leader first.
     var deadline: Instant { survivor == nil ? .never : max(haltsFrom, longOutageAt) }
 
     func isInLongOutage(at now: Instant) -> Bool { longOutageAt <= now }
 
-    /// An operator needs longer than this to decide on a recovery, whatever the lease is.
+    /// The shortest outage after which an operator could plausibly have run `electctl recover`.
     static let quickestRecovery = Span.milliseconds(10_000)
 
     /// How long an outage must last before a recovery is plausible. An ordinary election takes
@@ -99,10 +101,9 @@ struct RecoveryWatch: Hashable, Sendable {
 }
 
 extension Replica {
-    /// The survivors that this host ignores, because its cluster still had a leader after their
-    /// recovery. The shell must pass them to the next run as `Recovered.outlived`. Otherwise, if
-    /// all hosts restarted together, they would meet the survivor without having a leader, and
-    /// halt.
+    /// The recovered voters that this host ignores, because its cluster still had a leader after
+    /// their recovery. The daemon must save them for `Recovered.outlived`. Otherwise, if all hosts
+    /// restarted together, they would meet such a voter before they have a leader, and halt.
     public var outlived: [NodeID] { recovery.outlived }
 
     mutating func heardOtherCluster(_ body: Message.Body, from node: NodeID, at now: Instant) {
@@ -111,13 +112,16 @@ extension Replica {
         guard isMember(me), electorate.contains(node), let state = learner.decided?.state else {
             return
         }
-        // An old image of a survivor's disk is in an earlier cluster. A founded cluster has no
-        // earlier one, so there a survivor of any release counts.
+        // A recovered cluster gives way only to a later generation, because a voter restored from
+        // an old disk image also names another cluster. A cluster that was never recovered has no
+        // predecessor, so it skips this check, and thus also recognizes releases that send no
+        // generation.
         if case .hello(let hello) = body {
             if state.isRecovered, hello.generation <= state.generation { return }
             checkOwnClock(by: hello, of: node, at: now)
         } else if state.isRecovered || !recovery.isInLongOutage(at: now) {
-            // Only a Hello can show that the leader which this host remembers is from long ago.
+            // Wait for a Hello, because only that tells the node's generation and how long ago it
+            // started in the recovered cluster.
             return
         }
         recovery.met(node, lease: settings.lease, at: now)
@@ -133,7 +137,8 @@ extension Replica {
     /// second to suspect the old session, and then a handshake.
     mutating func checkForFreeze(at now: Instant) {
         guard let deadline, deadline < now else { return }
-        // A host that stalls again during the doubt may not have emptied its socket.
+        // While heartbeats are still distrusted, even a short stall restarts the wait, because old
+        // messages may remain in the socket.
         let isInDoubt = deadline < recovery.distrustsUntil
         let limit = isInDoubt ? .milliseconds(1000) : RecoveryWatch.quickestRecovery
         guard now - deadline >= limit, electorate.count > 1 else { return }
@@ -150,7 +155,8 @@ extension Replica {
             !recovery.isInLongOutage(at: now), let seen = peer(node)?.seenInClusterAt,
             hello.apart > (now - seen) * 5 / 4 + settings.lease
         else { return }
-        // A recovered copy of a disk, as from a drill, has also run apart, but on another host.
+        // If the node sends from an unknown address, assume that a clone of its disk was recovered
+        // on another host, as in a drill. That is no sign that this host was frozen.
         if let decided = learner.decided, newAddress(of: node, by: decided) != nil { return }
         recovery.resumedAfterFreeze(
             distrustingUntil: now + RecoveryWatch.longOutage(lease: settings.lease),

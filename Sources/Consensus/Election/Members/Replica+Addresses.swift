@@ -6,7 +6,7 @@ import Paxos
 struct ObservedAddress: Hashable, Sendable {
     /// The source address of the peer's messages, if it is not one of the peer's own addresses.
     private(set) var source: String?
-    /// Since when its messages come from its own addresses; nil if they do not.
+    /// Since when the peer has been sending from its configured addresses; nil if it is not.
     private(set) var usesOwnAddressSince: Instant?
     /// The source address of this host's messages, as reported in the peer's last ack; nil if the
     /// decree already lists that address.

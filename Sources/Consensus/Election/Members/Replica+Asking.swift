@@ -8,7 +8,7 @@ import Paxos
 
 extension Replica {
     /// Whether this host has asked for its own removal. Such a host never joins again by itself, so
-    /// the shell must keep this across restarts.
+    /// the daemon must save this across restarts.
     public var hasAskedToLeave: Bool {
         commands.mayHaveRemovedSelf || commands.all.contains(where: \.isLeave)
     }
@@ -28,8 +28,8 @@ extension Replica {
         )
     }
 
-    /// The caller waits no longer, and gets the result as it stands. The command is not sent again,
-    /// because it could then overtake the next command of that caller.
+    /// Ends a command whose caller has stopped waiting, and reports its outcome so far. It is not
+    /// sent again, because it could then take effect after that caller's next command.
     mutating func abandon(_ id: RequestID) {
         if let index = commands.all.firstIndex(where: { $0.id == id }) { close(index) }
     }
@@ -77,14 +77,17 @@ extension Replica {
             return
         }
         guard command.isDue(under: ticket.ballot) else { return }
-        // A host that does not know of its admission, or forgets it in a crash, would join again.
+        // A host may ask to leave only once its membership is on its own disk. Otherwise it could
+        // take itself for a new host, for example after a crash, and join again.
         if removesThisHost, isJoining { throw Refused(nonMember: me) }
         if command.isLeave, !recordState.keepsMembership(of: me) { return }
-        // A decree that this host has skipped may have carried the command out.
+        // Give up rather than send the command again if a decree that this host skipped may already
+        // have carried it out.
         guard command.clearedThrough == decided.slot, command.members == nil || leader == me else {
             return close(index)
         }
-        // The leader might choose this host, which is about to exit.
+        // A stopping follower drops its `transfer`, because the leader might choose it as the
+        // successor.
         if isStopping, leader != me, case .transfer = command.ask.command { return close(index) }
         let adapted = try adapt(command.ask.command, by: leader)
         commands.all[index].send(adapted, to: leader, epoch: decided.epoch, with: ticket)
@@ -134,8 +137,8 @@ extension Replica {
     // Results.
 
     mutating func handleAnswer(_ answer: AskAnswer, from node: NodeID, at now: Instant) {
-        // A refusal of an earlier transmission says nothing about the present one. An older release
-        // returns no ticket.
+        // Match the ticket too, because an answer to an earlier transmission does not apply to the
+        // current one. Older releases return no ticket, so their answers always match.
         let index = commands.all.firstIndex { command in
             command.ask.id == answer.id && command.stage == .sent
                 && command.transmission?.leader == node

@@ -19,7 +19,7 @@ extension Replica {
         case .job(.stepDown(let why)): stepDown(why, at: now)
         case .job(.stop): stop(at: now)
         case .members(let members, let id):
-            // The list of members replaces the command, which has no effect here.
+            // `.resume` is only a placeholder, because `members` is applied instead of the command.
             open(Ask(id: id, command: .resume, force: true), members: members)
         case .command(let ask, let retriesIfPostponed):
             open(ask, retriesIfPostponed: retriesIfPostponed)
@@ -30,7 +30,8 @@ extension Replica {
     mutating func handleAsk(_ ask: Ask, from node: NodeID, at now: Instant) {
         let queued = QueuedCommand(ask: ask, from: node)
         guard let ticket = ask.attempt?.ticket else { return enqueue(queued, at: now) }
-        // This host may have forgotten that it refused the command, in this run or another one.
+        // An old ticket makes the command stale: this host may have refused the command already,
+        // and lost that verdict through eviction or a restart.
         let isLate = queue.forgottenUntil.map { ticket.sentAt <= $0 } ?? false
         enqueue(queued, isStale: isLate || !leader.holds(ticket.ballot), at: now)
     }
@@ -177,7 +178,7 @@ extension Replica {
     }
 
     mutating func answerProposedCommand(_ decree: Decree, at now: Instant) {
-        // The successor must have this decree on disk, and reports that with its next reply.
+        // Give a stopping leader more time, because its successor must first confirm this decree.
         queue.setStopDeadline(until: now + settings.stopTimeout)
         guard let queued = queue.settle(by: decree) else { return }
         reply(to: queued, .done(slot: decree.slot))

@@ -35,7 +35,8 @@ extension Replica {
             candidate.leaderResigned(why)
         }
         if hello.isStopping {
-            // A leader whose programs outlast its stop sends no Release, which would end a pause.
+            // End a pause when the leader stops. Its Release would normally do that, but it sends
+            // none if its job is still running.
             if node == learner.decided?.leader { candidate.endPause() }
             stopResending(.hello, to: node)
             return maintenance.scheduleCheck(at: now)
@@ -55,7 +56,8 @@ extension Replica {
         if phase == .holdingBallot, isMember(node) { sendHeartbeat(to: node, at: now) }
     }
 
-    /// Whether two copies of the node are alive. Then its messages do not count.
+    /// Whether two running hosts share the node's identity, in which case its votes and requests
+    /// are ignored.
     func isCopied(_ node: NodeID, at now: Instant) -> Bool {
         peer(node).map { $0.copies.copiedUntil > now } ?? false
     }
@@ -70,8 +72,8 @@ extension Replica {
         halt()
     }
 
-    /// Halts because a voter reports that two copies of this host are running. Both copies halt,
-    /// since neither can know which is the right one (R23b, copies and old images).
+    /// Halts because a voter reports that another host is running with this host's identity. Both
+    /// hosts halt, since neither can know which is the original (R23b, copies and old images).
     mutating func haltAsDuplicate() {
         emit(.copied(me))
         halt()

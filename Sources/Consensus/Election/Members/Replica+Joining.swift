@@ -22,7 +22,7 @@ struct Joiner: Hashable, Sendable {
     let versions: ClosedRange<UInt8>
     let since: Instant
     var askedAt: Instant
-    /// The old identity whose place it will take; nil for a new name.
+    /// The member of the same name that this host will replace; nil if the name is new.
     var oldIdentity: NodeID?
 
     /// Replaces the old identity with this one, which inherits its role and priority. The labels
@@ -183,7 +183,8 @@ extension Replica {
 
     func applicants(at now: Instant) -> [String] {
         guard leaseEnd(at: now) != nil else { return heardLeader(at: now)?.applicants ?? [] }
-        // If the old member is up again, its host no longer runs with the new identity.
+        // Omit an applicant if a member of that name is up, for example because its old disk is
+        // back.
         return maintenance.applicants.filter { applicant in
             let namesake = learner.decided?.state.member(named: applicant.id.name)
             return now - applicant.askedAt <= Maintenance.joinTimeout && !(namesake?.isUp ?? false)

@@ -21,7 +21,7 @@ public enum Standing: UInt8, Hashable, Sendable, CustomStringConvertible {
 /// leader and epoch are always on this host's disk (R5b, learned decrees).
 public struct Answer: Hashable, Sendable {
     public var standing: Standing
-    /// Nil before the first decree.
+    /// The newest decree on this host's disk; nil before the first decree.
     public var decree: Decree?
     /// When the answer ends. For `leader` this is a promise (R14, who leads), for `follower` a
     /// hint, and for `unsure` it is `zero`.

@@ -19,9 +19,9 @@ public import Paxos
 /// - `isForFutureVoter`: the receiver votes by the next decree, and should reply like a voter
 ///   already (R24, change of voters). Release 0.1.0 ignores this.
 public struct Message: Hashable, Sendable {
-    /// Nil if the sender has no decree.
+    /// The sender's cluster; nil if the sender has no decree.
     public var cluster: ClusterID?
-    /// 0 if the sender has no decree.
+    /// The slot of the sender's newest decree; 0 if it has none.
     public var slot: Slot
     public var abilities: Abilities = []
     public var body: Body
@@ -85,7 +85,7 @@ extension Message.Body {
 /// The greeting that both hosts send first in a new session. Its run and write numbers reveal a
 /// state directory that was copied or rolled back (R23, copies and old images).
 public struct Hello: Hashable, Sendable {
-    /// A random number that each run of the process draws.
+    /// A random number that identifies the sender's process, or *run*. It changes at each restart.
     public var run: UInt64
     public var writeNumber: UInt64
     /// The highest write number that the sender knows of the receiver. Release 0.3.0 and older also
@@ -99,7 +99,7 @@ public struct Hello: Hashable, Sendable {
     /// Whether the sender can do the leader's work. Acks say this too, but without it here a new
     /// member would count as ready until its first ack.
     public var isReady = true
-    /// Whether this is the last message of a run that stops cleanly. It gets no reply.
+    /// Whether the sender is stopping cleanly. This is then its last message, and gets no reply.
     public var isStopping = false
     /// Whether the sender has leader units, as in `Ack.hasJob`.
     public var hasJob: Bool?
@@ -134,9 +134,9 @@ public struct Hello: Hashable, Sendable {
 /// decree.
 public enum Resignation: UInt8, Hashable, Sendable {
     case stop = 1
-    /// Its disk has failed or is too slow.
+    /// The leader's disk has failed or is too slow.
     case unfit = 2
-    /// It must hand over, and electd-switch cannot end the units.
+    /// The leader must hand over, but electd-switch cannot stop the leader units.
     case steppedDown = 3
 }
 
@@ -156,7 +156,7 @@ public struct HeardNumber: Hashable, Sendable {
 public struct Canvass: Hashable, Sendable {
     /// Before the first decree: the digest of the initial list (R10, founding).
     public var list: Digest?
-    /// The names on that list, sorted, for a message to operators.
+    /// The sorted names of the initial members, so that a mismatch can be shown to operators.
     public var names: [String]
 
     public init(list: Digest? = nil, names: [String] = []) {
@@ -172,7 +172,8 @@ public struct CanvassReply: Hashable, Sendable {
     public var freeIn: Span
     /// Whether the sender would vote for the candidate now.
     public var serves: Bool
-    /// Only from a founder, before the first decree (R10, founding).
+    /// The sender's introduction as an initial member; nil unless it is waiting to create the
+    /// cluster (R10, founding).
     public var blank: Blank?
     /// The slot in which a pause began, if the sender has accepted a decree that ends it.
     public var endedPause: Slot?
@@ -214,13 +215,13 @@ public struct Blank: Hashable, Sendable {
 /// Asks a voter to promise a ballot (phase 1a).
 public struct PrepareRequest: Hashable, Sendable {
     public var prepare: Prepare
-    /// Only in slot 1 (R10, founding).
+    /// The initial members. It is set only for slot 1, which creates the cluster (R10, founding).
     public var genesis: Genesis?
     public var isForFutureVoter: Bool
 
     /// Identifies the initial members, so that hosts with different lists never create a cluster.
     public struct Genesis: Hashable, Sendable {
-        /// All founders that answered the canvass.
+        /// The identities of all initial members, as learned from the canvass.
         public var ids: [NodeID]
         public var list: Digest
 
@@ -300,7 +301,8 @@ public struct Heartbeat: Hashable, Sendable {
     /// What the leader knows about each member, in the order of the decree of `slot`. It is empty
     /// if the heartbeat carries `changes` instead.
     public var table: [TableEntry]
-    /// Nil unless both hosts have `Abilities.tableChanges`.
+    /// The version of the leader's member table; nil unless both hosts have
+    /// `Abilities.tableChanges`.
     public var tableVersion: UInt64?
     public var changes: TableChanges?
     /// Hosts that wait until an operator admits them, for `electctl status`.
@@ -317,7 +319,7 @@ public struct Heartbeat: Hashable, Sendable {
         /// The highest number that the leader knows of the member's writes (R23, copies and old
         /// images).
         public var writeNumber: UInt64
-        /// Whether it has answered the leader within the last two leases.
+        /// Whether the member has answered the leader within the last two leases.
         public var isHeard: Bool
         public var isReady: Bool
         /// Whether the member has leader units. Nil if the leader does not know, or if no member
@@ -374,7 +376,8 @@ public struct Ack: Hashable, Sendable {
     public var leaderAddress: String?
     /// Whether the sender can do the leader's work. The grant does not depend on it.
     public var isReady: Bool
-    /// Whether the sender is unready only because of the delay after a recovery.
+    /// Whether the sender is unready only because it is waiting out the delay that follows a
+    /// failure.
     public var isRecovering = false
     /// Whether the sender has units for the leader; nil from an older release.
     public var hasJob: Bool?
@@ -422,7 +425,8 @@ public struct Release: Hashable, Sendable {
     }
 }
 
-/// A negative answer. It rests on no record and promises nothing (R4, sync before reply).
+/// Rejects a request. A refusal promises nothing, so it is sent without waiting for the disk (R4,
+/// sync before reply).
 public struct Refusal: Hashable, Sendable {
     /// Zero if the refusal does not answer a ballot.
     public var ballot: Ballot
@@ -443,7 +447,7 @@ public struct Refusal: Hashable, Sendable {
         /// The initial lists differ, or one of the two hosts is not among the founders in the
         /// Prepare (R10, founding).
         case list = 5
-        /// Two copies of the receiver are running (R23b, copies and old images).
+        /// Two hosts are running with the receiver's identity (R23b, copies and old images).
         case copied = 6
         case stranger = 7
         /// A patch does not fit the sender's newest decree, although it was made for that slot.
@@ -556,7 +560,7 @@ public enum JoinAnswer: Hashable, Sendable {
 
 /// Replaces one list of the sender's `Inventory`.
 public struct InventoryUpdate: Hashable, Sendable {
-    /// The sender's run, as in its Hello. Versions count within one run.
+    /// Identifies the sender's process, as in `Hello.run`. Versions start again after a restart.
     public var run: UInt64
     public var topic: Inventory.Topic
     public var version: UInt64

@@ -5,14 +5,14 @@ public import Paxos
 /// How this host's identity was created, which decides whether it may help to create a cluster
 /// (R20, who may found).
 public enum Origin: Hashable, Sendable {
-    /// An operator prepared it to create a cluster with exactly these hosts.
+    /// `electctl init` prepared this host to create a cluster with exactly these members.
     case bootstrap(InitialList)
     /// The host can only join, and never promises slot 1. Either the daemon created the identity by
     /// itself, or the host has learned a decree.
     case join
 }
 
-/// The hosts that found a cluster, in the operator's order.
+/// The initial members of a new cluster, in the order given to `electctl init`.
 public struct InitialList: Hashable, Sendable {
     public struct Entry: Hashable, Sendable {
         public var name: String
@@ -30,7 +30,7 @@ public struct InitialList: Hashable, Sendable {
         self.entries = entries
     }
 
-    /// Sorted. The lists of all founders must have the same names (R10, founding).
+    /// The sorted names, which must be the same on all initial members (R10, founding).
     public var names: [String] { entries.map(\.name).sorted() }
 
     public func digest<Hash: DigestFunction>(_: Hash.Type) -> Digest {

@@ -123,8 +123,8 @@ struct RecordState: Hashable, Sendable {
         return ready
     }
 
-    /// A halted run must not vote, so the messages that wait are never sent. The events that wait
-    /// are still reported.
+    /// Discards the messages that wait for a write, because a halted replica must not vote. Waiting
+    /// events are still reported.
     mutating func dropMessages() { messages = [] }
 
     mutating func forgetIncidentals() {

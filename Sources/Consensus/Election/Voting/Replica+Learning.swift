@@ -26,10 +26,10 @@ extension Replica {
         if phase == .holdingBallot || leader.ballots.count > 0 { abandonBallots() }
         // This host may have missed a decree that made it a voter (R22, leaving).
         let mayHaveVoted = isVoter || learner.slot + 1 < decree.slot
-        // A host that never was a member learns a decree only to know which hosts to ask. But a
-        // founder that has promised may have been a member by decrees that it missed, unless this
-        // is the first decree. If its name has another key there, it lost its disk while the
-        // cluster was created, and asks for the place of its old identity.
+        // Decide whether this host should expect to be listed, so that its absence means removal.
+        // That applies to a member, and to an initial member that has promised a ballot and then
+        // missed decrees. However, if its name is listed with another key, it lost its disk while
+        // the cluster was created, and asks to replace its old identity.
         let isExpected =
             isMember(me)
             || (isFounder && voter.promised > .zero && decree.slot > 1
@@ -111,7 +111,8 @@ extension Replica {
         candidate.contactRetry.postpone(until: now + settings.lease)
         candidate.startPauseTimer(decree.state.pause, at: now)
         stopResending(.join)
-        // A request that outlived its admission would undo a later removal.
+        // Drop the join requests of admitted hosts, which could otherwise re-admit a host after its
+        // removal.
         for joiner in maintenance.joiners where isMember(joiner.member.id) {
             maintenance.dropJoiner(joiner.member.id)
         }
@@ -119,7 +120,7 @@ extension Replica {
         updatePeers(at: now)
         updateJobMemory()
         for index in peers.indices {
-            // The members will report again whether this host has moved.
+            // The new decree may list this host's new address, so wait for fresh reports of it.
             peers[index].address.hearsThisHost(from: nil)
             peers[index].base = .presumed
             if peers[index].shownSlot >= decree.slot {
@@ -157,8 +158,8 @@ extension Replica {
 
     mutating func removed() {
         emit(.removed, after: recordState.after(.decided))
-        // The decree must still reach the disk, because the tombstone rests on it. So the run does
-        // not halt yet.
+        // Do not halt yet, because the decree must reach the disk before the daemon records the
+        // removal.
         abandonBallots()
         phase = .departing
         candidate.contactRetry.postpone(until: .never)

@@ -64,8 +64,8 @@ extension Replica {
         let decree = request.accept.value
         guard ballot.owner == node, request.accept.slot == decree.slot, mayRespond else { return }
         guard decree.slot == voter.slot else { return }
-        // This host must accept a decree that its own record reports. Otherwise it would propose
-        // the decree forever.
+        // Skip this check for this host's own proposal. It may be a value from its own record,
+        // which it would propose again forever if it rejected it.
         if node != me, let inconsistency = inconsistency(of: decree) {
             return contradicted(by: node, inconsistency, at: now)
         }
@@ -95,7 +95,8 @@ extension Replica {
     }
 
     mutating func handleHeartbeat(_ heartbeat: Heartbeat, from node: NodeID, at now: Instant) {
-        // A decree's name is its digest, so this says the same as a Decided (R12, chosen).
+        // If the heartbeat carries the digest of the decree that this voter accepted, that decree
+        // was chosen, so treat the heartbeat as a Decided (R12, chosen).
         if let accepted = voter.acceptor.accepted?.value, accepted.id == heartbeat.decree {
             handleDecided(accepted, from: node, at: now)
         }
@@ -152,8 +153,8 @@ extension Replica {
     private mutating func follow(_ heartbeat: Heartbeat, of node: NodeID, at now: Instant) {
         guard let decided = learner.decided else { return }
         if heartbeat.leaseLeft > .zero {
-            // All members tell the leader which slot they hold, so no other node
-            // need send the decree.
+            // Stop retransmitting the decree, because the leader sends it to any member that still
+            // lacks it.
             if heardLeader?.slot != heartbeat.slot { stopResending(.decided) }
             heardLeader = HeardLeader(
                 leader: node,
