@@ -60,7 +60,8 @@ extension PromiseReply {
         var accepted: Proposal<Decree>?
         if let decree = try row.decree(ifAny: Tag.decree, digest: digest) {
             let under = try row.ballot(Tag.acceptedBallot)
-            // The accepted decree belongs to the requested slot, and its ballot was promised.
+            // The accepted decree must be for the promised slot, under a ballot no higher than the
+            // promise.
             guard decree.slot == slot else { throw .fields(.value(tag: Tag.decree)) }
             guard under <= ballot else { throw .fields(.value(tag: Tag.acceptedBallot)) }
             accepted = Proposal(ballot: under, value: decree)
@@ -279,7 +280,8 @@ extension Refusal {
     }
 }
 
-// Nothing in Hello, Canvass and its reply is a promise (R19, canvass; R23, copies and old images).
+// Hello, Canvass and CanvassReply, which only exchange information and promise nothing (R19,
+// canvass; R23, copies and old images).
 
 extension Hello {
     func encode(into row: inout FieldWriter) {
@@ -323,7 +325,7 @@ extension Hello {
         outlived = try row.list(Tag.outlived, atMost: ClusterState.memberLimit) {
             field throws(FieldError) in try NodeID(field)
         }
-        // A later release may know more reasons.
+        // An unknown reason is read as nil, because a later release may add reasons.
         resignation = try row.field(ifAny: Tag.resignation)?.reading { field throws(FieldError) in
             Resignation(rawValue: try field.number())
         }
@@ -403,14 +405,14 @@ extension FieldCursor {
     }
 }
 
-/// These numbers never change.
+/// The wire codes of `JoinAnswer`, which must never change.
 private enum JoinOutcome: UInt8 {
     case notLeader = 1
     case watched = 2
     case refused = 3
 }
 
-/// In bytes.
+/// The maximum length of the reason for a refusal, in bytes.
 private let explanationLimit = 16_384
 
 extension Join {

@@ -4,7 +4,8 @@ import ElectTypes
 import Election
 import Paxos
 
-/// These numbers never change. 2 was a whole list of members, and is no longer used.
+/// The wire codes of commands, which must never change. Code 2 is retired: it set all members at
+/// once.
 private enum CommandKind: UInt8 {
     case transfer = 1
     case admit = 3
@@ -18,14 +19,14 @@ private enum CommandKind: UInt8 {
     case resume = 11
 }
 
-/// These numbers never change.
+/// The wire codes of `Outcome`, which must never change.
 private enum OutcomeKind: UInt8 {
     case done = 1
     case refused = 2
     case noLeader = 3
 }
 
-/// In bytes.
+/// The maximum length of the reason for a refusal, in bytes.
 private let explanationLimit = 16_384
 
 extension Ask {
@@ -42,7 +43,8 @@ extension Ask {
         case .transfer, .remove, .drain, .undrain, .resume: break
         }
         if force { row.put(Tag.force, true) }
-        // Outside the change, where an older release skips them.
+        // The label keys go outside `Tag.change`, because an older release skips unknown fields
+        // here but rejects them inside the change.
         if case .set(_, let change) = command {
             for key in change.labelKeys { row.put(Tag.labelKey, key) }
         }

@@ -7,7 +7,7 @@ import Election
 private let hasUnitsByCode: [Bool?] = [false, true, nil]
 
 extension FieldWriter {
-    /// Leaves the field out if nothing is known.
+    /// Writes for each host whether it has leader units. The field is omitted if all are unknown.
     mutating func put(units: [Bool?]) {
         guard units.contains(where: { $0 != nil }) else { return }
         put(Tag.units, units.map { UInt8(hasUnitsByCode.firstIndex(of: $0) ?? 0) })
@@ -38,7 +38,8 @@ extension JobState {
         if let movesAt { row.put(JobTag.movesAt, movesAt) }
     }
 
-    /// A state of a newer release is `unknown`, because its heartbeat must still count.
+    /// Decodes a job state. A state added by a newer release becomes `unknown` instead of an error,
+    /// so that the heartbeat that carries it still renews the lease.
     init(_ field: Field) throws(WireError) {
         var row = try FieldCursor(field.fields)
         let name = try row.text(ifAny: JobTag.state, atMost: Self.textLimit)

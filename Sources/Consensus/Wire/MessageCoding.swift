@@ -15,7 +15,7 @@ import Paxos
 public enum Arrival: Hashable, Sendable {
     case message(Message)
     case unusablePatch(UnusablePatch)
-    /// A measurement, which the replica does not see.
+    /// An echo request for `electctl doctor`. It is not passed to the replica.
     case probe(Probe)
     case probeReply(ProbeReply)
     /// A kind of a newer version, which is counted and ignored.
@@ -33,7 +33,7 @@ extension Envelope {
 }
 
 extension Message {
-    /// In bytes. The session layer splits a message into datagrams.
+    /// The maximum length of a message, in bytes. The session layer splits it into datagrams.
     public static let lengthLimit = 65_536
 
     public var encoded: [UInt8] { encoded(in: WireVersion.supported.upperBound) }
@@ -295,6 +295,6 @@ public enum WireError: Error, Hashable, Sendable, CustomStringConvertible {
 }
 
 extension FieldError {
-    /// As it continues "a message whose …".
+    /// The error, worded to complete the sentence "a message whose …".
     fileprivate var phrase: String { self == .truncated ? "last field is cut off" : "\(self)" }
 }

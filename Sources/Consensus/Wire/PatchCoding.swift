@@ -59,7 +59,7 @@ extension DecreePatch {
         return bytes
     }
 
-    /// Refuses a patch whose result would be longer than any decree.
+    /// Decodes a patch, and rejects it if its result would exceed the size limit of a decree.
     package init(_ field: Field) throws(FieldError) {
         var rest = field
         func take(_ count: Int) throws(FieldError) -> Field {

@@ -12,7 +12,7 @@ public import Paxos
 
 /// An echo request that measures the round trip to a member.
 public struct Probe: Hashable, Sendable {
-    /// Only the sender can interpret this time.
+    /// The send time on the sender's clock, which the reply echoes unchanged.
     public var sentAt: Instant
     /// Whether the receiver measures its round trips to all other members too.
     public var prompts: Bool
@@ -44,7 +44,7 @@ public struct ProbeReply: Hashable, Sendable {
         }
     }
 
-    /// In bytes.
+    /// The maximum length of `release`, in bytes.
     public static let releaseLimit = 63
 
     public init(sentAt: Instant, clock: Instant, release: String, trips: [Trip]) {
@@ -55,7 +55,7 @@ public struct ProbeReply: Hashable, Sendable {
     }
 }
 
-/// These numbers never change, and `MessageKind` does not use them.
+/// The wire codes of probes. They must never change, or collide with those of `MessageKind`.
 enum ProbeKind: UInt8 {
     case probe = 17
     case probeReply = 18

@@ -100,7 +100,7 @@ extension FieldCursor {
         try field(tag).reading { field throws(FieldError) in try field.flag() }
     }
 
-    /// A flag that is left out if it is false.
+    /// Reads an optional flag. A missing field means false.
     mutating func isSet(_ tag: UInt8) throws(WireError) -> Bool {
         try field(ifAny: tag)?.reading { field throws(FieldError) in try field.flag() } ?? false
     }
@@ -189,7 +189,7 @@ extension FieldCursor {
 struct FieldCursor {
     private var reader: FieldReader
     private var ahead: Field?
-    /// The result of the patch that this message has in the place of its decree.
+    /// The bytes of the decree, if the message carried a patch from which they were rebuilt.
     var patchedDecree: [UInt8]?
 
     init(_ reader: FieldReader) throws(WireError) {
