@@ -46,7 +46,7 @@ struct AcknowledgedMessage: Sendable {
     /// sending.
     private var waiting: [Int]
     private(set) var inFlight: [(index: Int, until: Instant)] = []
-    /// The fragments that were sent since the last receipt.
+    /// How many fragments were sent since the last receipt.
     private var unanswered = 0
     private var hasBegun = false
     /// How many fragments may be in flight. Timely receipts widen it, so that a distant peer needs
@@ -54,14 +54,16 @@ struct AcknowledgedMessage: Sendable {
     private var window = AcknowledgedMessage.windowMin
     private(set) var forgetAt: Instant
 
-    /// Every queue has room for so many fragments.
+    /// The smallest window. Any link is assumed to be able to queue this many fragments.
     static let windowMin = 2
     static let windowMax = 8
     /// After this time a fragment counts as lost. Without receipts, the window then allows 140 kbit/s.
     static let timeout = Span.milliseconds(128)
-    /// After so many fragments without a receipt, each further one needs a request of the caller.
+    /// Sending pauses after this many fragments without a receipt. From then on, each
+    /// retransmission by the caller sends only one more fragment.
     static let unansweredMax = 8
-    /// The caller repeats a message until it has the reply, so a complete one is not sent again at once.
+    /// How long a fully acknowledged message is remembered. The caller retransmits until the peer
+    /// replies, and those retransmissions are ignored during this time.
     static let replyTime = Span.milliseconds(500)
 
     init(
@@ -93,7 +95,8 @@ struct AcknowledgedMessage: Sendable {
 
     var deadline: Instant { min(inFlight.first?.until ?? .never, forgetAt) }
 
-    /// The lowest goes first: peers that answer, then voters, then the message that is nearest its end.
+    /// The order in which messages share the window, lowest first. It prefers peers that send
+    /// receipts, then voters, then the message with the fewest fragments left.
     var rank: (Int, TransferPriority, Int) { (unanswered / window, priority, waiting.count) }
 
     mutating func requestAgain(at now: Instant) {
@@ -136,8 +139,8 @@ struct AcknowledgedMessage: Sendable {
 }
 
 extension Sessions {
-    /// The fragments in flight to all peers. In a large cluster they have half the bytes of one
-    /// round of heartbeats, which the link must be able to queue anyway.
+    /// The limit on fragments in flight to all peers together. In a large cluster it amounts to
+    /// half the bytes of one round of heartbeats, which the link must be able to queue anyway.
     private var totalWindow: Int { max(AcknowledgedMessage.windowMin, peers.count / 8) }
 
     /// Queues a message. A peer gets one at a time, so the new message is dropped while another is

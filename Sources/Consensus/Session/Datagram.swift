@@ -46,14 +46,14 @@ enum DatagramSize {
     static let message3 = prefix + index + (key + tag) + (Introduction.bytesCount + tag) + proof
 
     static let transportHeader = prefix + index + 8
-    /// The most that fits beside message 3.
+    /// The largest payload of a datagram. It leaves room to prepend handshake message 3.
     static let plaintextMax = max - message3 - transportHeader - tag
     static let transportMin = transportHeader + tag + 1
 }
 
 let datagramVersion: UInt8 = 1
 
-/// Both sides must have the same prologue, so a handshake of another program always fails.
+/// The Noise prologue. Both sides must use the same one, so handshakes with other programs fail.
 let handshakePrologue = [UInt8]("electd session 1".utf8)
 
 // Integers are little endian, like Noise's nonces. The callers have checked the length.

@@ -17,7 +17,7 @@ public enum DropCause: Int, CaseIterable, Sendable {
     /// A handshake that failed although both sides have the cluster key.
     case handshake
     case ourselves
-    /// Too many peers, all of them members.
+    /// The table of peers is full, and none can be evicted because all are members.
     case tooManyPeers
     /// This host does not have the session, or no longer has it.
     case noSession

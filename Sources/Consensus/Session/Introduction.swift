@@ -37,7 +37,8 @@ struct Introduction: Equatable {
         self.versions = versions
     }
 
-    /// Ignores the bytes after the name, which a later version may use.
+    /// Decodes an introduction. The padding after the name is ignored, so a later version can use
+    /// it.
     init?(bytes: [UInt8]) {
         guard bytes.count == Self.bytesCount,
             let versions = VersionRange(oldest: bytes[0], newest: bytes[1]),

@@ -48,7 +48,7 @@ struct HandshakeKey: Sendable {
 /// A host starts a handshake with each of its keys, so hosts in adjacent steps always share a key.
 /// The last step is safe when every member has the new key.
 public struct KeyRing: Sendable, Equatable {
-    /// Each key costs one HMAC for each forged datagram.
+    /// The maximum number of keys. It is small because a forged handshake costs one HMAC per key.
     public static let countMax = 4
 
     /// The newest first.

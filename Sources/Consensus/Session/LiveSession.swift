@@ -13,7 +13,7 @@ struct LiveSession: Sendable {
     private let sendKey: CipherKey
     private let receiveKey: CipherKey
 
-    /// The HMAC of message 1, by which the responder recognises a late copy.
+    /// The HMAC of handshake message 1, by which the responder recognises a delayed duplicate.
     let message1Proof: [UInt8]
     /// The last handshake message. The initiator puts it before each datagram until the first reply
     /// arrives, and the responder keeps it to recognise those repetitions.

@@ -27,7 +27,7 @@ struct NoiseHandshake: Sendable {
     private var turn = 0
     private var remoteEphemeral: PublicKey?
 
-    /// Authenticated when its message has been read.
+    /// The peer's static key; nil until the handshake message that carries it has been read.
     private(set) var remoteStatic: PublicKey?
 
     /// - Parameters:
@@ -172,7 +172,7 @@ enum HandshakeToken: Sendable, Equatable {
 ///
 /// The daemon uses only `XXpsk3`. `XX` is here because most published test vectors use it.
 struct HandshakePattern: Sendable, Equatable {
-    /// Part of the hash, so that different patterns never agree.
+    /// The name is mixed into the handshake hash, so a handshake between different patterns fails.
     let protocolName: String
     let messages: [[HandshakeToken]]
 
@@ -186,8 +186,8 @@ struct HandshakePattern: Sendable, Equatable {
         messages: [[.e], [.e, .ee, .s, .es], [.s, .se]]
     )
 
-    /// With a pre-shared key, ephemeral keys are mixed into the encryption key as well; otherwise
-    /// the first one would always be the same (Noise, section 9.2).
+    /// Whether the pattern uses a pre-shared key. If so, ephemeral keys are also mixed into the
+    /// encryption key, so that it differs in every handshake (Noise, section 9.2).
     var hasPSK: Bool { messages.contains { $0.contains(.psk) } }
 }
 
@@ -249,7 +249,7 @@ struct SymmetricState: Sendable {
         return sent
     }
 
-    /// Returns nil if the peer did not encrypt these bytes at this point.
+    /// Decrypts a part of a handshake message and adds it to the hash; nil if authentication fails.
     mutating func decryptAndHash(_ received: [UInt8]) -> [UInt8]? {
         var plaintext = received
         if let key {
@@ -323,7 +323,8 @@ struct CipherKey: Sendable {
         }
     }
 
-    /// Returns nil if anything was changed.
+    /// Decrypts `sealed`, which holds nonce, ciphertext and tag. Returns nil if authentication
+    /// fails.
     func open(_ sealed: ArraySlice<UInt8>, authenticating header: [UInt8]) -> [UInt8]? {
         guard let box = try? ChaChaPoly.SealedBox(combined: sealed),
             let plaintext = try? ChaChaPoly.open(box, using: key, authenticating: header)
@@ -362,7 +363,7 @@ public struct StaticKey: Sendable {
         self = made
     }
 
-    /// Write it only to the state directory.
+    /// The private key, which must never be written anywhere but the state directory.
     public var secretBytes: [UInt8] { [UInt8](secret.rawRepresentation) }
 
     /// Returns nil if the shared secret is all zero. A few public keys of low order cause that (RFC

@@ -22,7 +22,8 @@ import Paxos
 struct PacedMessage: Sendable {
     let peer: PublicKey
     let bytes: [UInt8]
-    /// All copies have this number, so the receiver can combine their fragments.
+    /// The message number. Retransmissions reuse it, so that the receiver can combine their
+    /// fragments.
     let number: UInt64
     private(set) var requestedAt: Instant
     private var repetitions = 0
@@ -32,15 +33,17 @@ struct PacedMessage: Sendable {
     private var remainingFragments = 0
     private(set) var due = Instant.never
 
-    /// Every queue has room for a message of this length, such as the heartbeat of 200 members.
+    /// Messages up to this length are never paced, because any link should be able to queue them. A
+    /// heartbeat for 200 members fits.
     static let burstBytes = 2 * Fragment.chunkBytes
-    /// As many messages as the receiver can reassemble at once.
+    /// How many messages are remembered for each peer: as many as it can reassemble at once.
     static let perPeerMax = Reassembly.messagesMax
     /// How long a message is remembered. A leader repeats its decree with each heartbeat, so this
     /// is longer than any heartbeat interval.
     static let retention = Span.seconds(30)
     static let firstGap = Span.milliseconds(2)
-    /// About 140 kbit/s. The longest message then takes less than half of `Reassembly.timeout`.
+    /// The longest delay between fragments, which gives about 140 kbit/s. Even then, the longest
+    /// message takes less than half of `Reassembly.timeout`.
     static let longestGap = Span.milliseconds(64)
 
     init(_ bytes: [UInt8], number: UInt64, to peer: PublicKey, at now: Instant) {
@@ -68,21 +71,23 @@ struct PacedMessage: Sendable {
         due = now
     }
 
-    /// Returns whether a whole copy may leave at once. A narrow link gets only one such copy.
+    /// Returns whether the message may be retransmitted without pacing. This is allowed only once,
+    /// to avoid flooding a slow link.
     mutating func claimImmediateCopy() -> Bool {
         defer { hasSentImmediateCopy = true }
         return !hasSentImmediateCopy
     }
 
-    /// Returns the next fragment.
+    /// Returns the next fragment, and schedules the one after it.
     ///
-    /// - Parameter sharing: the number of repetitions that share this host's link; nil if the peer is
-    ///   silent. Its silence says nothing about the rate of the link.
+    /// - Parameter sharing: How many retransmissions share this host's link. Nil if the peer is not
+    ///   heard at all, in which case the loss says nothing about the link's speed.
     mutating func next(sharing: Int?, at now: Instant) -> [UInt8] {
         let fragment = Fragment.plaintext(of: bytes, number: number, index: nextIndex % count)
         nextIndex = nextIndex + 1
         remainingFragments = remainingFragments - 1
-        // All silent peers are due at the same moments, so that hundreds of them wake the caller once.
+        // Align the timers of all unreachable peers, so that hundreds of them cause only one
+        // wake-up.
         let tick = Span(nanoseconds: now.nanoseconds % Self.longestGap.nanoseconds)
         let gap =
             sharing.map { Self.firstGap * ($0 << min(repetitions, 5)) } ?? Self.longestGap - tick

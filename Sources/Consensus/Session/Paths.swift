@@ -49,13 +49,15 @@ struct Paths: Sendable {
     /// Returns the addresses for a message that is sent now.
     mutating func choose(lease: Span, at now: Instant) -> [SocketAddress] {
         let timeout = max(lease, Self.shortestTimeout)
-        // The last message is long ago. It may have been a reply, which needs no answer.
+        // After an idle period, give all addresses a fresh start. The last message may have gone
+        // unanswered only because it was itself a reply.
         if now - chosenAt > timeout {
             unansweredSince = nil
             for index in paths.indices { paths[index].unansweredSince = nil }
         }
         let interval = lease > .zero ? min(lease / 3, Self.longestInterval) : Self.longestInterval
-        // Regular heartbeats are usually a tenth of the lease apart, or more.
+        // A message this soon after the previous one is taken for a retry, because regular
+        // heartbeats are usually at least a tenth of the lease apart.
         let isRepeated = now - chosenAt < lease / 12
         let isException = unansweredSince.map { now - $0 <= timeout } ?? isRepeated
         unansweredSince = unansweredSince ?? now

@@ -18,7 +18,7 @@ public struct VersionRange: Hashable, Sendable {
 /// Who a peer is, according to its handshake.
 public struct PeerIdentity: Hashable, Sendable {
     public let key: PublicKey
-    /// The handshake does not prove the name.
+    /// The name that the peer claims. The handshake authenticates only the key.
     public let name: String
     public let versions: VersionRange
 }
@@ -28,23 +28,24 @@ struct PeerState: Sendable {
     let key: PublicKey
     /// The peer's addresses in the member list; empty if it is not a member.
     private(set) var configured: [SocketAddress] = []
-    /// The source of its newest datagram.
+    /// The source address of the peer's newest datagram.
     private(set) var roamed: SocketAddress?
-    /// All of `configured`, and `roamed` if that is another one.
+    /// The addresses to send to: `configured`, plus `roamed` if it is not among them.
     private(set) var targets: [SocketAddress] = []
     /// Which of `targets` answer.
     var paths = Paths()
-    /// The addresses at which it was found before its key was known; empty for a member.
+    /// The addresses at which the peer was contacted before its key was known.
     var found: [SocketAddress] = []
-    /// The oldest first. Datagrams are sent on the last one.
+    /// The sessions with the peer, oldest first. Datagrams are normally sent on the newest.
     var sessions: [LiveSession] = []
     var reassembly = Reassembly()
     /// The session of the peer's newest datagram.
     var lastUsedSession: UInt32?
-    /// The session for the next datagram only: its initiator has heard nothing there, and sends
-    /// message 3 until it does. It may be an older one, because message 3 can be overtaken.
+    /// The session to use for the next message only, because the peer repeats handshake message 3
+    /// until it gets a reply there. It need not be the newest session, since datagrams can be
+    /// reordered.
     var replySession: UInt32?
-    /// Its cluster keys; nil before the first handshake.
+    /// What is known about the peer's cluster keys; nil before the first handshake.
     var keys: PeerKeyStatus?
     /// When to check again whether the peer has the newest cluster key.
     var keyProbeAt = Instant.never
@@ -53,7 +54,7 @@ struct PeerState: Sendable {
 
     init(key: PublicKey) { self.key = key }
 
-    /// Members are never forgotten.
+    /// Whether the peer is a member of the cluster. Unlike other peers, members are never evicted.
     var isMember: Bool { !configured.isEmpty }
 
     mutating func configure(_ endpoints: [SocketAddress]) {

@@ -5,7 +5,7 @@ import Paxos
 
 /// A handshake that this host started. It waits for message 2.
 struct OutgoingHandshake: Sendable {
-    /// Message 1 goes to all addresses at once, because any of them may be unreachable.
+    /// The addresses to try. Message 1 goes to all of them at once, because any may be unreachable.
     var endpoints: [SocketAddress]
     /// The peer at these addresses; nil if its key is unknown. The session with any other peer that
     /// replies is kept, and reported to the caller.

@@ -34,7 +34,8 @@ struct Reassembly: Sendable, Equatable {
     enum Outcome: Equatable {
         case waiting
         case complete([UInt8])
-        /// The fragment does not fit the others with its number.
+        /// The fragment states a different message length than earlier fragments of the same
+        /// message.
         case contradiction
     }
 
@@ -61,7 +62,8 @@ struct Reassembly: Sendable, Equatable {
         return .waiting
     }
 
-    /// The receipt for a fragment that has just been added. A message that is no longer here is complete.
+    /// The receipt for a fragment that has just been added. If the fragment completed its message,
+    /// the message has left `partials`, and the receipt acknowledges everything.
     func receipt(for fragment: Fragment) -> Receipt {
         var receivedBits = UInt128.max
         if let partial = partials.last, partial.number == fragment.number {

@@ -8,7 +8,8 @@
 struct ReplayWindow: Sendable, Equatable {
     static let size: UInt64 = 1_024
 
-    /// One word more than the window, because one is being filled.
+    /// The length of the ring: one word more than the window needs, because the newest is partly
+    /// used.
     private static let wordCount = 17
     private var words = [UInt64](repeating: 0, count: wordCount)
 

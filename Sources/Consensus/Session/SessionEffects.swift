@@ -19,7 +19,7 @@ public struct Outgoing: Sendable, Hashable {
 
 /// The encrypted datagrams of one message.
 public struct Sealed: Sendable, Equatable {
-    /// The number for sending the same bytes again.
+    /// The message number, which the caller passes to `seal` when it retransmits this message.
     public let number: UInt64
     public let outgoing: [Outgoing]
 }
@@ -29,15 +29,15 @@ public enum SessionEvent: Sendable, Hashable {
     /// A decrypted message. It may arrive twice, if the peer did not receive the reply.
     case message([UInt8], over: EstablishedSession, from: SocketAddress)
 
-    /// The caller must send its Hello *at once*, in either role: the peer may not know the session
-    /// before it receives a datagram.
+    /// A new session is ready. Whether it initiated or responded, the caller must send its Hello at
+    /// once, because the peer may not know of the session until a datagram arrives on it.
     case established(EstablishedSession, from: SocketAddress)
 
     /// The peer has not received anything on this session. Send the Hello again.
     case repeatHello(EstablishedSession)
 
-    /// Another peer replied than expected: a host that lost its disk has the same address and a new
-    /// key.
+    /// A different peer replied than expected, for example because the host at that address has
+    /// lost its disk and has a new key.
     case unexpectedPeer(expected: PublicKey, found: EstablishedSession, from: SocketAddress)
 
     /// The peer has our own key. Either this host's own address is in the list of peers, or another
@@ -48,7 +48,7 @@ public enum SessionEvent: Sendable, Hashable {
     /// restarted. A handshake has been started. Reported at most once a second for each peer.
     case undecryptable(from: SocketAddress, peer: PublicKey)
 
-    /// A newer session has replaced it, or its cluster key is no longer valid.
+    /// The session has ended, for example because it was replaced or its cluster key was removed.
     case ended(EstablishedSession)
 }
 
@@ -56,10 +56,11 @@ public enum SessionEvent: Sendable, Hashable {
 public struct EstablishedSession: Sendable, Hashable {
     public let peer: PeerIdentity
     public let role: HandshakeRole
-    /// Counts the sessions of this run, from 1.
+    /// The session's sequence number within this process, starting at 1.
     public let generation: UInt64
-    /// When this host made its message 1 or 2. The peer's last handshake message depends on it, so
-    /// the peer was alive after this time. R23 (copies and old images) requires that in (b).
+    /// When this host created its handshake message 1 or 2. The peer has answered that message, so
+    /// it was alive after this time. The detection of cloned hosts relies on this (R23b, copies and
+    /// old images).
     public let begun: Instant
     /// When the session became usable.
     public let established: Instant

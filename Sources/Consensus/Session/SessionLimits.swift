@@ -8,22 +8,26 @@ struct SessionLimits: Sendable, Equatable {
     var retryFirst = Span.milliseconds(10)
     /// The longest delay between two repetitions of message 1.
     var retryMax = Span.milliseconds(500)
-    /// After this time a new message 1 is made, because the responder has forgotten the old one. So
-    /// a reply also proves that the peer was alive within this time.
+    /// How long the same message 1 is repeated. After that a new one is made, because the responder
+    /// has forgotten the old one. A reply therefore proves that the peer was alive within this
+    /// time.
     var attemptLifetime = Span.seconds(5)
     var halfOpenLifetime = Span.seconds(5)
     var halfOpenMax = 64
     var halfOpenMaxPerSource = 4
-    /// The time after which a new handshake may replace one from the same source.
+    /// The age at which a half-open handshake may be evicted, if its source has reached
+    /// `halfOpenMaxPerSource`.
     var roundTrip = Span.milliseconds(500)
     var unfinishedMax = 1024
-    /// How often one message 1 gets a reply: more than its repetitions over eight paths.
+    /// The maximum number of replies to the same message 1. It covers all retransmissions over
+    /// eight network paths.
     var answersMax = 128
-    /// A session is replaced after this time…
+    /// The age at which a session is replaced by one with new keys.
     var rekeyAfter = Span.seconds(3600)
-    /// …which is longer for the responder, so that usually only one side starts…
+    /// How much longer the responder waits to rekey, so that usually only one side starts a
+    /// handshake.
     var rekeyGrace = Span.seconds(30)
-    /// …or after this many datagrams.
+    /// The number of sent datagrams after which a session is replaced, whatever its age.
     var rekeyDatagrams: UInt64 = 1 << 32
     /// A replaced session ends when nothing has arrived in it for this long.
     var silence = Span.seconds(2)

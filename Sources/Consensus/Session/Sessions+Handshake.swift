@@ -82,7 +82,9 @@ extension Sessions {
         return SessionEffects(outgoing: beginOnSuspicion(known, at: now, &random) ?? [])
     }
 
-    /// Returns nil if a handshake is running already, or if the last one was started too recently.
+    /// Starts a handshake with a known peer whose session is missing, in doubt, or due for new
+    /// keys. Returns nil if it has no address, or if a handshake is running or was started too
+    /// recently.
     mutating func beginOnSuspicion(
         _ known: Int,
         isSingleAttempt: Bool = false,
@@ -289,8 +291,8 @@ extension Sessions {
     private mutating func makeRoom(for source: SocketAddress, at now: Instant) -> Bool {
         let sameSource = halfOpen.indices.filter { halfOpen[$0].source == source }
         if sameSource.count >= limits.halfOpenMaxPerSource {
-            // The oldest one may be a replay with a forged source, so it is replaced after a round
-            // trip.
+            // Evict this source's oldest handshake once it has had a round trip to finish.
+            // Otherwise replays with a forged source address could lock out the real peer.
             guard now - halfOpen[sameSource[0]].begun >= limits.roundTrip else { return false }
             recordUnfinished(halfOpen.remove(at: sameSource[0]))
         }
@@ -376,8 +378,8 @@ extension Sessions {
         )
     }
 
-    /// Another host has replied at `source`. The handshake continues at the other addresses of the
-    /// peer.
+    /// Retries the handshake at the peer's other addresses, after a different host replied at
+    /// `source`.
     private mutating func continueHandshake(
         _ known: Int,
         without source: SocketAddress,
@@ -412,15 +414,16 @@ extension Sessions {
             let refused = finish(known, with: message3, from: source, at: now, &effects)
             if let refused { return refused }
         } else if let location = position(ofSession: index) {
-            // Compare the bytes, so that a forged message costs nothing more.
+            // The session exists, so this should be a repeated message 3. Comparing the bytes
+            // verifies that without any cryptography.
             let session = peers[location.peer].sessions[location.session]
             guard session.description.role == .responder, session.message3 == message3 else {
                 return .noHandshake
             }
             isRepeated = true
         } else {
-            // The datagram after message 3 belongs to no session either. The caller reacts to that
-            // cause.
+            // If a payload follows message 3, the peer believes that it has a session. Report
+            // `noSession`, which makes `receive` start a new handshake with a member.
             return datagram.count > DatagramSize.message3 ? .noSession : .noHandshake
         }
         let rest = [UInt8](datagram[DatagramSize.message3...])
@@ -479,7 +482,8 @@ extension Sessions {
         return establish(session, peerIntroduction, expected: nil, from: source, at: now, &effects)
     }
 
-    /// The initiator still sends message 3, so it has not received a Hello.
+    /// Asks the caller to repeat its Hello. The initiator is still sending message 3, which shows
+    /// that it has received nothing on this session.
     private mutating func askForHello(
         _ index: UInt32,
         at now: Instant,
@@ -493,7 +497,7 @@ extension Sessions {
         effects.events.append(.repeatHello(session.description))
     }
 
-    /// The Noise message is between the numbers of the header and the HMAC.
+    /// Extracts the Noise message, which lies between the header's session indices and the HMAC.
     private static func noisePart(of datagram: [UInt8], after indexBytes: Int) -> [UInt8] {
         let start = DatagramSize.prefix + indexBytes
         return [UInt8](datagram[start..<(datagram.count - HandshakeKey.proofBytes)])
@@ -556,8 +560,8 @@ extension Sessions {
         let isNewestKey = session.clusterKey == ring.first
         // A name of 63 bytes leaves no room for the flags.
         let hasNoFlags = peerIntroduction.name.utf8.count == Introduction.nameBytesMax
-        // A peer that has taken the newest key back no longer has a newer one than that of the
-        // handshake.
+        // After a handshake under an older key, keep `hasNewest` only if the peer may still have a
+        // newer key. It may have rolled back a key change.
         let mayHaveNewer = hasNoFlags || peerIntroduction.keys.contains(.hasNewer)
         peers[peerIndex].keys = PeerKeyStatus(
             hasNewest: isNewestKey || mayHaveNewer && peers[peerIndex].keys?.hasNewest ?? false,

@@ -6,9 +6,10 @@ public import ElectTypes
 // public-key operations last.
 
 extension Sessions {
-    /// - Parameters:
-    ///   - source: the sender's address. If the datagram is genuine, later datagrams to this peer
-    ///     go there too.
+    /// Handles a datagram from the network.
+    ///
+    /// - Parameter source: The sender's address. If the datagram is genuine, later datagrams to
+    ///   this peer go there too.
     public mutating func receive(
         _ datagram: consuming [UInt8],
         from source: SocketAddress,
@@ -58,8 +59,9 @@ extension Sessions {
         let plaintext: [UInt8]
         switch peers[location.peer].sessions[location.session].open(datagram, at: now) {
         case .dropped(let cause):
-            // The slower of two networks delivers only copies. A forged one can only cause more
-            // datagrams to an address of the peer.
+            // A duplicate still shows that this network path works, since the slower of two paths
+            // delivers only duplicates. Forging one merely causes more traffic to a known address
+            // of the peer.
             if cause == .replay { peers[location.peer].paths.answered(at: source) }
             return cause
         case .plaintext(let opened, let isNewest):

@@ -45,15 +45,16 @@ extension Sessions {
         return effects
     }
 
-    /// Sessions with a removed key are replaced at once and end within five seconds; the others
-    /// continue. Each member is asked for the newest key.
+    /// Changes the accepted cluster keys. Sessions under a removed key are replaced at once and end
+    /// within five seconds; the others continue. Members are then probed for the newest key.
     public mutating func replaceRing(
         _ ring: KeyRing,
         at now: Instant,
         using random: inout some RandomNumberGenerator
     ) -> SessionEffects {
         guard ring != self.ring else { return wake(at: now, using: &random) }
-        // If a newer key was taken back, only new handshakes tell the members.
+        // If a key change was rolled back, force new handshakes, because members learn of it in no
+        // other way.
         let isTakenBack = ring.first != self.ring.first && self.ring.keys.contains(ring.first)
         self.ring = ring
         halfOpen.removeAll { !ring.keys.contains($0.handshakeKey.clusterKey) }

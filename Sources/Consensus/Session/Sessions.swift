@@ -17,7 +17,7 @@ public import Paxos
 /// A peer may have several sessions, because both sides can start one, and keys change every hour.
 /// No message resets a session, so an attacker cannot forge one.
 public struct Sessions: Sendable {
-    /// A decree of 64 KiB and its envelope.
+    /// The longest message, with room for a decree of 64 KiB and the fields around it.
     public static let messageBytesMax = 65 << 10
     /// The longest message that fits into one datagram. A fragment has this length too.
     public static let wholeBytesMax = DatagramSize.plaintextMax
@@ -28,18 +28,19 @@ public struct Sessions: Sendable {
     var ring: KeyRing
     var limits = SessionLimits()
 
-    /// Sorted by key, so that the order of all loops is fixed.
+    /// The peers, sorted by key so that iteration is deterministic.
     var peers: [PeerState] = []
     var outgoingHandshakes: [OutgoingHandshake] = []
     var halfOpen: [HalfOpen] = []
-    /// The proofs of messages 1 whose handshakes were not finished in time.
+    /// The HMAC of message 1 of each handshake that timed out, kept in order to reject replays.
     var unfinished: [[UInt8]] = []
     var pacedMessages: [PacedMessage] = []
     var acknowledgedMessages: [AcknowledgedMessage] = []
     var generation: UInt64 = 0
     private var nextNumber: UInt64
 
-    /// The lease in force. An address must be silent for that long before it gets fewer datagrams.
+    /// The cluster's current lease. An address gets fewer datagrams only after it has not answered
+    /// for at least this long (see `Paths`).
     public var lease = Span.zero
     public internal(set) var drops = DropCounts()
 
@@ -89,7 +90,7 @@ public struct Sessions: Sendable {
         position(of: peer).map { peers[$0].targets } ?? []
     }
 
-    /// Whether a datagram of the peer has come from this address in this run.
+    /// Whether the peer has been heard from this address since this process started.
     public func hasAnswered(_ peer: PublicKey, at address: SocketAddress) -> Bool {
         position(of: peer).map { peers[$0].paths.hasAnswered(at: address) } ?? false
     }
