@@ -10,11 +10,11 @@ public import Paxos
 /// The public key identifies this incarnation of the host (R2, identity). The host's name is only
 /// in the record.
 public struct Identity: Hashable, Sendable {
-    /// X25519.
+    /// The 32 bytes of the X25519 private key.
     public let privateKey: [UInt8]
     public let publicKey: PublicKey
 
-    /// Anyone who can read the file can impersonate this host.
+    /// Only the owner may read the file, because the key lets anyone impersonate this host.
     public static let fileMode: UInt32 = 0o600
 
     public static let fileLength = 76 + checksumLength

@@ -4,8 +4,8 @@ public import Election
 import Paxos
 import Wire
 
-// The key, the cluster and the write number of a record are in the head of the copy, where they can
-// be read separately.
+// The record is stored twice on disk. Each copy has a fixed header with the key, the cluster and
+// the write number, followed by the other values as tagged fields.
 
 /// The fields of a record. They are stored on disk, so the numbers never change.
 private enum Tag {
@@ -24,7 +24,8 @@ private enum OriginKind {
     static let bootstrap: UInt8 = 1, join: UInt8 = 2
 }
 
-/// Why a complete copy has no valid record: another release wrote it, or electd has a bug.
+/// Why a stored record is invalid despite a correct checksum. Either another release wrote it, or
+/// electd has a bug.
 enum RecordError: Error, Hashable, CustomStringConvertible {
     case fields(FieldError)
     case decree(DecreeError)
@@ -80,7 +81,7 @@ extension Record {
         return row.bytes
     }
 
-    /// The id and the key come from the head of the copy.
+    /// Decodes a record from its tagged fields. `id` and `key` come from the header before them.
     init<Hash: RecordHash>(
         _ bytes: [UInt8],
         id: RecordID,
@@ -198,10 +199,11 @@ public enum Side: Int, Hashable, Sendable, CaseIterable {
 
 /// A copy of the record whose checksum is right, and whose content is not decoded yet.
 public struct RecordCopy: Hashable, Sendable {
-    /// One local fault of the disk cannot damage both copies at this distance.
+    /// The space reserved for each copy. It keeps the two far enough apart that one damaged region
+    /// of the disk does not affect both.
     public static let areaLength = 1 << 20
 
-    /// The file never grows.
+    /// The fixed size of the file `record`.
     public static let fileLength = 2 * areaLength
 
     public static let headLength = 72
@@ -215,7 +217,7 @@ public struct RecordCopy: Hashable, Sendable {
     let number: UInt64
     let content: [UInt8]
 
-    /// Returns nil if the head is not valid.
+    /// The total length of a copy according to its header; nil if the header is invalid.
     public static func length(head: [UInt8]) -> Int? {
         guard head.count >= headLength, head.starts(with: magic) else { return nil }
         let length = Int(number(head[68..<72]))
@@ -223,7 +225,7 @@ public struct RecordCopy: Hashable, Sendable {
         return whole <= areaLength ? whole : nil
     }
 
-    /// Returns nil if the copy is incomplete.
+    /// Reads a copy from its area of the file. Returns nil if it is truncated or damaged.
     public init?<Hash: RecordHash>(_ area: [UInt8], _ hash: Hash.Type) {
         guard let length = Self.length(head: area), area.count >= length,
             let bytes = unsealed(area, length, hash),
@@ -256,7 +258,7 @@ public struct RecordCopy: Hashable, Sendable {
     }
 
     func record<Hash: RecordHash>(_ hash: Hash.Type) throws(RecordError) -> Record {
-        // The next record needs a higher number.
+        // Reject a write number that leaves no room for later writes.
         guard number < Ballot.heardLimit else { throw .objection("its write number is \(number)") }
         let record = try Record(content, id: RecordID(number), key: key, hash: hash)
         guard record.cluster == cluster else {
@@ -285,7 +287,8 @@ public protocol Checksum: Sendable {
 
 public let checksumLength = 32
 
-/// Digests name the decrees of a record, and the checksum protects it.
+/// The two hash functions that a record needs: a digest for decree IDs, and a checksum for the
+/// file.
 public typealias RecordHash = DigestFunction & Checksum
 
 func sealed<Hash: Checksum>(_ bytes: [UInt8], _: Hash.Type) -> [UInt8] {

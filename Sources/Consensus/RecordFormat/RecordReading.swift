@@ -8,7 +8,7 @@ public import Paxos
 /// A crash damages at most the copy that was being written, and no message depended on that copy
 /// yet. If more is wrong than a crash can cause, the disk has lost writes.
 public enum RecordReading<Hash: RecordHash>: Hashable, Sendable {
-    /// Call `renew` before anything else.
+    /// The record is usable. The caller must rewrite it with `renew` before sending any message.
     case recovered(Record, RecordSlots<Hash>)
     case lost(StateLoss)
     case unreadable(Unreadable)
@@ -17,7 +17,7 @@ public enum RecordReading<Hash: RecordHash>: Hashable, Sendable {
         self.init(a: RecordCopy(a, Hash.self), b: RecordCopy(b, Hash.self), of: key)
     }
 
-    /// A copy is nil if it is incomplete.
+    /// Chooses the copy to start from. Pass nil for a copy that is truncated or damaged.
     public init(a: RecordCopy?, b: RecordCopy?, of key: PublicKey) {
         let ours = [a, b].compactMap { $0 }.filter { $0.key == key }
         guard let newest = ours.max(by: { $0.number < $1.number }) else {
@@ -64,7 +64,7 @@ public enum StateLoss: Hashable, Sendable, CustomStringConvertible {
     case foreign
     /// The copies have the same write number and different contents.
     case contradiction(RecordID)
-    /// The copies are further apart than a crash can explain.
+    /// The write numbers of the two copies differ by more than one, which a crash cannot cause.
     case apart(RecordID, RecordID)
 
     public var reason: String {

@@ -24,10 +24,10 @@ public struct RecordSlots<Hash: RecordHash>: Hashable, Sendable {
     }
     private var a: Content
     private var b: Content
-    /// The newest copy; empty when both sides have it.
+    /// The encoded newest record, kept for `mirror` until both copies on disk hold it.
     private var newest: [UInt8] = []
 
-    /// Takes the numbers of complete copies; nil for a damaged one.
+    /// Starts from the write numbers of the two copies on disk; nil stands for a damaged copy.
     package init(a: RecordID?, b: RecordID?) {
         self.a = a.map(Content.holds) ?? .broken
         self.b = b.map(Content.holds) ?? .broken
@@ -47,7 +47,8 @@ public struct RecordSlots<Hash: RecordHash>: Hashable, Sendable {
         max(held(.a) ?? RecordID(0), held(.b) ?? RecordID(0))
     }
 
-    /// The number must be `stored` plus 1: only one record is written at a time.
+    /// Returns the write that stores a new record over the older copy. The record's number must be
+    /// `stored` plus 1, because only one record is written at a time.
     public mutating func next(_ record: Record) -> RecordWrite {
         invariant(
             record.id.number == stored.number + 1,
@@ -58,7 +59,8 @@ public struct RecordSlots<Hash: RecordHash>: Hashable, Sendable {
         return begin(isOlder ? .a : .b, record.id)
     }
 
-    /// Returns nil if both sides have the newest copy, or if a write is in progress.
+    /// Returns the write that brings the second copy up to date. Nil if both copies hold the newest
+    /// record, or if a write is in progress.
     public mutating func mirror() -> RecordWrite? {
         let id = stored
         guard !newest.isEmpty, let side = Side.allCases.first(where: { held($0) == id }) else {

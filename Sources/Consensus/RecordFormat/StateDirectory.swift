@@ -29,9 +29,11 @@ public protocol StateDirectory: ~Copyable {
 /// What a host finds in its state directory.
 public enum StoredState<Hash: RecordHash>: Hashable, Sendable {
     case none
-    /// Call `renew` before anything else.
+    /// The state is usable. The caller must rewrite the record with `renew` before sending any
+    /// message.
     case whole(Identity, Record, RecordSlots<Hash>)
-    /// Call `setAside`, then make a new identity.
+    /// The state is damaged or incomplete. The caller must call `setAside` and create a new
+    /// identity.
     case lost(StateLoss)
     /// Another release wrote the files. Do not touch them.
     case unreadable(Unreadable)
@@ -81,8 +83,8 @@ extension StateDirectory where Self: ~Copyable {
         return try read(StateFile.record, at: side.offset, count: length)
     }
 
-    /// Creates `identity` first. A crash before `record` is complete leaves an identity that has
-    /// never sent a message.
+    /// Creates the files of a new identity. A crash between the two leaves `identity` without
+    /// `record`, which is harmless because that identity has never sent a message.
     public func create<Hash: RecordHash>(
         _ identity: Identity,
         _ record: Record,
@@ -101,8 +103,9 @@ extension StateDirectory where Self: ~Copyable {
         return RecordSlots(a: record.id, b: record.id)
     }
 
-    /// Renames the files of a lost identity, so that a person can examine them, and returns their
-    /// new ending. A crash in between leaves one file, which counts as lost again.
+    /// Renames the files of a lost identity so that an operator can examine them, and returns the
+    /// suffix that was added. If a crash interrupts this, the next start finds the state lost
+    /// again.
     public func setAside() throws(Failure) -> String {
         var count = 1
         while try isTaken("lost.\(count)") { count += 1 }

@@ -4,7 +4,8 @@
 public enum StateFile {
     public static let identity = "identity"
     public static let record = "record"
-    /// The cluster that a new identity must join. It is set aside with that identity.
+    /// Names the cluster that a new identity must join. `setAside` renames it along with the
+    /// identity.
     public static let wantedCluster = "joins"
 
     /// Exists once `setAside` has given up an identity, which shows that this host had one before.
