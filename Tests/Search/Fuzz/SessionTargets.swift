@@ -63,7 +63,7 @@ struct SessionPair {
         with peer: PublicKey,
         _ random: inout SplitMix64
     ) -> [[UInt8]] {
-        host.openings = []
+        host.outgoingHandshakes = []
         return host.begin(at: [], expecting: peer, at: now, using: &random).outgoing.map(\.datagram)
     }
 
@@ -141,7 +141,7 @@ private struct Insider {
     /// Alpha has sent message 1.
     static let asked: Insider = {
         var insider = Insider(isInitiator: false)
-        let question = insider.pair.alpha.openings[0].attempt
+        let question = insider.pair.alpha.outgoingHandshakes[0].attempt
         insider.read(question.message1, indices: 1)
         insider.head = start(.message2, [question.localIndex, 5])
         return insider
@@ -197,7 +197,7 @@ private struct Insider {
         var insider = self
         var size = DatagramSize.message1
         var indices = [UInt32(5)]
-        if kind == .message2 { indices = [pair.alpha.openings[0].attempt.localIndex, 5] }
+        if kind == .message2 { indices = [pair.alpha.outgoingHandshakes[0].attempt.localIndex, 5] }
         if kind == .message3 {
             size = DatagramSize.message3
             indices = [pair.alpha.halfOpen[0].localIndex]
