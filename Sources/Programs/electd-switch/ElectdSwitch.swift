@@ -53,7 +53,7 @@ struct ElectdSwitch: ParsableCommand {
     @Option(help: .hidden)
     var rootSocket = ""
 
-    /// For a wrong command line the exit code is 2, not the library's 64.
+    /// Replaces ArgumentParser's `main`, so that a wrong command line exits with 2 instead of 64.
     static func main() {
         reserveStandardStreams()
         endOnSignalsAsProcessOne()
@@ -109,7 +109,8 @@ struct ElectdSwitch: ParsableCommand {
     }
 
     private func runGuard(runtime: String, _ stopGuard: Span?) -> Control.ExitCode {
-        // This also keeps the code of all other services in memory, because they share its files.
+        // The guard must work while the disk hangs. Locking its memory also keeps the code of
+        // electd's other services in RAM, because they run from the same files.
         lockMemory()
         do throws(SystemError) {
             var watch = try Guard(runtime: runtime, stopGuard: stopGuard)

@@ -33,7 +33,8 @@ struct Guard: ~Copyable {
         var timer = try BootTimer()
         let notifier = Notifier()
         let switchDirectoryChanges = DirectoryChanges(SwitchFile.directory(runtime: runtime))
-        // If a lease ends early, electd replaces its status files right after the page.
+        // Writes to the lease page cause no inotify event. To notice a lease that ends early, watch
+        // the status files, which electd replaces right afterwards.
         let statusChanges = DirectoryChanges(runtime)
         var isEnding = false
         var awaitedKill: Instant?
@@ -124,7 +125,8 @@ struct Guard: ~Copyable {
             if found.values.contains(where: \.isStarting) { return found }
         }
         let reachesVital = files.report?.all(.vital, .link).isEmpty == false
-        // If the guard has stalled, electd-switch may have reopened the gate under a new lease.
+        // Do not stop the units if their gate is open again: while the guard was stalled,
+        // electd-switch may have started them under a new lease.
         guard !files.has(.permitted) else { return nil }
         for unit in units { try? bus.stop(unit, alone: reachesVital) }
         // Waiting for this reply also ensures that systemd has read the requests before we disconnect.

@@ -26,7 +26,7 @@ struct SwitchLoop: ~Copyable {
     private let notifier = Notifier()
     private var seen = Observation()
     private var hold: Hold?
-    /// When to claim the hold again after an error.
+    /// When to ask the daemon again to hold the leadership, after it has refused.
     private var holdRetryAt = Instant.zero
     private var lastError = ""
     /// The `UnitWatch.generation` that `adoptSet` has last handled.
@@ -216,7 +216,8 @@ struct SwitchLoop: ~Copyable {
         case .inherit(let names):
             try files.write(.inherited, names)
             try files.remove(.upgraded)
-            // During the upgrade, the generator has left out the drop-ins of new leader units.
+            // Run the generator again, because it left out the drop-ins of new leader units during
+            // the upgrade.
             if seen.files.isUpgraded { units.reload() }
         case .letGo: dropHold()
         case .log(let text): log(.notice, text)
@@ -280,8 +281,8 @@ struct SwitchLoop: ~Copyable {
         let lacksNames = seen.lease != nil && seen.environments.isEmpty
         if supervisor.isPolling || units.hasWork || lacksNames { limit = Self.pollInterval.polling }
         if hold == nil {
-            // The daemon is away, and a restart takes only milliseconds. The message wakes the
-            // service manager, which may otherwise restart the daemon a quarter of a second late.
+            // Reconnect soon, because a restart of the daemon takes only milliseconds. The
+            // notification wakes systemd, which may otherwise restart the daemon 250 ms late.
             limit = min(limit, Self.pollInterval.polling * 2)
             notifier.notify("WATCHDOG=1")
         }

@@ -11,8 +11,8 @@ extension LastStart {
         "ExecStop", "ExecStopPost", "SuccessExitStatus",
     ]
 
-    /// Works out from the `properties` how far a promotion and its demotion have got; see
-    /// org.freedesktop.systemd1(5).
+    /// Works out from systemd's `properties` how far a promotion unit has got with its start (the
+    /// promotion) and its stop (the demotion); see org.freedesktop.systemd1(5).
     init(_ values: [String: BusValue]) {
         func value(_ name: String) -> BusValue { values[name] ?? .list([]) }
         func hasSucceeded(_ command: BusValue) -> Bool {
@@ -30,8 +30,9 @@ extension LastStart {
         hasBegun = value("ExecMainStartTimestampMonotonic").number != 0
         isComplete = SubState(value("SubState").text) == .exited
         isOver = ActiveState(value("ActiveState").text).isDown
-        // systemd skips the rest of a list after a failure, so the last command counts. `Result` can
-        // be `success` after an interrupted start or reload, for which no stop command runs.
+        // The demotion has succeeded if the last command of each list has, because systemd skips
+        // the rest after a failure. `Result` is not enough: it can be `success` after an
+        // interrupted start or reload, for which no stop command runs.
         let last = ["ExecStop", "ExecStopPost"].compactMap { value($0).list.last }
         isUndone =
             id.isEmpty

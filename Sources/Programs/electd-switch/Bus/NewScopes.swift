@@ -5,8 +5,8 @@ import ElectTypes
 /// Notices in systemd's events when a scope appears, so that `EscapeWatch` can examine it at once.
 struct NewScopes {
     private var active: Set<UnitName>
-    /// This includes unknown units: after `systemctl enable --now`, a unit starts before
-    /// electd-switch has learned that it belongs to the job.
+    /// All units that are starting, even outside the job: after `systemctl enable --now`, a unit
+    /// starts before electd-switch has learned that it belongs to the job.
     private var starting: Set<UnitName> = []
     private var unexamined: [UnitName: Set<UnitName>] = [:]
 

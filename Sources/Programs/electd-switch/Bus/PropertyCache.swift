@@ -6,6 +6,7 @@ import Systemd
 
 /// A request for properties of a unit that systemd's list of states does not include.
 enum PropertyQuery: Equatable {
+    /// A property that is read with a D-Bus call of its own, by its name in systemd.
     enum Property: String {
         case restarts = "NRestarts"
         case triedAt = "InactiveExitTimestampMonotonic"
@@ -25,15 +26,16 @@ enum PropertyQuery: Equatable {
     case lastStart
     /// `MainPID`, which shows whether a service has left its control group.
     case mainProcess
-    /// `UnitState.Details.properties`, which show how a run has ended.
+    /// `UnitState.Details.properties`, which show why the unit has stopped.
     case endedRun
-    /// These properties, one by one and in this order. Reading all properties is slow, and must not
-    /// delay the start of the job.
+    /// Selected properties of a starting or running unit, read one by one in this order. Reading
+    /// all properties is slow, and would delay the start of the job.
     case currentRun([Property])
 }
 
-/// Decides which properties of each unit are needed, and keeps them until the unit changes. Each
-/// entry has the state in which it was read, because a new state can be listed before its event arrives.
+/// Decides which properties of each unit are needed, and caches them until the unit changes. Each
+/// entry records the unit's state at the time of reading, because systemd can list a new state
+/// before the event that invalidates the entry arrives.
 struct PropertyCache {
     private var details: [UnitName: (sub: SubState, job: QueuedJob?, value: UnitState.Details)] =
         [:]
@@ -46,7 +48,8 @@ struct PropertyCache {
         mainProcesses[unit] = nil
     }
 
-    /// A reload can change the addresses of a socket without any event for that unit.
+    /// Forgets the details of all socket units, because a daemon-reload can change their addresses
+    /// without any event for those units.
     mutating func invalidateSockets() { details = details.filter { !$0.key.isSocket } }
 
     /// Drops the outdated entries, and returns the queries for all that are missing.
@@ -90,7 +93,8 @@ struct PropertyCache {
             properties += [.triedAt, .leftAt]
         }
         if unit.isSocket, state.active == .active, definitions.watched.contains(unit) {
-            // In the other order, a restart between the calls would pair old addresses with the new start.
+            // Read the start time first. Otherwise a restart between the two calls would pair the
+            // old addresses with the new start time.
             properties += [.triedAt, .listenAddresses]
         }
         return .currentRun(properties)

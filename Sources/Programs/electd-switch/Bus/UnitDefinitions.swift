@@ -4,7 +4,8 @@ import ElectTypes
 import JobRules
 
 /// Collects the definitions of units until they form a complete `UnitSet`. The previous set stays
-/// in use meanwhile, because reading them all after a reload can take several turns.
+/// in use meanwhile, because reading all definitions after a daemon-reload can take several turns
+/// of the main loop.
 struct UnitDefinitions {
     private(set) var set: UnitSet
     /// Counts the changes of `set`; 0 until the first one is complete.
@@ -14,7 +15,7 @@ struct UnitDefinitions {
     private(set) var watched: Set<UnitName> = []
     /// The units outside the set that can stop the job or delay its start.
     private(set) var neighbours: Set<UnitName> = []
-    /// `Fence=`, which may name aliases.
+    /// The units as written in `Fence=`, before aliases are resolved.
     let configuredFence: [UnitName]
 
     private var facts: [UnitName: UnitFacts] = [:]
@@ -82,7 +83,8 @@ struct UnitDefinitions {
         return nil
     }
 
-    /// Keeps a newcomer's definition only if it stops with a watched unit.
+    /// Keeps the definition of a newly loaded unit only if that unit depends on a watched unit, and
+    /// therefore stops with it.
     mutating func admitIfDependent(_ unit: UnitName, loaded: Set<UnitName>) {
         newcomers.remove(unit)
         if watched.isDisjoint(with: facts[unit]?.dependsOn ?? []) {

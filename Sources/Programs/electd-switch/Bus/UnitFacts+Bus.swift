@@ -33,7 +33,8 @@ extension UnitFacts {
         load = LoadState(value("LoadState").text)
         dependents = names(Self.stopsOthers + ["Triggers"])
         if value("Accept").number == 1 {
-            // Such a socket starts a new instance for each connection, so manage the template.
+            // A socket with Accept=yes starts a new service instance for each connection, so manage
+            // the template instead of the instances.
             let template: UnitName = "\(unit.prefix)@.service"
             dependents = dependents.filter { $0.template != template } + [template]
         }
@@ -54,8 +55,9 @@ extension UnitFacts {
         isOneshot = value("Type").text == "oneshot"
         isForking = value("Type").text == "forking"
         isScript = value("SourcePath").text.contains("/init.d/")
-        // systemd does not say which file has set a value. Its generator for init scripts writes
-        // Restart=no, which is no choice of the administrator.
+        // Read the unit's files to learn what the administrator has set, since systemd does not say
+        // where a value comes from. Skip the generated file of an init script, whose Restart=no is
+        // not the administrator's choice.
         let files = (isScript ? [] : [value("FragmentPath").text]) + value("DropInPaths").texts
         let own = UnitText(files: files.filter { !DropIn.isGenerated($0.fileName) })
         restart = values["Restart"].map { RestartPolicy($0.text) }
@@ -73,7 +75,8 @@ extension UnitFacts {
         let programs = commands("ExecStart").compactMap { $0.first?.fileName }
         isPlaceholder =
             programs == ["true"] && (commands("ExecStartPre") + commands("ExecStartPost")).isEmpty
-        // A promotion may use these to talk to a service that runs on every host.
+        // su and docker usually start work outside the unit's control group. A promotion is exempt,
+        // because it may use them to talk to a service that runs on every host.
         if !isPromotion { escape = programs.first(where: ["su", "docker"].contains) }
         escape = commands("ExecStart").compactMap(EscapingCommand.container).first ?? escape
         if value("PAMName").text != "" { escape = "PAMName=" }
@@ -90,7 +93,8 @@ extension UnitFacts {
             !intervals.isEmpty && repetition == nil && value("TimersCalendar").list.isEmpty
         if !value("TimersCalendar").list.isEmpty {
             missedRuns = own.isTrue("Persistent") ? .madeUp : .skipped
-            // The generator has not seen this timer, so systemd ignores its stamp.
+            // Without the Persistent= that our generator adds, systemd ignores the timer's stamp
+            // file, so the timer may fire a second time after a failover.
             if value("Persistent").number == 0 { repetition = "OnCalendar=" }
         }
     }

@@ -30,7 +30,7 @@ extension UnitState.Details {
         )
     }
 
-    /// Works out from the `properties` how the unit's last run has ended; see
+    /// Works out from the `properties` when and why the unit last stopped; see
     /// org.freedesktop.systemd1(5).
     init(endedRun values: [String: BusValue]) {
         func value(_ name: String) -> BusValue { values[name] ?? .list([]) }
@@ -39,7 +39,8 @@ extension UnitState.Details {
         let status = value("ExecMainStatus")
 
         self.init()
-        // systemd 257 checks no condition at an automatic restart.
+        // The time of the condition check alone would miss some start attempts, because systemd 257
+        // checks no conditions at an automatic restart.
         triedAt = max(time("Condition"), time("InactiveExit"))
         leftAt = time("ActiveExit")
         downAt = time("InactiveEnter")
@@ -65,14 +66,15 @@ extension UnitState.Details {
         } else if wasActive {
             hasEndedItself = time("ActiveEnter") < exitedAt && exitedAt <= leftAt
         } else {
-            // A stop job interrupts a start with SIGTERM.
+            // SIGTERM during a start is not the unit's own failure: a stop job sends that signal.
             hasEndedItself =
                 result != .success && !(mainExit == .signal && status.number == SIGTERM)
         }
         isRestartPrevented =
             code != 0
             && value("RestartPreventExitStatus")[code == CLD_EXITED ? 0 : 1].list.contains(status)
-        // Only a reload, or the end of the last process, changes the state of an active service.
+        // An active service changes its state only when it reloads or its last process ends. A
+        // change without a reload therefore shows that the service has had processes.
         hadProcesses =
             time("StateChange") > time("ActiveEnter")
             && value("ExecReload").list.allSatisfy { $0[4].number < time("ActiveEnter") }

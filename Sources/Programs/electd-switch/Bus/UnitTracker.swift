@@ -17,14 +17,15 @@ import Systemd
 /// A turn that takes too long ends early, so that electd-switch can check its lease. Its answers
 /// are kept for the next turn.
 struct UnitTracker {
+    /// A request for information, which the caller answers by calling a `record` method.
     enum Query: Equatable {
         /// All events that have arrived; answered with `record(_:)`.
         case events
         /// The units that have a gate drop-in on disk; answered with `recordGatedUnits`.
         case gatedUnits
-        /// Answered with `recordDefinition`.
+        /// The dependencies and settings of a unit; answered with `recordDefinition`.
         case definition(of: UnitName)
-        /// Answered with `recordStates`.
+        /// The current states and queued jobs of these units; answered with `recordStates`.
         case states(of: [UnitName])
         /// The control groups of `units`, and the virtual IPs of those that systemd regards as
         /// `idle`; answered with `recordKernelState`.
@@ -64,7 +65,8 @@ struct UnitTracker {
     private var properties = PropertyCache()
     private var stopTracker = StopTracker()
     private var reloads: [UnitName: Int] = [:]
-    /// See `UnitState.hasCompletedRun`. The next start erases the result, so events count too.
+    /// The units for which `UnitState.hasCompletedRun` is true. They are also collected from
+    /// events, because systemd erases a unit's result when it starts the unit again.
     private var completed: Set<UnitName> = []
 
     private var files = SwitchState()
@@ -90,7 +92,7 @@ struct UnitTracker {
     // The course of a turn.
 
     mutating func beginTurn(_ files: SwitchState) {
-        // What has happened to a unit under one gate says nothing about the next.
+        // A gate has opened or closed, so forget how the units started and stopped before.
         if files.gates != self.files.gates {
             properties = PropertyCache()
             areStatesStale = true
@@ -115,7 +117,7 @@ struct UnitTracker {
         stage = .finished(isCurrent: false)
     }
 
-    /// Takes one step, which may need no query.
+    /// Advances the turn by one step, and returns the query for that step if it needs one.
     private mutating func advance(at now: Instant) -> Query? {
         switch stage {
         case .firstEvents:
@@ -131,7 +133,8 @@ struct UnitTracker {
             stage = .laterEvents
             return kernelQuery
         case .laterEvents:
-            // If the states alone took a whole turn, nothing else would ever be read.
+            // Restart the time limit. Otherwise, on a host where listing the states takes a whole
+            // turn, the later stages would never be reached.
             turnEnd = now + Self.turnLength
             stage = .newcomers
             // A reload or a job that came before these states may have changed the set.
@@ -162,7 +165,8 @@ struct UnitTracker {
     private mutating func plan(at now: Instant) -> Query? {
         guard hasWork else {
             stage = .finished(isCurrent: true)
-            // No event announces that the leftovers of a stopped unit are gone.
+            // Poll the kernel while a stopped unit still has processes or a virtual IP, because no
+            // event announces that they are gone.
             return states.values.contains { $0.isDown && $0.runs } ? kernelQuery : nil
         }
         if files.gates[.leader] != nil, now < readAt + Self.pollInterval {
@@ -187,7 +191,8 @@ struct UnitTracker {
     }
 
     private mutating func nextNewcomer(at now: Instant) -> Query? {
-        // A shutdown gives every unit a job, and starts none of ours.
+        // During a shutdown systemd queues a job for every unit, but starts none of electd's units,
+        // so reading their definitions would only waste time.
         if states[Observation.shutdown]?.job == .start { definitions.ignoreNewcomers() }
         if let unit = definitions.nextNewcomer() {
             return ifTimeRemains(.definition(of: unit), at: now)
@@ -237,7 +242,8 @@ struct UnitTracker {
 
     // The caller's own actions.
 
-    /// Events were missed before a new connection, and may have included a reload.
+    /// Records a new connection to systemd, and the stop jobs that are already queued. All
+    /// definitions are read again, because a daemon-reload may have been missed.
     mutating func recordConnection(stops: [(id: UInt64, unit: UnitName)]) {
         stopTracker.recordConnection(stops: stops)
         record(.reload)
@@ -288,7 +294,8 @@ struct UnitTracker {
         guard definitions.isRelevant(unit) else { return false }
         properties.invalidate(unit)
         areStatesStale = true
-        // Read a promotion at once, because the next reload erases the result of its demotion.
+        // Read a promotion unit without the usual delay, because the next daemon-reload erases the
+        // result of its stop command (the demotion).
         if set[unit].isPromotion { readAt = .zero }
         return true
     }
@@ -298,7 +305,7 @@ struct UnitTracker {
         stage = .definitions(unread: ArraySlice(definitions.configuredFence + listed + gated))
     }
 
-    /// - Parameter realName: Differs from `unit` if that is an alias.
+    /// Answers `Query.definition`. If `unit` is an alias, `realName` is the unit that it refers to.
     mutating func recordDefinition(_ facts: UnitFacts, of unit: UnitName, realName: UnitName) {
         definitions.record(facts, of: unit, realName: realName)
         if case .newcomers = stage { definitions.admitIfDependent(unit, loaded: Set(states.keys)) }
@@ -314,7 +321,7 @@ struct UnitTracker {
 
     mutating func recordKernelState(_ kernel: KernelState) {
         for unit in kernel.frozen { states[unit]?.isFrozen = true }
-        // systemd may have unloaded a unit that has left something behind.
+        // systemd may no longer list a unit that has left processes or a virtual IP behind.
         for unit in kernel.withProcesses.union(kernel.withAddress) where states[unit] == nil {
             states[unit] = UnitState()
         }

@@ -42,7 +42,8 @@ struct UnitWatch: ~Copyable {
 
     mutating func drainNewScopes() -> [UnitName: Set<UnitName>] { tracker.scopes.drain() }
 
-    // The supervisor repeats a request that has no effect, so errors need no handling here.
+    // Asks systemd to start the unit. Errors are ignored here and below, because the supervisor
+    // repeats any request that has had no effect.
 
     mutating func start(_ unit: UnitName, alone: Bool = false) {
         try? bus?.start(unit, alone: alone)
@@ -135,7 +136,8 @@ struct UnitWatch: ~Copyable {
         }
         let realName = unit.isTemplate ? unit : values["Id"]?.unit ?? unit
         var facts = UnitFacts(of: realName, values)
-        // The gate of the template would block an instance that lacks these dependencies.
+        // An instance with its own file may not share the template's dependencies. Ignore them,
+        // because a gate on the template would wrongly block that instance too.
         if unit.isTemplate, UnitFiles.hasSpecialInstance(of: unit) { facts.dependsOn = [] }
         tracker.recordDefinition(facts, of: unit, realName: realName)
     }

@@ -5,12 +5,14 @@ import Control
 import JobRules
 import Linux
 
-/// Gives units their gates before systemd loads them (systemd.generator(7)), so that not even the
-/// first `systemctl enable --now` starts one on the wrong host. It applies the rules of `UnitSet` to
-/// files. electd-switch applies them to what systemd has loaded, and adds the missing gates.
+/// The systemd.generator(7) that gives each unit its gate: a drop-in with a condition that blocks
+/// the unit on the wrong host, even at the first `systemctl enable --now`.
+///
+/// The generator applies the rules of `UnitSet` to unit files. electd-switch later applies them to
+/// what systemd has loaded, and adds any missing gates.
 struct Generator {
     private(set) var dropIns: [UnitName: [DropIn]] = [:]
-    /// The clusters in which a member of the leader's target is enabled.
+    /// The clusters that have an enabled leader unit on this host.
     private(set) var instancesWithJob: [Instance] = []
 
     init(root: String = "") {
@@ -26,7 +28,8 @@ struct Generator {
         {
             instancesWithJob.append(instance)
         }
-        // During an upgrade the old electd-switch still runs, and would stop a member that is new to it.
+        // During an upgrade, tie only the previously known units to the target. The old
+        // electd-switch is still running, and would stop a unit that is new to it.
         let oldMembers = contents(of: root + instance.path(of: .upgraded)).map(
             [UnitName].init(text:)
         )
@@ -58,7 +61,8 @@ struct Generator {
             else { continue }
             dropIns[unit]?.append(.timer(hasCalendar: own["OnCalendar"] != nil))
         }
-        // An empty drop-in hides the template's drop-in of the same name.
+        // An instance that belongs to another cluster must not inherit this cluster's drop-ins from
+        // its template. Empty drop-ins with the same names hide them.
         for unit in files.reassignedUnits(from: instance) {
             for side in Side.allCases
             where !set[side].units.contains(unit) && set[side].units.contains(unit.template) {
@@ -71,7 +75,7 @@ struct Generator {
         }
     }
 
-    /// Keeps `systemctl isolate` from stopping the units that only jobs need.
+    /// Keeps `systemctl isolate` from stopping the dependencies of leader and follower units.
     private mutating func keepDependencies(of sets: [UnitSet], _ files: UnitFiles) {
         let boot = search(from: ["multi-user.target"]) { files.facts[$0]?.needs ?? [] }.units
         let known = Set(boot + ["multi-user.target"] + sets.flatMap(\.instance.targets))
@@ -85,7 +89,8 @@ struct Generator {
         }
     }
 
-    /// The addresses, and the units that systemd starts before them, such as a routing daemon.
+    /// The virtual IP units, and the units that systemd starts before them, such as a routing
+    /// daemon.
     private static func units(before addresses: [UnitName], _ facts: [UnitName: UnitFacts])
         -> [UnitName]
     {

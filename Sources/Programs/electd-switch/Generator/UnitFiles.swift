@@ -6,8 +6,8 @@ import Linux
 /// Reads the unit files of this host for the generator, which runs before systemd can be asked. Other
 /// generators run at the same time, so their units are inferred from fstab, init scripts and quadlets.
 struct UnitFiles {
-    /// In the order of systemd.unit(5). `system.control` is left out: it has only resource limits,
-    /// which must not make an instance differ from its template.
+    /// The search path for units, in the order of systemd.unit(5). `system.control` is left out: it
+    /// has only resource limits, which must not make an instance differ from its template.
     private static let unitDirectories = [
         "/etc/systemd/system", "/etc/systemd/system.attached", "/run/systemd/system",
         "/run/systemd/system.attached", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system",
@@ -74,8 +74,8 @@ struct UnitFiles {
         }
     }
 
-    /// The units of each cluster. Clusters are found by their targets, and not by their
-    /// configurations, so that a unit of an unknown one cannot start.
+    /// The units of each cluster. Clusters are found by their targets instead of their
+    /// configuration files, so that a unit is blocked even if its cluster is not configured here.
     var sets: [UnitSet] {
         Set(facts.keys.compactMap(Instance.init(target:)) + [.default]).sorted().map { instance in
             var own = facts
@@ -142,7 +142,8 @@ struct UnitFiles {
                 guard word.contains(where: { $0 == "%" || $0 == "/" }) else {
                     return aliases[name] ?? name
                 }
-                // Other specifiers are left to electd-switch.
+                // Expand only %i. electd-switch handles names with other specifiers later, once
+                // systemd has expanded them.
                 return name.instance == "%i" ? unit.instance.map(name.with) : nil
             }
         }
@@ -157,7 +158,8 @@ struct UnitFiles {
         }
         facts.dependsOn = names(UnitFacts.stopsWith, links: ["requires"])
         facts.needs = names(UnitFacts.starts, links: ["wants", "requires", "upholds"])
-        // A unit has its gate before it is enabled, so that `enable --now` finds it in place.
+        // Use `[Install]` even if the unit is not enabled yet, so that its gate is already in place
+        // when `systemctl enable --now` starts it.
         facts.neededBy = names(UnitFacts.startedBy).map {
             // A target whose instance is left out by mistake must still block the unit.
             $0.isTemplate && unit.instance == nil ? $0.with(instance: "-") : $0
@@ -177,7 +179,7 @@ struct UnitFiles {
         }
     }
 
-    /// See podman-systemd.unit(5).
+    /// Infers the services that Podman will generate from quadlets; see podman-systemd.unit(5).
     private mutating func readQuadlets() {
         for name in paths.keys
         where [".container", ".kube", ".pod"].contains(where: name.hasSuffix) {
@@ -210,7 +212,7 @@ struct UnitFiles {
         }
     }
 
-    /// As `systemd-escape --path --suffix=mount`.
+    /// The name of the mount unit for a path, as `systemd-escape --path --suffix=mount` prints it.
     private static func mountUnit(of path: String) -> UnitName {
         let parts = path.split(separator: "/").map { part in
             part.utf8.map { byte in

@@ -19,7 +19,8 @@ struct UnitText {
         ["1", "yes", "y", "true", "t", "on"].contains(self[key]?.lowercased())
     }
 
-    /// The words of all assignments. Only those of `[Install]` can be reset.
+    /// The words of all assignments to a list of dependencies. An empty assignment resets the list
+    /// only for the keys of `[Install]`, such as `WantedBy=`.
     func words(_ key: String) -> [String] {
         guard let all = values[key] else { return [] }
         let reset = key.hasSuffix("By") ? all.lastIndex(of: "") : nil

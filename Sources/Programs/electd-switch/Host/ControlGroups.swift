@@ -16,7 +16,7 @@ struct ControlGroups {
     /// The scopes in which only some processes belong to the units.
     private var sharedScopes: [(owner: MovedProcesses, path: String)] = []
 
-    /// A template stands for all its instances.
+    /// Finds the control groups of `units`, where a template stands for all its instances.
     ///
     /// - Parameter escapedWork: The work outside these groups that also belongs to the units.
     init(
@@ -74,7 +74,7 @@ struct ControlGroups {
     /// The units that have processes.
     var populated: Set<UnitName> {
         let moved = sharedScopes.filter { owner, path in
-            // The first test spares reading the status of each process.
+            // Look for known processes first, which avoids reading the status of each process.
             !owner.known.isDisjoint(with: processes(below: path))
                 || !processes(of: owner, below: path).isEmpty
         }
@@ -86,7 +86,7 @@ struct ControlGroups {
             + sharedScopes.flatMap { processes(of: $0, below: $1) }
     }
 
-    /// The threads that wait in the kernel.
+    /// The threads in uninterruptible sleep (state D).
     var waiting: [ProcessStatus] {
         processes.flatMap { entries(of: "/proc/\($0)/task") }
             .compactMap { pid_t($0).flatMap { ProcessStatus(of: $0) } }.filter(
@@ -96,7 +96,7 @@ struct ControlGroups {
 
     func terminate() { send(SIGTERM, to: processes) }
 
-    /// Returns the units that had processes.
+    /// Kills the processes of all groups, and returns the units that had any.
     @discardableResult
     func kill() -> [UnitName] {
         var killed: Set<UnitName> = []
@@ -121,8 +121,8 @@ struct ControlGroups {
         return killed.sorted()
     }
 
-    /// Returns whether there was a process to kill. It repeats while new ones appear, because a
-    /// process may fork between the selection and the signal.
+    /// Kills a unit's processes in a shared scope, and returns whether there were any. This repeats
+    /// while new processes appear, because one may fork between the selection and the signal.
     private func kill(_ owner: MovedProcesses, below path: String) -> Bool {
         var owner = owner
         var killed: Set<pid_t> = []
@@ -137,26 +137,28 @@ struct ControlGroups {
     }
 
     private func processes(of owner: MovedProcesses, below path: String) -> [pid_t] {
-        // Only unknown processes are read, so that a large job does not delay its own kill.
+        // Read /proc only for unknown processes, so that a job with many is still killed in time.
         let all = Set(processes(below: path))
         let unknown = all.subtracting(owner.known).compactMap(MovedProcesses.Process.init(reading:))
         return all.intersection(owner.known).sorted() + owner.select(from: unknown).map(\.id)
     }
 
-    /// Helpers have names such as `umount.nfs`, and systemd's child is `(umount)` before its exec.
+    /// Whether the process is umount(8) or a helper such as `umount.nfs`. This also matches
+    /// systemd's child, which is named `(umount)` before its exec.
     private func isUnmounting(_ process: pid_t) -> Bool {
         let name = ProcessStatus(of: process)?.name ?? ""
         return name.contains("umount") || name.hasPrefix("fusermount")
     }
 
-    /// Prefers `cgroup.events`, which also covers subgroups that we may not list. cgroup v1 lacks that file.
+    /// Whether the group has a process. `cgroup.events` is preferred because it also covers
+    /// subgroups that we may not list, but cgroup v1 lacks that file.
     private func isPopulated(_ path: String) -> Bool {
         contents(of: "\(path)/cgroup.events")?.contains("populated 1")
             ?? !processes(below: path).isEmpty
     }
 
     private func send(_ signal: Int32, to processes: [pid_t]) {
-        // A process of another PID namespace is shown as 0.
+        // Skip PID 0, which stands for a process in another PID namespace.
         for process in processes where process > 0 { Signals.send(signal, to: process) }
     }
 
@@ -168,7 +170,8 @@ struct ControlGroups {
 }
 
 extension UnitName {
-    /// systemd escapes names that look like files of the kernel, as in `_memory.service`.
+    /// The unit that owns a control group. systemd prefixes an underscore to names that could clash
+    /// with the kernel's files, as in `_memory.service`.
     init(controlGroup name: String) {
         self.init(name.hasPrefix("_") ? String(name.dropFirst()) : name)
     }

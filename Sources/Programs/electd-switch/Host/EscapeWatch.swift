@@ -13,7 +13,8 @@ import Linux
 /// - A process of the unit is a client that has asked an engine such as Docker to run a container.
 /// - A container appeared while a oneshot was starting, as with `docker compose up -d` in a script.
 struct EscapeWatch {
-    /// The unit that has created a scope. Without proof, only their timing links the two.
+    /// The unit that has created a scope. If `isProved` is false, the only evidence is that the
+    /// scope appeared while the unit was starting.
     private struct Origin {
         var unit: UnitName
         var isProved: Bool
@@ -95,14 +96,16 @@ struct EscapeWatch {
         guard !owners.isEmpty else { return suspected }
         let group = ControlGroups(of: [scope])
         if case let processes = group.processes, processes.count > processesOfScope {
-            // The job's own container must be found at any size, or it could run on two hosts.
+            // Skip a large scope unless a sample shows that it is the job's own container, which
+            // must be found at any size, or it could run on two hosts.
             let samples = scope.isContainerScope ? processes.prefix(samplesOfContainer) : []
             guard samples.flatMap(ancestors).contains(where: { owners[$0] != nil }) else {
                 return suspected
             }
         }
         let parents = Set(group.topProcesses.map { owners[$0.parent] })
-        // `podman exec` also puts a child into a container, beside the processes of its real owner.
+        // A unit owns a container only if it has started all of the top processes, because `podman
+        // exec` also puts a child into somebody else's container.
         if parents.count == 1, let unit = parents.first ?? nil {
             return Origin(unit: unit, isProved: true)
         }
@@ -114,14 +117,15 @@ struct EscapeWatch {
         sequence(first: process) { ProcessStatus(of: $0)?.parent }.prefix(processesOfScope)
     }
 
-    /// Reading a command line can block on the memory of a stuck process, so the name is checked first.
+    /// Whether the process is a container tool such as docker. Its name is checked before its
+    /// command line, because reading the command line of a stuck process can block.
     private static func isEngine(_ process: pid_t) -> Bool {
         contents(of: "/proc/\(process)/comm")?.words.first.map(EscapingCommand.engines.contains)
             ?? false
     }
 
     private static func container(startedBy process: pid_t) -> String? {
-        // A truncated line may have lost the option that makes it safe.
+        // Ignore a truncated command line: the missing part may show that the command is harmless.
         guard let line = untrustedContents(of: "/proc/\(process)/cmdline", limit: commandLineBytes),
             line.utf8.count < commandLineBytes
         else { return nil }

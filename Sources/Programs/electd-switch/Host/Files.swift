@@ -3,7 +3,7 @@
 import JobRules
 import Linux
 
-/// Returns nil if the file cannot be read.
+/// The text of a file, or nil if it cannot be read.
 func contents(of path: String) -> String? {
     (try? File.contents(path, limit: 1 << 20)).map { String(decoding: $0, as: UTF8.self) }
 }
@@ -13,7 +13,7 @@ func untrustedContents(of path: String, limit: Int = 65536) -> String? {
     FileSystem.untrustedContents(of: path, limit: limit).map { String(decoding: $0, as: UTF8.self) }
 }
 
-/// Returns no names if the directory cannot be read.
+/// The names in a directory; empty if it cannot be read.
 func entries(of path: String, onlyDirectories: Bool = false, limit: Int = .max) -> [String] {
     (try? FileSystem.entries(of: path, onlyDirectories: onlyDirectories, limit: limit)) ?? []
 }

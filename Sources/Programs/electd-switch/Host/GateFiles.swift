@@ -8,7 +8,7 @@ import Linux
 /// They go into /etc, so that they already apply during the next boot.
 struct GateFiles {
     let instance: Instance
-    /// The second directory is used if the first is read-only.
+    /// Where the drop-ins are written. The second directory is used if the first is read-only.
     var directories = ["/etc/systemd/system", "/run/systemd/system"]
     var generated = "/run/systemd/generator"
 

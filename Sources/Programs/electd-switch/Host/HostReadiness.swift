@@ -12,8 +12,8 @@ struct HostReadiness: ~Copyable {
     private(set) var failures: UnitFailures
     /// Reports changes of network interfaces; nil unless the job has a virtual IP.
     private var links: InterfaceChanges?
-    /// The last known interface of each address unit. A network manager may remove the addresses of
-    /// an interface that has lost its carrier.
+    /// The last known interface of each virtual IP unit. It is remembered because the search goes
+    /// by subnet, and a network manager may remove an interface's addresses when the link fails.
     private var interfaces: [UnitName: String] = [:]
     private var searchAt = Instant.zero
     private let moveAfter: Span

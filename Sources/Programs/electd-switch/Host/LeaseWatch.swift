@@ -6,7 +6,8 @@ import JobRules
 import Linux
 
 extension LeaseTimes {
-    /// Returns nil if this host does not lead, or `killAt` has passed.
+    /// Computes from the lease page when the job must be stopped and killed. Returns nil if this
+    /// host does not lead, or `killAt` has passed.
     init?(_ page: LeaseFields, stopGuard: Span?, now: Instant) {
         guard page.answer == .leader else { return nil }
         let end = page.jobEnd(stopGuard.map { .stopGuard($0) } ?? .standard)
@@ -28,15 +29,15 @@ struct LeaseWatch: ~Copyable {
         self.stopGuard = stopGuard
     }
 
-    /// Returns nil if this host has no lease or the page is unreadable.
+    /// The deadlines of the current lease; nil if this host has none or cannot read the lease page.
     mutating func times() -> LeaseTimes? {
         if page == nil { page = try? LeasePageReader(path: RuntimeFile.lease.path(in: runtime)) }
         guard let fields = page?.leaseForRunningJob() else { return nil }
         return LeaseTimes(fields, stopGuard: stopGuard, now: .now())
     }
 
-    /// Asks electd for the names that the page does not have: once for the cluster, and after each
-    /// decree for the address of the leader if this host has follower units.
+    /// Asks electd for the values that the lease page lacks. The cluster's name is fetched once,
+    /// and the leader's address after each decree if this host has follower units.
     mutating func fetchNames(hasFollowerUnits: Bool) {
         guard let fields = page?.read(), nextQueryAt <= .now(),
             Instant.now() < Instant(fields.validUntil)

@@ -44,7 +44,7 @@ struct MainProcessWatch {
             UnitName(controlGroup: String($0))
         }
         guard !units.contains(unit) else { return nil }
-        // A new process is in systemd's own scope for a moment.
+        // Ignore systemd's own scope, where every new service process spends a moment.
         return units.last { $0.kind == .scope && $0 != "init.scope" }
     }
 }

@@ -12,10 +12,11 @@ import SystemPackage
 /// daemon. electd therefore trusts its own guess only if a PID file confirms it, and reads that file
 /// again to find a replacement.
 struct ScriptWatch {
+    /// The main process of an init script, and the PID file that confirms it.
     private struct Daemon {
         var process: pid_t
         var file: String
-        /// `UnitState.reloads` when it was last seen.
+        /// The value of `UnitState.reloads` when the daemon was last seen alive.
         var reloads: Int
         /// The processes of the unit at that time.
         var siblings: Set<pid_t>
@@ -27,19 +28,20 @@ struct ScriptWatch {
     private var daemons: [UnitName: Daemon] = [:]
     private var pollAt = Instant.zero
 
-    /// A daemon must be missing in two polls, so that a successor has time to write the file.
+    /// A daemon counts as dead only when two polls have missed it, so that a process that replaces
+    /// it has time to write the PID file.
     private static let pollInterval = Span.seconds(2)
     /// How long a new process may take to write the PID file after a reload.
     private static let successorTimeout = Span.seconds(60)
 
     /// Returns the units whose daemon has died.
     mutating func update(_ seen: Observation, at now: Instant) -> [UnitName] {
-        // With the administrator's `GuessMainPID=`, systemd restarts the script beside the orphans, which
-        // may keep the new daemon from binding its port.
+        // If the administrator has set `GuessMainPID=`, systemd notices the crash itself. Report it
+        // anyway, because orphaned children may keep the new daemon from binding its port.
         var dead = daemons.keys.filter { seen[$0].awaitsRestart && seen[$0].result != .success }
             .sorted()
-        // A daemon is remembered during a reload, because its orphans would prevent another guess. With
-        // `GuessMainPID=`, a unit whose daemon has exited cleanly is `exited`.
+        // Keep the entry during a reload, because the daemon could not be identified again among
+        // its orphans. Keep it in `exited` too, which follows a clean exit with `GuessMainPID=`.
         daemons = daemons.filter { unit, _ in
             [.running, .exited].contains(seen[unit].sub) || seen[unit].active == .reloading
         }
@@ -98,7 +100,8 @@ struct ScriptWatch {
     private static func daemon(in groups: ControlGroups, reloads: Int) -> Daemon? {
         let top = groups.topProcesses
         guard top.count == 1, let guess = top.first?.process else { return nil }
-        // Another user's file could later name a wrong process, and so end the service.
+        // Trust only PID files of root or of the daemon's user. Anyone else could later write a
+        // wrong PID into the file, and so have the service killed.
         let trusted = [0, owner(of: "/proc/\(guess)") ?? 0]
         let below = entries(of: "/run", onlyDirectories: true).map { "/run/\($0)" }
         let directories = (["/run"] + below).filter { owner(of: $0).map(trusted.contains) == true }
@@ -113,7 +116,7 @@ struct ScriptWatch {
         }
     }
 
-    /// Nil if the file is missing, or if every user can write to it.
+    /// The owner of a file; nil if the file is missing or world-writable.
     private static func owner(of path: String) -> uid_t? {
         guard let status = try? FileSystem.status(of: path, followingLink: false),
             !status.permissions.contains(.otherWrite)

@@ -110,12 +110,13 @@ struct SwitchDirectory: ~Copyable {
         let units = fenceUnits
         guard !units.isEmpty, !has(.fenced) else { return }
         let groups = ControlGroups(of: units)
-        // systemd may restart the service before its group is seen empty.
+        // Wait only for the current processes to end. The group may never be seen empty, because
+        // systemd can restart the service at once.
         let killed = Set(groups.processes)
         groups.kill()
         for _ in 0..<50 {
             if killed.isDisjoint(with: groups.processes) {
-                // The guard and electd-switch may both be here.
+                // The file may exist, because the guard and electd-switch can fence at once.
                 _ = try? directory.create(SwitchFile.fenced.rawValue, mode: 0o644)
                 return log(
                     .warning,

@@ -3,18 +3,19 @@
 import JobRules
 import Linux
 
-/// Tells systemd when each calendar timer last ran on any host, so that a new leader does not repeat
-/// that run. A timer with `Persistent=` takes this time from the date of a stamp file when it starts,
-/// and the generator gives that line to all calendar timers of the leader.
+/// Tells systemd when each calendar timer last fired on any host, so that a new leader does not
+/// repeat the work. A timer with `Persistent=` reads this time from the date of a stamp file when
+/// it starts, so the generator adds that setting to all calendar timers of the leader.
 struct TimerStamps {
     let runtime: String
 
-    /// The last runs that other hosts must know, in microseconds of the wall clock.
+    /// When each persistent timer last fired, in wall-clock microseconds, for the other hosts.
     func lastRuns(_ set: UnitSet) -> [UnitName: UInt64] {
         timers(of: set, .madeUp).reduce(into: [:]) { $0[$1] = stamp(of: $1).time }
     }
 
-    /// Records the runs on other hosts. The stamps are on disk, so they outlast a reboot of all hosts.
+    /// Updates the stamp files with the times at which the timers fired on other hosts. The files
+    /// are on disk, so the times survive a reboot of all hosts.
     func importRuns(_ set: UnitSet) {
         let timers = timers(of: set, .madeUp)
         guard !timers.isEmpty, let text = untrustedContents(of: "\(runtime)/\(TimerRuns.fileName)")
