@@ -6,8 +6,8 @@ internal import Paxos
 internal import StateStore
 internal import Wire
 
-/// The replica and its current answer. The answer changes only in a step or when it expires, so it
-/// is computed once, even if programs ask 100,000 times a second.
+/// Wraps the replica and caches its answer to "who leads?", which programs may request 100,000
+/// times a second. The answer changes only when the replica takes a step or the lease expires.
 struct CachedReplica: ~Copyable {
     private var replica: Replica<SHA256Digest>
     private var cached: Answer?

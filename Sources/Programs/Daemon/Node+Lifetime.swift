@@ -17,13 +17,13 @@ struct Lifetime {
     private(set) var exit: ExitCode?
     /// When the process ends at the latest, after SIGTERM.
     private(set) var stopBy: Instant?
-    /// Whether the process ends for a restart (SIGUSR1). Then the lease page stays as it is, for
-    /// the next run.
+    /// Whether the daemon exits for a restart (SIGUSR1). It then leaves the lease page valid, so
+    /// that the next process can inherit the lease.
     private(set) var isRestarting = false
 
     var isStopping: Bool { stopBy != nil }
 
-    /// The first exit code counts, but a failure replaces any other.
+    /// Makes the daemon exit after this turn. The first exit code is kept unless a failure follows.
     mutating func end(with code: ExitCode) {
         if exit == nil || code == .failure { exit = code }
     }
@@ -110,14 +110,16 @@ extension Node {
             log(.info, "datagrams dropped in this run: \(network.sessions.drops)")
         }
         let now = Instant.now()
-        // The next run may be of an older release, which would start the job under an inherited lease.
+        // Do not pass on a lease under which the job must not start. The next process may be an
+        // older release, which would start the job anyway.
         let keepsLease = replica.runsJobs || jobs.local.isHeld || !leads
         if lifetime.isRestarting, keepsLease { return reporter.publisher.recordRestart(at: now) }
         reporter.publisher.close(status(at: now), at: now)
     }
 
-    /// Writes the tombstone and ends: this host is no longer a member, and a majority knows it
-    /// (R22, leaving), or a survivor was recovered without it (R25, recovery).
+    /// Writes the tombstone and exits. Either this host has been removed and a majority knows it
+    /// (R22, leaving), or `electctl recover` on `survivor` has replaced the cluster (R25,
+    /// recovery).
     func leaveCluster(for survivor: NodeID? = nil) {
         let tombstone = Tombstone(
             of: me.name,
@@ -148,7 +150,7 @@ extension Node {
         }
     }
 
-    /// Stores that this host has asked for its own removal, so that a later run does not rejoin.
+    /// Stores that this host has asked to be removed, so that it does not rejoin after a restart.
     func storeLeaveRequest() {
         let hasAsked = replica.hasAskedToLeave
         guard hasAsked != state.hasAskedToLeave else { return }
@@ -160,8 +162,8 @@ extension Node {
         }
     }
 
-    /// Renames the files and ends: they are an older image of this host's disk (R23, copies and old
-    /// images). The next run gets a new identity.
+    /// Renames the state files and exits, because they come from an old backup or snapshot (R23,
+    /// copies and old images). The daemon gets a new identity at its next start.
     func setAsideState() {
         do throws(SystemError) {
             let ending = try state.directory.setAside()

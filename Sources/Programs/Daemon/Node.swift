@@ -119,8 +119,8 @@ final class Node {
 
     // MARK: Input
 
-    /// Each datagram is a step of its own, with the time read after it was received (R8, voter
-    /// guard).
+    /// Reads the waiting datagrams. Each is handled separately, with a time that is read after it
+    /// was received (R8, voter guard).
     func receiveDatagrams(from port: Int) throws(SystemError) {
         for _ in 0..<Self.datagramsPerTurn {
             guard let received = try network.receive(from: port) else { return }
@@ -129,7 +129,8 @@ final class Node {
     }
 
     func receiveErrors(from port: Int) {
-        // The port of a leader is also closed while it restarts, and a reminder finds that.
+        // Ignore "port unreachable" after a probe from `MissedHeartbeats`, because the leader may
+        // only be restarting.
         for node in network.unreachable(on: port) where node != missedHeartbeats.reminded {
             step(.unreachable(node), at: .now())
         }
@@ -266,7 +267,8 @@ final class Node {
         }
     }
 
-    /// A source address that differs from the decree means that the member has moved.
+    /// Tells the replica when a member sends from an address that is not in the decree, or returns
+    /// to one that is.
     private func checkSourceAddress(of node: NodeID, _ source: SocketAddress, at now: Instant) {
         switch network.observe(source, of: node) {
         case .elsewhere:
@@ -293,8 +295,8 @@ final class Node {
         handle(network.takePendingEvents(), at: now)
     }
 
-    /// Only the leader searches for observers, so that the load on the name server does not grow
-    /// with the square of the members.
+    /// Looks up the names of unreachable members again, in case they have moved. Only the leader
+    /// does so for observers, so that the DNS load does not grow with the square of the members.
     private func searchForSilentMembers(at now: Instant) {
         let view = replica.view(at: now)
         let standing = replica.answer(at: now).standing
@@ -307,13 +309,13 @@ final class Node {
 
     // MARK: Time
 
-    /// In the order in which they fire.
+    /// The node's timers, in the order in which they fire when several are due.
     private(set) lazy var timers =
         [electionTimer] + networkTimers + diskTimers + [
             probeTimer, reminderTimer, publisherTimer, jobTimer, stopTimer,
         ]
 
-    /// - Parameter timers: those of the node, and of the parts around it.
+    /// Fires the due `timers`, which include those of the control socket and the watchdog.
     func handleTimers(firing timers: [Timer]) {
         let now = Instant.now()
         timers.fireDue(at: now)
@@ -390,7 +392,7 @@ extension NodeID {
 }
 
 extension PublicKey {
-    /// Six bytes are enough for a person to tell two keys apart.
+    /// The first six bytes in hexadecimal, which are enough for a person to tell two keys apart.
     var fingerprint: String { bytes.prefix(6).map(\.hex).joined() }
 }
 

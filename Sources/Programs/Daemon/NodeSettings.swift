@@ -8,7 +8,7 @@ internal import Wire
 /// The parts of the configuration that the node needs while it runs.
 struct NodeSettings {
     var join: [String]
-    /// The value at the start. After a reload, only `JobControl` has the present one.
+    /// `HoldLimit=` as it was at startup. A reload updates only the value in `JobControl`.
     let holdLimit: Span
     var restartGrace = Span.zero
     var switchDirectory = ""

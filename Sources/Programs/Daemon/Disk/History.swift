@@ -7,19 +7,20 @@ internal import Election
 internal import Linux
 internal import Paxos
 
-/// The newest decrees, in memory and in the file `history`, one line each.
+/// The recent decrees for `electctl history`, in memory and in the file `history`, one line each.
 ///
-/// The worker appends the lines after its other writes, without a sync, because nothing depends on
-/// them. After a power cut the next start drops an incomplete line, and adds the newest decree if
-/// it is missing.
+/// The worker thread appends the lines after its other writes, without a sync, because nothing
+/// depends on them. After a power cut the next start drops an incomplete line, and adds the newest
+/// decree if it is missing.
 struct History: ~Copyable {
-    /// The oldest first, already encoded, so that repeated requests do not delay the loop.
+    /// The entries, oldest first. They are kept as JSON, so that a request needs no encoding.
     private(set) var lines: [[UInt8]] = []
     let warning: String?
-    /// The first entry of the newest epoch, unless it is the first one of all.
+    /// The entry for the most recent change of epoch; nil if the history shows no such change.
     private(set) var leaderChange: HistoryEntry?
 
-    /// The entries of this run, with their times. They are the last ones of `lines`.
+    /// The entries added since the daemon started, which are the last ones of `lines`. Their boot
+    /// clock times allow their timestamps to be corrected.
     private var entriesOfThisRun: [(entry: HistoryEntry, at: Instant)] = []
     /// When the host booted, in Unix seconds. It changes if the wall clock is set.
     private var bootTime: Int?
@@ -40,13 +41,14 @@ struct History: ~Copyable {
         self.warning = warning
         newest = found.last
         leaderChange = zip(found, found.dropFirst()).filter { $0.epoch != $1.epoch }.last?.1
-        // They are encoded again, without unknown keys.
+        // Encode the entries again, which drops any keys that this release does not know.
         lines = found.suffix(Self.count).map(\.json)
         linesInFile = lines.count
         needsRewriting = !isIntact || found.count > Self.count
     }
 
-    /// Adds the decree of the record if it is missing, as after a crash or `electctl recover`.
+    /// Adds the decree found on disk at startup if the history lacks it, as after a crash or
+    /// `electctl recover`. Returns the write that the worker thread must perform, if any.
     mutating func begin(_ decided: Decree?) -> Worker.Job? {
         guard let decided else { return needsRewriting ? rewrite() : nil }
         defer { last = decided.state }
@@ -56,8 +58,8 @@ struct History: ~Copyable {
         return record(decided, at: WallClock.seconds)
     }
 
-    /// Corrects the times of this run if the wall clock was set: some hosts boot without a clock,
-    /// in 1970.
+    /// Corrects the timestamps written since the daemon started if the wall clock has been set
+    /// since. A host without a hardware clock, for example, boots in 1970.
     mutating func correct(by seconds: Int, at now: Instant = .now()) -> Worker.Job? {
         setClock(seconds, at: now)
         return needsRewriting ? rewrite() : nil
@@ -68,7 +70,7 @@ struct History: ~Copyable {
         let old = bootTime
         let new = seconds - uptime(now)
         bootTime = new
-        // One second is rounding.
+        // A difference of one second may come from rounding, and does not mean a clock step.
         guard let old, abs(new - old) > 1, !entriesOfThisRun.isEmpty else { return }
         for index in entriesOfThisRun.indices {
             entriesOfThisRun[index].entry.time = timestamp(
@@ -79,7 +81,7 @@ struct History: ~Copyable {
         needsRewriting = true
     }
 
-    /// The differences that the last decree of this run has made.
+    /// Describes what the newest decree has changed; empty if there was none since the start.
     var lastChange: String { entriesOfThisRun.last?.entry.changeWithReason ?? "" }
 
     /// Adds a decree, which must be on disk.
@@ -100,7 +102,7 @@ struct History: ~Copyable {
         )
         entry.reason = decree.state.reason
         if let newest, newest.epoch != decree.epoch {
-            // A decree that this host has missed may have named the leader.
+            // The reason for the new leader was probably in a decree that this host has missed.
             if newest.decree + 1 < decree.slot, !decree.state.cause.namesLeader {
                 entry.reason = "unknown: this host was away; see 'electctl history' on another one"
             }
@@ -160,7 +162,7 @@ private final class HistoryFile: Sendable {
         }
         var isIntact = true
         var lines = bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
-        // After the last newline there is nothing, or an incomplete line.
+        // Any text after the last newline is an incomplete line.
         if let rest = lines.popLast(), !rest.isEmpty { isIntact = false }
         let entries = lines.compactMap { HistoryEntry(line: $0) }
         return (entries, isIntact && entries.count == lines.count, nil)

@@ -2,10 +2,10 @@
 
 // A start depends on what the state directory contains:
 //
-//      nothing            a new identity, which may join and never found (R20, who may found)
+//      nothing            a new identity, which may join a cluster but never create one (R20)
 //      a valid record     this host continues, after the record is written again
 //      a damaged record   the files are renamed, with a warning, and a new identity joins
-//      a tombstone        electd ends: this host was removed (R22, leaving), or gave way (R25, recovery)
+//      a tombstone        electd ends: this host was removed (R22) or left out of a recovery (R25)
 //      another machine's  electd ends before it writes or sends, so the original keeps its place
 //
 // A damaged record is never treated as an empty one: a voter that has forgotten a promise
@@ -31,10 +31,11 @@ struct OpenedState: ~Copyable {
     var outlived: [NodeID]
     var hasAskedToLeave: Bool
 
-    /// Creates what is missing, and writes the record again.
+    /// Locks and loads the state directory, creates any missing files, and rewrites the record.
     ///
-    /// - Parameter isNameWritten: whether the configuration file has the name. Otherwise it is the
-    ///   host name, which counts only for a new identity, because it may be set late in a boot.
+    /// - Parameter isNameConfigured: whether `name` comes from the configuration file. Otherwise it
+    ///   is the host name, which is used only for a new identity, because it may be set late in a
+    ///   boot.
     init(
         at path: String,
         name: String,
@@ -47,7 +48,7 @@ struct OpenedState: ~Copyable {
             throw .configuration(objection)
         }
         var (identity, record, slots, warnings) = try Self.load(directory, name)
-        // With another name it would be another host (R2, identity).
+        // A host cannot be renamed, because its name is part of its identity (R2).
         guard record.node.name == name || !isNameConfigured else {
             throw .configuration(
                 "\(path) is the state of \(record.node.name), and Name= in [Node] says \(name): put "

@@ -8,7 +8,8 @@ internal import RecordFormat
 internal import Synchronization
 internal import SystemPackage
 
-/// The destination of records. It may block, and only one thread uses it at a time.
+/// Durable storage for records, which tests replace. A call may block, and only one thread calls at
+/// a time.
 protocol RecordDestination: AnyObject, Sendable {
     /// Writes the record over the older copy, and syncs it.
     func write(_ record: Record) throws(SystemError)
@@ -27,12 +28,14 @@ struct RecordWriter: ~Copyable {
     enum BackgroundTask: UInt64, CaseIterable {
         case history, clusterKeys, addressBook, outlivedSurvivors, leaveRequest, fileCheck
 
-        /// Counted from the top, because the job of a record has the record's number.
+        /// The task's ID for the worker thread. IDs count down from the maximum, so that they
+        /// cannot collide with writes of records, which use the record's number.
         fileprivate var jobID: UInt64 { .max - rawValue }
 
         fileprivate init?(jobID: UInt64) { self.init(rawValue: .max - jobID) }
     }
 
+    /// The result of a write that the worker thread has finished.
     enum Outcome: Equatable {
         case stored(RecordID)
         /// A write or a sync failed. It is never retried.
@@ -56,7 +59,7 @@ struct RecordWriter: ~Copyable {
 
     var descriptor: FileDescriptor { worker.descriptor }
 
-    /// The watchdog checks this: the worker thread should always run.
+    /// Whether the worker thread still runs. If it does not, systemd's watchdog is no longer fed.
     var isAlive: Bool { worker.isAlive }
 
     var busySince: Instant? { worker.busySince }
@@ -86,7 +89,7 @@ struct RecordWriter: ~Copyable {
         worker.submit(id: Self.mirrorJob) { () throws(SystemError) in try destination.mirror() }
     }
 
-    /// Runs a job on which no record depends, after the jobs that are waiting.
+    /// Queues a background task for the worker thread, behind the writes that are already waiting.
     func submit(_ task: BackgroundTask, _ job: @escaping Worker.Job) {
         worker.submit(id: task.jobID, job)
     }

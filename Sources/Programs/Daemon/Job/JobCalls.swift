@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// SetReady and the replies to Hold and KeepHold. `JobControl` decides.
+// Handles the SetReady call, and sends the replies to Hold and KeepHold that `JobControl` decides.
 
 internal import Config
 internal import Control

@@ -13,8 +13,9 @@ internal import JobRules
 internal import Linux
 internal import Paxos
 
+/// Tracks the job's published state and its downtime, so that changes and outages can be reported.
 struct JobReporter {
-    /// As it was published.
+    /// The values that were last published, for detecting a change.
     fileprivate var shown: (state: JobState?, leader: NodeID?, withoutJob: [NodeID]) = (
         nil, nil, []
     )
@@ -27,7 +28,7 @@ extension Node {
         replica.unitDifferences.map { MissingUnit(unit: $0.unit, hosts: $0.missingOn.map(\.name)) }
     }
 
-    /// Publishes a change of the state, and logs each outage that has ended.
+    /// Publishes the job's state if it has changed, and logs each outage that has ended.
     func reportJobState() {
         let now = Instant.now()
         let answer = replica.answer(at: now)
@@ -49,7 +50,8 @@ extension Node {
         jobReporter.shown = new
         writeFiles(at: now)
 
-        // The events of the election say that there is no leader, and a cluster may have no job.
+        // Emit no event merely because there is no job, or no leader. The former is normal, and the
+        // election has its own events for the latter.
         guard let state, state != old.state, state.isNews || old.state?.isNews == true,
             let text = status(at: now).job?.text
         else { return }

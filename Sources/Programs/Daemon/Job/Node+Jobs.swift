@@ -18,12 +18,14 @@ extension Node {
 
     func configure(_ ready: ReadySettings) { jobs.configure(ready, leads: leads, at: .now()) }
 
-    /// `finishTurn` does the work, because any input of the turn may concern the job.
+    /// Wakes the event loop for the job's deadlines. The work itself is done in `finishTurn`,
+    /// because any other input may concern the job too.
     var jobTimer: Timer {
         Timer("the job") { [unowned self] in earlier(jobs.deadline, switchReader.deadline) }
     }
 
-    /// Most iterations of the event loop only answer a local request, and leave nothing to do here.
+    /// Runs the job's rules and reports the result, but only after an input or at a deadline. Most
+    /// iterations of the event loop just answer a local request, and can skip this work.
     func stepJobControlIfDue(at now: Instant) {
         guard jobsDueAt <= now else { return }
         stepJobControl()

@@ -4,16 +4,17 @@ internal import Election
 internal import JobRules
 internal import Linux
 
-/// The contents of the file `timers`.
+/// Caches the file `timers`, which tells electd-switch when each timer last fired on any host.
 struct TimerFile {
-    /// Nil until the file of the daemon's last run has been read.
+    /// When each timer last fired; nil until the file left by the previous daemon has been read.
     fileprivate var runs: [Inventory.Item]?
     fileprivate var isWritten = false
 }
 
 extension Node {
-    /// Returns the last run of each timer on any host, and writes these times for electd-switch. The job's
-    /// rules run afterwards, so the file is current when they let the units start.
+    /// Returns when each timer last fired on any host, and writes these times for electd-switch.
+    /// The job's rules are applied afterwards, so the file is current when they let the units
+    /// start.
     func updateTimerRuns() -> [Inventory.Item] {
         let known = timerFile.runs ?? reporter.publisher.timerRuns.times.map { .init($0, time: $1) }
         let runs = switchReader.files.timerRuns(

@@ -42,6 +42,8 @@ struct SwitchFileReader: ~Copyable {
 
     mutating func recordChange() { hasChanged = true }
 
+    /// Reads the files that may have changed, and finds the connection of electd-switch.
+    ///
     /// - Parameters:
     ///   - connections: those of all programs that hold the leadership, or wait for it.
     ///   - isEndingJob: whether a hand-over waits for the job.
@@ -63,7 +65,8 @@ struct SwitchFileReader: ~Copyable {
             self.connections = connections
             connection = connections.first { switchPID != nil && process($0) == switchPID }
         }
-        // Safety must not depend on a watch: electd-switch may list units and die in the next moment.
+        // Do not rely on inotify where safety is at stake: electd-switch may write its list of
+        // running units and die before the notification has been handled.
         if readsAll || hasNewConnections || isEndingJob || !isWatched { readUnits(at: now) }
         if readsAll { readReport(evenIfUnchanged: isPollDue) }
         if isPollDue { readAt = now }

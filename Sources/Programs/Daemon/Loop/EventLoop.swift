@@ -43,9 +43,9 @@ enum Token {
     static let resolver: UInt64 = 4
     static let switchFiles: UInt64 = 5
     static let sockets: ClosedRange<UInt64> = 0x100...0xFFFE
-    /// Tokens from here on belong to local programs.
+    /// The listening control socket. All higher tokens belong to its connections.
     static let listener: UInt64 = 0xFFFF
-    /// Tokens are never reused.
+    /// The token of the first connection. Later connections count up, and never reuse a token.
     static let firstConnection: UInt64 = 0x1_0000
 
     static func socket(_ index: Int) -> UInt64 { sockets.lowerBound + UInt64(index) }

@@ -67,7 +67,7 @@ final class Server {
             let ready = try loop.wait(timeout: control.hasUnfinishedCalls ? .zero : nil)
             node.withdrawIfExpired()
             node.recordWake(due: due)
-            // The cluster comes first, so that no local program delays a heartbeat.
+            // Handle network and disk events first, so that no local program delays a heartbeat.
             for event in ready where event.token < Token.listener { try handle(event) }
             control.beginTurn()
             for event in ready where event.token >= Token.listener { control.handle(event) }

@@ -5,10 +5,11 @@ internal import ElectTypes
 /// A deadline together with the work that is due then. Each part of the daemon declares its own timer.
 /// The event loop sleeps until the earliest one, and names any that stays overdue.
 struct Timer {
-    /// Continues the sentence "a deadline of …".
+    /// Names the timer in the log message "a deadline of … stays in the past".
     let owner: String
     let deadline: () -> Instant?
-    /// Nil if the timer only wakes the loop, because every turn does the owner's work.
+    /// The work to do at the deadline; nil if waking the event loop is enough, because the work is
+    /// done in every iteration anyway.
     let fire: ((Instant) -> Void)?
 
     init(_ owner: String, deadline: @escaping () -> Instant?, fire: ((Instant) -> Void)? = nil) {

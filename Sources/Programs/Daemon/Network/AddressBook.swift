@@ -15,12 +15,14 @@ internal import Linux
 
 /// Caches the resolved addresses of the members, and schedules their lookups.
 struct AddressBook {
+    /// A DNS lookup that the resolver should perform.
     struct Query: Equatable {
         var id: UInt64
         var host: String
         var port: UInt16
     }
 
+    /// A host name or numeric address, with what it resolves to and the state of its lookups.
     private struct Entry {
         var text: String
         var id: UInt64
@@ -33,18 +35,18 @@ struct AddressBook {
     }
 
     private var entries: [Entry] = []
-    /// The answers of the file, by name.
+    /// The addresses of each name, as saved in the file `addresses`.
     private var stored: [String: [SocketAddress]] = [:]
     private var hasWriteFailed = false
     private var quietUntil = Instant.zero
     private var nextID: UInt64 = 1
-    /// When to call `search`; nil if there has never been a name.
+    /// When to call `search`; nil if all addresses so far have been numeric.
     private(set) var searchAt: Instant?
 
     /// The most addresses of a name that are used. More are probably a mistake.
     static let addressesMax = 4
     static let refresh = Span.seconds(60)
-    /// The time after a first failure. It doubles up to `refresh`.
+    /// The delay before a failed lookup is retried. It doubles with each failure, up to `refresh`.
     static let retry = Span.seconds(1)
     static let searchInterval = Span.seconds(1)
 
@@ -52,7 +54,7 @@ struct AddressBook {
     static let fileBytesMax = 1 << 20
 
     init(file: [UInt8] = []) {
-        // A last line without its end was cut short.
+        // Ignore a last line without a newline, because it was truncated.
         let lines = file.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
         for line in lines.dropLast() {
             let words = String(decoding: line, as: UTF8.self).split(separator: " ").map(String.init)
@@ -63,9 +65,9 @@ struct AddressBook {
         }
     }
 
-    /// Returns the new contents of the file; nil if it has the present answers.
+    /// Returns the new contents of the file `addresses`; nil if the file is up to date.
     mutating func takeChangedContents() -> [UInt8]? {
-        // An interface index may mean another interface after a reboot.
+        // Do not save addresses with a zone, because interface indexes can change at a reboot.
         let answers = entries.filter(\.isName).map { entry in
             (text: entry.text, found: entry.found.filter { $0.scope == 0 })
         }
@@ -81,8 +83,8 @@ struct AddressBook {
         return Array(lines.joined().utf8)
     }
 
-    /// The file could not be written, so the next answer tries again. Returns whether to warn: names
-    /// of silent hosts are looked up each second.
+    /// Notes that the file must be written again after the next lookup. Returns whether to warn,
+    /// which is limited to once an hour because unreachable hosts are looked up every second.
     mutating func recordWriteFailure(at now: Instant) -> Bool {
         hasWriteFailed = true
         guard quietUntil <= now else { return false }
@@ -122,7 +124,7 @@ struct AddressBook {
 
     var deadline: Instant? { entries.reduce(nil) { earlier($0, $1.dueAt) } }
 
-    /// Returns each lookup once, until it is answered.
+    /// Returns the lookups that are due. A name is not returned again while its lookup is pending.
     mutating func queries(at now: Instant) -> [Query] {
         var queries: [Query] = []
         for index in entries.indices {
@@ -134,7 +136,7 @@ struct AddressBook {
         return queries
     }
 
-    /// Makes these names due now, because their hosts are silent and may have moved.
+    /// Schedules an immediate lookup of these names, whose hosts do not answer and may have moved.
     mutating func search(for texts: [String], at now: Instant) {
         searchAt = now + Self.searchInterval
         for index in entries.indices
@@ -150,7 +152,7 @@ struct AddressBook {
         }
     }
 
-    /// Returns whether the addresses have changed.
+    /// Records the result of a lookup, and returns whether the addresses have changed.
     mutating func answer(
         _ id: UInt64,
         _ result: Result<[SocketAddress], ResolverError>,

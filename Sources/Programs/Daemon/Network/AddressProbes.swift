@@ -7,13 +7,16 @@ internal import Paxos
 internal import Session
 internal import Wire
 
-/// Tests each address of each member alone, with a short probe and with one as long as a fragment.
+/// Tests each address of each member separately for `electctl doctor`, with a short probe and a
+/// full-size probe that reveals MTU problems.
 ///
-/// A reply may come from any address, and returns the time of sending. So that time names the probe.
+/// A reply may come from any address, so it is matched to its probe by the send time that it
+/// echoes.
 struct AddressProbes {
+    /// One address to test with one probe size, and whether a reply has arrived.
     private struct Target {
         let node: NodeID
-        /// The address in the decree. A name may stand for several.
+        /// The address as written in the decree. A host name may resolve to several targets.
         let text: String
         let address: SocketAddress
         let isFullSize: Bool
@@ -24,7 +27,8 @@ struct AddressProbes {
     private var targets: [Target] = []
     private var lastSentAt = Instant.zero
 
-    /// Measurements that overlap share their probes, so a target forgets its oldest ones.
+    /// How many send times a target remembers. Overlapping measurements share their targets, so the
+    /// list could otherwise grow without limit.
     private static let probesMax = 8
 
     mutating func begin(_ members: [Election.Member], resolving: (String) -> [SocketAddress]) {
@@ -62,7 +66,7 @@ struct AddressProbes {
         return index != nil
     }
 
-    /// The addresses of a member, without names that are not resolved.
+    /// The test result for each address of a member. Unresolved host names are left out.
     func results(for member: Election.Member, hasAnswered: (SocketAddress) -> Bool)
         -> [MeasuredAddress]
     {
@@ -76,7 +80,8 @@ struct AddressProbes {
         }
         return member.addresses.flatMap { text -> [MeasuredAddress] in
             let own = targets.filter { $0.node == member.id && $0.text == text }
-            // A name may have addresses that were never usable. One that was is reported alone.
+            // If several addresses of a name have worked before, report each of them separately.
+            // Otherwise report the name as a whole, since some addresses may never be usable.
             let used = own.filter { $0.isFullSize && hasAnswered($0.address) }.map(\.address)
             guard used.count > 1 else { return own.isEmpty ? [] : [result(text, own)] }
             return used.map { one in result("\(one)", own.filter { $0.address == one }) }

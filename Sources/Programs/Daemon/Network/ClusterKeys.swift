@@ -62,7 +62,7 @@ struct StoredKeys: Equatable {
             restore(stored)
             if !ring.keys.contains(key), !wasReplaced(key) { ring = ring.adding(key) }
         }
-        // A full disk must not prevent a start.
+        // Write only after a change, so that a full disk does not prevent an ordinary start.
         if bytes != stored { try write(in: directory) }
     }
 
@@ -114,7 +114,8 @@ extension KeyRing {
         KeyRing([key] + keys.prefix(Self.countMax - 1)) ?? KeyRing(key)
     }
 
-    /// The ring with this key as its newest. Newer ones are dropped: no other member has them.
+    /// Returns the ring with `key` as its newest key. Any newer keys are dropped, because no other
+    /// member has them.
     fileprivate func using(_ key: ClusterKey) -> KeyRing {
         guard let index = keys.firstIndex(of: key) else { return adding(key) }
         return KeyRing(Array(keys[index...])) ?? self
@@ -156,16 +157,17 @@ struct KeyChange {
             let hasKey = isBehind ? other.keys?.isAhead : other.keys?.hasNewest
             return !(hasKey ?? false) && (other.isUp || !keys.skippedMembers.contains(other.id.key))
         }
-        // A member with a new key that is not ours has begun a change at the same time.
+        // If a member has a different new key, two rotations have begun at the same time, and this
+        // host lacks a key too.
         let hasRival = lacking.contains { $0.keys?.hasNewer ?? false }
         return (lacking.map(\.name) + (isBehind || hasRival ? [name] : [])).sorted()
     }
 
-    /// The members that the change does not wait for until they are up again. A member that only
-    /// reboots later is not among them.
+    /// The members that are down when a rotation is forced. The rotation does not wait for them
+    /// while they stay down, but does wait for a member that goes down later.
     var skippedMembers: [PublicKey] { force ? others.filter { !$0.isUp }.map(\.id.key) : [] }
 
-    /// The reason why a key does not count: the members use a newer one.
+    /// The error message if the members already use a newer key than `key`; otherwise nil.
     func objection(toOld key: ClusterKey) -> String? {
         let owner = ahead ?? others.first { $0.keys?.hasNewest ?? false }
         let isOld =
@@ -198,7 +200,7 @@ struct KeyChange {
                 "all members have the new cluster key since a moment ago; to change it once more, add "
                 + "--force"
         }
-        // A host that already has the new key has checked all members.
+        // Only the host that begins a rotation has to check that all members can follow it.
         guard isNew, ahead == nil else { return nil }
         for other in others where other.keys != nil || !force {
             guard let keys = other.keys else {
@@ -314,7 +316,7 @@ extension Node {
         skippedMembers = keys.skippedMembers
         network.replaceRing(keys.ring, at: .now())
         connect(at: .now())
-        // The disk may be slow, so the worker writes.
+        // Write on the worker thread, so that a slow disk does not block the event loop.
         let path = state.directory.path
         writer.submit(.clusterKeys) { () throws(SystemError) in
             try keys.write(in: Directory.open(path))

@@ -6,6 +6,7 @@ internal import Session
 /// Warns about dropped datagrams whose cause an operator can fix, such as a wrong key. All others
 /// are only counted.
 struct DropNotices {
+    /// A pending warning: how many datagrams were dropped for one cause, and their last sender.
     fileprivate struct Notice {
         var cause: DropCause
         var count: UInt64

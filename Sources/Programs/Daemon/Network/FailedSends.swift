@@ -5,6 +5,7 @@ internal import SystemPackage
 
 /// Counts the datagrams that the kernel did not accept, and warns about their addresses.
 struct FailedSends {
+    /// Why a send has failed. The raw value is the label `cause` in the metrics.
     enum Failure: String, CaseIterable {
         case queueFull = "queue_full"
         case noRoute = "no_route"
@@ -35,7 +36,7 @@ struct FailedSends {
     private var failedAt = Instant.zero
     private var warnings: [String] = []
 
-    /// An outage of many hosts must not flood the journal.
+    /// How many addresses get a warning, so that an outage of many hosts cannot flood the journal.
     static let namedMax = 8
     static let warningResetInterval = Span.seconds(60)
 

@@ -12,6 +12,8 @@ struct JoinNotice {
 
     init() {}
 
+    /// Returns the warning if it is due.
+    ///
     /// - Parameters:
     ///   - isWaiting: this host has no decree, and was not prepared to create a cluster.
     ///   - hasPeers: a host with the same key has answered.

@@ -5,10 +5,11 @@ internal import Linux
 internal import Paxos
 internal import Wire
 
-/// Tells a follower when to send the leader a datagram, because two heartbeats are missing.
+/// Tells a follower to send the leader a datagram after two missed heartbeats.
 ///
-/// A stateful firewall or a NAT that has lost its state drops the heartbeats until a datagram goes the
-/// other way. A canvass would do that only when the lease has ended, and the job with it.
+/// A stateful firewall or a NAT that has lost its state drops the heartbeats until a datagram goes
+/// in the opposite direction. The pre-vote would send one too, but only after the lease has expired
+/// and the job has been stopped.
 struct MissedHeartbeats {
     private var leader: NodeID?
     /// The leader that was sent a datagram since its last heartbeat.
@@ -41,7 +42,8 @@ extension Node {
         }
     }
 
-    /// Sends a probe, because every release replies to it and no replica sees it.
+    /// Sends the leader a datagram to reopen the path through a firewall. A probe is used because
+    /// every release understands it, and it has no effect on the election.
     private func remindLeader(at now: Instant) {
         let answer = replica.answer(at: now)
         let leader = missedHeartbeats.due(

@@ -17,9 +17,10 @@ internal import SystemPackage
 /// Connects the sockets, the resolver and the encrypted sessions, so that the node deals only with
 /// messages.
 struct Network: ~Copyable {
+    /// The session events that one incoming datagram has caused.
     struct Received {
         var events: [SessionEvent]
-        /// Read after the datagram was received (R8, voter guard).
+        /// The time, read only after the datagram was received (R8, voter guard).
         var at: Instant
     }
 
@@ -28,7 +29,8 @@ struct Network: ~Copyable {
     private let resolver: Resolver
     var book: AddressBook
     private var contacts: [Contact] = []
-    /// The known nodes at each address. Hundreds of dead ones cause an error at each heartbeat.
+    /// The known nodes at each address, for matching ICMP errors quickly. Hundreds of dead members
+    /// may each cause such an error at every heartbeat.
     private var members: [SocketAddress: [NodeID]] = [:]
     private var observedAddresses = ObservedAddresses<NodeID, SocketAddress>()
     private var random = SystemRandomNumberGenerator()
@@ -39,7 +41,8 @@ struct Network: ~Copyable {
     private(set) var notices = DropNotices()
     private(set) var failedSends = FailedSends()
     var own = OwnAddressProbes()
-    /// Whether this host has reached itself at the address of a contact since it last knew a leader.
+    /// Whether this host has found itself at another host's address since it last knew a leader,
+    /// which suggests that addresses have been reassigned.
     var isDisplaced = false
     private(set) var datagramsSent: UInt64 = 0
     private(set) var datagramsReceived: UInt64 = 0
@@ -68,7 +71,7 @@ struct Network: ~Copyable {
         try loop.add(resolver.descriptor, .readable, token: Token.resolver)
     }
 
-    /// Returns a warning for each interface that was created again.
+    /// Rebinds the sockets of interfaces that were recreated, and returns a warning for each.
     mutating func refreshInterfaces(at now: Instant) -> [String] {
         let warnings = sockets.refreshInterfaces(at: now)
         if !warnings.isEmpty {
@@ -109,9 +112,9 @@ struct Network: ~Copyable {
         return nodes
     }
 
-    /// Compares the source of a message with the addresses of the member. Returns nil if that tells
-    /// nothing new, and for an address with a scope: it is the index of an interface of this host,
-    /// which means nothing to others.
+    /// Detects that a member has moved, by comparing a message's source with its known addresses.
+    /// Returns nil if nothing has changed. A new address with a zone is also ignored, because this
+    /// host's interface index means nothing to other hosts.
     mutating func observe(
         _ source: SocketAddress,
         of node: NodeID
@@ -126,7 +129,7 @@ struct Network: ~Copyable {
         return change == .elsewhere && source.scope != 0 ? nil : change
     }
 
-    /// Must be called when the expected addresses have changed.
+    /// Rebuilds everything that depends on the contacts' addresses, after those have changed.
     private mutating func refreshAddresses() {
         observedAddresses.reset()
         members = [:]
@@ -142,7 +145,8 @@ struct Network: ~Copyable {
     /// needed.
     mutating func send(_ envelope: Envelope, _ bytes: [UInt8], at now: Instant) {
         let key = envelope.to.key
-        // Two runs use different numbers, because a peer may still have fragments of the last run.
+        // Message numbers start at a random value, because a peer may still hold fragments from
+        // before this daemon restarted.
         let sealed = sessions.seal(
             bytes,
             number: firstNumber &+ envelope.number,

@@ -6,6 +6,7 @@ internal import Linux
 /// Sends a datagram to each of this host's own addresses, as a peer would, to see whether the
 /// firewall drops it.
 struct OwnAddressProbes {
+    /// One of this host's addresses, and the random datagram that is expected to arrive there.
     private struct Target {
         var text: String
         var address: SocketAddress

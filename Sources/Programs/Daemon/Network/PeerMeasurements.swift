@@ -12,6 +12,7 @@ internal import Wire
 /// Measures the round trips between all members for `electctl doctor`, since the election measures
 /// only those of the leader. Each reply to a probe also contains what its sender measured.
 struct PeerMeasurements {
+    /// What the replies of one member have shown during the current measurement.
     private struct ProbedPeer {
         let node: NodeID
         var shortest: Span
@@ -41,14 +42,15 @@ struct PeerMeasurements {
     /// Until when this host asks others to measure too. Only a local request extends it; otherwise
     /// two hosts would keep each other measuring forever.
     private var ownUntil = Instant.zero
-    /// The newest slot that a member had early in the measurement. All must have it at the end.
+    /// The newest decree that any member had early in the measurement. A member that still lacks it
+    /// at the end is reported as lagging.
     private var expectedSlot: Slot = 0
     var addresses = AddressProbes()
 
     static let interval = Span.milliseconds(250)
     /// How long a local request measures. The other members need time to reply with their results.
     static let ownSpan = Span.milliseconds(1500)
-    /// How long this host measures for another one.
+    /// How long this host measures when another host's probe asks it to.
     static let promptedSpan = Span.milliseconds(600)
 
     /// The time that a member has to get a decree.
@@ -83,7 +85,8 @@ struct PeerMeasurements {
             return nil
         }
         nextRound = now + Self.interval
-        // A measurement that other hosts began may have heard members that are down by now.
+        // Forget old replies. Other hosts may have kept this measurement going for so long that a
+        // member which answered earlier is down by now.
         peers.removeAll { now - $0.last.middle > Self.ownSpan - Self.interval }
         return Probe(sentAt: now, prompts: isAsked(at: now))
     }
@@ -102,7 +105,7 @@ struct PeerMeasurements {
                 trips: reply.trips,
                 slot: reply.durableSlot
             )
-            // A long measurement may hear more members than the cluster has at any time.
+            // Limit the list, because members may come and go during a long measurement.
             if peers.count < ClusterState.memberLimit { peers.append(peer) }
             return
         }
@@ -123,9 +126,9 @@ struct PeerMeasurements {
         )
     }
 
-    /// The slot that this member should have and lacks.
+    /// The number of the decree that a lagging member lacks; nil if it is not known to lag.
     ///
-    /// - Parameter slot: its newest slot, if it is this host.
+    /// - Parameter slot: the member's newest slot, if the member is this host.
     func slot(missedBy node: NodeID, own slot: Slot?) -> Slot? {
         guard let slot = slot ?? peers.first(where: { $0.node == node })?.slot else { return nil }
         return slot < expectedSlot ? expectedSlot : nil
@@ -217,7 +220,7 @@ extension Node {
 
     func beginMeasuring(at now: Instant) -> Instant {
         let decree = replica.answer(at: now).decree
-        // An earlier request that is still waiting needs the replies so far.
+        // Do not reset the probes while an earlier request is still waiting for their results.
         if !measurements.isAsked(at: now) {
             let others = decree?.state.members.filter { $0.id != me } ?? []
             let book = network.book
@@ -254,7 +257,7 @@ extension Node {
         if let obstacle = obstacle(at: now), obstacle.kind == .otherKey {
             setup?.otherKey = "\(obstacle.source)"
         }
-        // Any client can report under any name, so only those that `Program=` accepts are advised.
+        // A client can report readiness under any name, so suggest only names valid in `Program=`.
         let unlisted = jobs.readiness.unlistedPrograms.compactMap { try? OperatorValue.name($0) }
         if !unlisted.isEmpty {
             setup?.unlistedPrograms = Array(unlisted.prefix(ControlServer.unlistedLimit))

@@ -11,9 +11,10 @@ internal import Session
 
 /// A mistake that keeps this host from creating or joining a cluster.
 struct Obstacle: Equatable {
+    /// What is misconfigured.
     enum Kind: Equatable {
         case sameName(String)
-        /// The list of founders has another name for this host's address.
+        /// The member list of `electctl init` gives this host's address a different name.
         case otherName(own: String, listed: String)
         case otherKey
     }
@@ -62,7 +63,7 @@ struct SetupMistakes {
         at source: SocketAddress,
         at now: Instant
     ) -> String? {
-        // A mistake in this host's own name explains the others.
+        // Keep reporting that this host has the wrong name, which also explains the duplicate.
         if case .otherName = obstacle?.kind, case .sameName = kind { return nil }
         let isNew = obstacle?.kind != kind
         let found = Obstacle(kind: kind, source: source, seenAt: now)
@@ -95,8 +96,8 @@ struct SetupMistakes {
             + "common version; install the same release on both hosts"
     }
 
-    /// Only the host that proposes the first decree uses the configured name. But if the names
-    /// differ, the operator may have meant another cluster.
+    /// Returns a warning, once, if the cluster's name differs from the configured name. That does
+    /// no harm in itself, but the operator may have meant to join another cluster.
     mutating func checkClusterName(_ name: String, configured: String) -> String? {
         guard configured != name, !hasWarnedOfName else { return nil }
         hasWarnedOfName = true

@@ -14,11 +14,12 @@ internal import SystemPackage
 ///     10.0.0.1:7377   sender                        ──▶ 10.0.0.2
 ///     10.0.0.1:7377   sender                        ──▶ 10.0.0.3
 struct Sockets {
+    /// One socket, which is either a listener or a sender dedicated to one peer address.
     private final class Port {
         var socket: UDPSocket
         /// The index of the listener with the same address.
         let listener: Int
-        /// The address to which it sends; nil for a listener, and for a sender that is spare.
+        /// The address to which this socket sends; nil for a listener or an unused sender.
         var peer: SocketAddress?
 
         init(_ socket: consuming UDPSocket, listener: Int) {
@@ -27,14 +28,15 @@ struct Sockets {
         }
     }
 
-    /// The listener whose address is the source for a peer, and the sender beside it.
+    /// The sockets for reaching one peer address, as indexes into `ports`: the listener with the
+    /// right source address, and the dedicated sender that shares that address.
     private struct Route {
         var listener: Int?
         var sender: Int?
         var checkAt = Instant.zero
     }
 
-    /// The listeners come first. A port keeps its index, which is in its token.
+    /// All sockets, with the listeners first. Indexes never change, because poller tokens use them.
     private var ports: [Port] = []
     private(set) var listening: [SocketAddress] = []
     private var routes: [SocketAddress: Route] = [:]
@@ -45,7 +47,7 @@ struct Sockets {
     private(set) var deadline: Instant?
     private(set) var warnings: [String] = []
 
-    /// Further addresses share the send buffer of their listener.
+    /// The limit on dedicated senders. Further addresses share their listener's send buffer.
     static let sendersMax = 512
     /// How often routes and interfaces are checked for changes.
     private static let checkInterval = Span.seconds(5)
@@ -74,7 +76,7 @@ struct Sockets {
                 .addressNotAvailable where address == .anyIPv6(port: address.port) && !isOnly:
                 warnings.append("\(error): this host has no IPv6; listening on the other addresses")
                 return nil
-            // At boot an address may appear later, and no one would restart electd then.
+            // Bind anyway, because during a boot the address may appear after electd has started.
             case .addressNotAvailable:
                 warnings.append(
                     "\(error): this host does not have this address of Listen= yet; electd "
@@ -95,8 +97,8 @@ struct Sockets {
         try loop?.add(ports[index].socket.descriptor, .readable, token: Token.socket(index))
     }
 
-    /// Binds again to interfaces that were created again: a socket keeps the old interface index.
-    /// Returns a warning for each.
+    /// Rebinds the sockets of interfaces that were recreated, because a socket keeps the old
+    /// interface index. Returns a warning for each such interface.
     mutating func refreshInterfaces(at now: Instant) -> [String] {
         guard let deadline, deadline <= now else { return [] }
         self.deadline = now + Self.checkInterval
@@ -134,7 +136,7 @@ struct Sockets {
     /// The peers on whose port no process listens, according to the kernel.
     func drainErrors(of port: Int) -> [SocketAddress] { ports[port].socket.drainErrors() }
 
-    /// Names the addresses that get a sender. The senders of all others become spare.
+    /// Sets the addresses that get a dedicated sender, and frees all other senders for reuse.
     mutating func reserve(for addresses: [SocketAddress]) {
         let old = routes
         routes = [:]
@@ -142,7 +144,7 @@ struct Sockets {
         for port in ports where port.peer.map({ routes[$0] == nil }) ?? false { port.peer = nil }
     }
 
-    /// Returns nil if `Listen=` has no address of this family.
+    /// Sends a datagram. Returns nil if `Listen=` has no address of the destination's family.
     mutating func send(_ bytes: [UInt8], to address: SocketAddress, at now: Instant) -> SendResult?
     {
         port(for: address, at: now).map { ports[$0].socket.send(bytes, to: address) }
@@ -163,8 +165,8 @@ struct Sockets {
         return route.sender ?? route.listener
     }
 
-    /// The listener that the route names as the source. If it names none, the one with the longest
-    /// common prefix, so that each network uses its own.
+    /// Chooses the listener from which to send to `address`. The source address in the kernel's
+    /// routing table is preferred, and otherwise the listener with the longest common prefix.
     private func listener(for address: SocketAddress) -> Int? {
         let usable = listening.indices.filter { listening[$0].isIPv4 == address.isIPv4 }
         guard usable.count > 1 else { return usable.first }

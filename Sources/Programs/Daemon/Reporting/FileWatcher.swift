@@ -16,6 +16,7 @@ internal import Synchronization
 
 /// A file that the daemon has open, and the warnings for its removal or replacement.
 struct WatchedFile: Sendable {
+    /// Whether the path still leads to the file that the daemon has opened.
     enum State {
         case unchanged, gone, replaced
     }

@@ -89,7 +89,7 @@ struct JournalLines: ~Copyable {
         var text = ""
         if lost > 0 { text += prefix(.warning) + "\(lost) lines were lost before this one\n" }
         text += prefix(priority) + line
-        // A pipe that poll(2) reports as writable takes this much at once.
+        // Truncate to PIPE_BUF, which a writable pipe accepts without blocking.
         let bytes = text.utf8.prefix(4095) + [UInt8(ascii: "\n")]
         lost = stream.writeOnce(bytes) ? 0 : lost + 1
     }
@@ -204,8 +204,8 @@ extension Event {
         return fields
     }
 
-    /// 128 random bits, drawn once (sd-id128(3)). They lead to the explanation in the journal's
-    /// catalog.
+    /// The `MESSAGE_ID` by which the journal's catalog finds the explanation of this event. Each ID
+    /// is a fixed random number; see sd-id128(3).
     var messageID: String {
         switch self {
         case .started: "3443308d2f634a48b649342354f1480d"

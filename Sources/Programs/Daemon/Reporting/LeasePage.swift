@@ -16,8 +16,9 @@ internal import Paxos
 
 /// The writing side of the lease page.
 struct LeasePage: ~Copyable {
+    /// The host, boot and clock for which the page's deadlines are valid.
     struct Identity: Hashable {
-        /// The kernel's 16 bytes for this boot.
+        /// The kernel's boot ID, as 16 bytes.
         var bootID: [UInt8]
         /// The inode of the time namespace whose clock the deadlines use.
         var timeNamespace: UInt64
@@ -31,7 +32,7 @@ struct LeasePage: ~Copyable {
 
     static let fileName = RuntimeFile.lease.rawValue
 
-    /// A valid page stays unchanged, because the lease of the last run may still be valid.
+    /// Opens or creates the page. An existing page is kept, because its lease may still be valid.
     ///
     /// - Parameters:
     ///   - formerBootID: another ID for this boot, from an older release. A page with this ID keeps
@@ -83,8 +84,9 @@ struct LeasePage: ~Copyable {
         return mapping
     }
 
-    /// The end of the last run's lease. Returns nil if it has expired, or if the page is
-    /// incomplete, has another boot or clock, or does not match `decided`.
+    /// The expiry of the lease that the previous daemon process has left in the page. Returns nil
+    /// if it has passed, or if the page is incomplete, belongs to another boot or clock, or does
+    /// not match `decided`.
     func inherited(by node: NodeID, decided: Decree?, at now: Instant) -> Instant? {
         let sequence = mapping.load32(at: LeasePageLayout.sequenceOffset, .acquire)
         guard sequence & 1 == 0, let decided, decided.leader == node else { return nil }
@@ -121,7 +123,7 @@ struct LeasePage: ~Copyable {
         last = answer
     }
 
-    /// This happens ten times a second, so only two fields are written.
+    /// Extends the lease. Only the two times are written, since this happens ten times a second.
     private func renew(until end: Instant, at now: Instant) {
         let odd = beginWriting()
         mapping.store64(UInt64(end), at: LeasePageLayout.validUntilOffset, .relaxed)
@@ -129,8 +131,8 @@ struct LeasePage: ~Copyable {
         mapping.store32(odd &+ 1, at: LeasePageLayout.sequenceOffset, .release)
     }
 
-    /// After this no reader on any processor sees the old answer (R12, chosen; R14, who leads; R18,
-    /// release).
+    /// Replaces the answer, and ensures that no reader on any processor sees the old answer
+    /// afterwards (R12, chosen; R14, who leads; R18, release).
     mutating func withdraw(to answer: Answer, at now: Instant) {
         write(answer, at: now)
         SharedMapping.fence(.sequentiallyConsistent)
@@ -169,7 +171,7 @@ struct LeasePage: ~Copyable {
         mapping.store32(odd &+ 1, at: LeasePageLayout.sequenceOffset, .release)
     }
 
-    /// The daemon stops, and readers must open the file again.
+    /// Marks the page as closed when the daemon stops, which tells readers to open the file again.
     mutating func close(after answer: Answer, at now: Instant) {
         var over = answer
         over.standing = .unsure

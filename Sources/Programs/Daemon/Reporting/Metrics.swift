@@ -56,7 +56,7 @@ struct Counters {
         leaderChanges[decree.state.cause, default: 0] += 1
     }
 
-    /// Must be called when the answer of this host changes.
+    /// Accumulates the time without a leader. Call this whenever this host's answer changes.
     mutating func recordAnswer(_ standing: Standing, at now: Instant) {
         if standing == .unsure {
             leaderlessSince = leaderlessSince ?? now
@@ -373,10 +373,12 @@ extension Exposition {
 
 /// The Prometheus text format 0.0.4. Seconds are printed from nanoseconds, without rounding.
 struct Exposition {
+    /// The Prometheus metric type.
     enum Kind: String {
         case counter, gauge, histogram
     }
 
+    /// One line of a metric: its labels and its value.
     struct Sample {
         var labels: [(name: String, value: String)]
         var value: String
@@ -467,7 +469,7 @@ struct Histogram {
 }
 
 extension Span {
-    /// As in `0.0005` or `12`; at least 0.
+    /// The duration in decimal seconds, such as `0.0005` or `12`. A negative duration becomes `0`.
     fileprivate var inSeconds: String {
         let time = max(0, nanoseconds)
         let fraction = time % 1_000_000_000

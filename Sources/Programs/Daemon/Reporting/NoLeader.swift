@@ -45,7 +45,7 @@ struct NoLeader {
         } else if view.abstains, !recovered.isEmpty {
             self = .leftBehind(by: recovered, "not voting")
         } else if let left = view.pauseLeft, state.leader.name != host {
-            // The last leader may lead in spite of a pause, so the other voters do not matter.
+            // During a pause only the last leader may lead, so the quorum is not the problem.
             self.init(
                 .paused,
                 "the leader \(state.leader) does not answer, and failover is paused for another "

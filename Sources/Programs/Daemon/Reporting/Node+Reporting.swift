@@ -23,9 +23,9 @@ struct Reporter: ~Copyable {
     var sequence: UInt64 = 0
     /// Whether the answer has changed or was renewed in this turn.
     var hasNewAnswer = false
-    /// The end of the last answer that named a leader.
+    /// The expiry time of the last answer that named a leader.
     var sureUntil = Instant.zero
-    /// When a planned hand-over counts as the loss of the leader; nil if there is none.
+    /// During a planned hand-over, when to log "leader lost" if no successor has appeared.
     var successorDue: Instant?
     private var cached: CachedReply?
 
@@ -67,8 +67,8 @@ final class CachedReply {
 extension Node {
     // MARK: Publishing
 
-    /// An answer must be withdrawn when it expires. Heartbeats wake the loop often enough to refresh
-    /// the status files, and without them this timer does.
+    /// Wakes the event loop to withdraw an expired answer, and to refresh the status files when no
+    /// heartbeats wake it.
     var publisherTimer: Timer {
         Timer("the published answer") { [unowned self] in
             let published = reporter.publisher.published
@@ -160,7 +160,7 @@ extension Node {
             change = ": \(reporter.history.lastChange)"
         }
         if case .unsure = event, Instant.now() < reporter.sureUntil {
-            // The leader has given up a lease that had not ended.
+            // The leader has stepped down before its lease expired, so expect a successor.
             reporter.successorDue = .now() + max(lease, .seconds(2))
             log(.info, "\(me.name) waits for the next leader", event.fields)
         } else {
@@ -206,7 +206,7 @@ extension Node {
         reporter.journal.log(priority, text, fields + [field])
     }
 
-    /// - Parameter due: the latest time at which the loop had to wake up.
+    /// Measures how late the event loop has woken up, given that it was `due` at that time.
     func recordWake(due: Instant) {
         let now = Instant.now()
         if now >= due { reporter.lateness.record(now - due) }

@@ -5,6 +5,7 @@ internal import ElectTypes
 
 /// Selects the problems for the journal, so that each is logged once, when it begins.
 struct ProblemLog {
+    /// Identifies a problem, without the details that change while it lasts.
     private struct Key: Hashable {
         let kind: Problem.Kind
         let subject: [String?]
@@ -12,7 +13,8 @@ struct ProblemLog {
 
     private var logged: Set<Key> = []
 
-    /// A daemon that has just started has no quorum until the other hosts have answered.
+    /// How long a missing quorum goes unlogged, because a daemon that has just started has none
+    /// until the other hosts have answered.
     private static let quorumDelay = Span.seconds(2)
 
     /// Returns the problems that have not been logged yet.
@@ -20,7 +22,7 @@ struct ProblemLog {
         let current = Diagnosis(of: status, at: now).problems.compactMap { problem in
             Self.key(of: problem, in: status, at: now).map { (key: $0, problem: problem) }
         }
-        // A crash loop passes through these states, and is still the same failure.
+        // Forget no problem while the job restarts, or a crash loop would be logged each time.
         let isRestarting = [.starting, .stopping].contains(status.job?.kind)
         if !isRestarting, status.answer.role != .unsure {
             logged.formIntersection(current.map(\.key))
@@ -34,7 +36,7 @@ struct ProblemLog {
         case .noQuorum where now - Instant(status.sinceBoottime) < quorumDelay: nil
         case .noLeader where now - Instant(status.sinceBoottime) < quorumDelay: nil
         case .noLeader where status.cause == NoLeader.Cause.paused.rawValue:
-            // The message is left out, because it counts down.
+            // The key leaves out the message, which contains the remaining time of the pause.
             Key(kind: problem.kind, subject: [status.cause])
         case .jobFailed, .jobStopped, .jobAbsent, .jobUnknown, .jobOff, .jobCannotMove:
             // The reason is left out, because it alternates during a crash loop.

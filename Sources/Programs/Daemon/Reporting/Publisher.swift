@@ -54,9 +54,10 @@ struct Publisher: ~Copyable {
         return text.map { JobBlock(text: String(decoding: $0, as: UTF8.self)) }
     }
 
-    /// Returns false after a failure. The status files report the trouble with the directory.
+    /// Writes or removes the files that block the job and ask it to stop. Returns false after a
+    /// failure, which is not logged here because writing the status files reports the same problem.
     func write(_ block: JobBlock?, _ request: StopRequest?) -> Bool {
-        // On a full file system, an empty file still forbids the jobs.
+        // If the file system is full, fall back to an empty file, which also blocks the job.
         var isDone =
             set(JobBlock.fileName, to: block?.text)
             || (block != nil && set(JobBlock.fileName, to: ""))
@@ -73,23 +74,23 @@ struct Publisher: ~Copyable {
         return TimerRuns(text: String(decoding: text ?? [], as: UTF8.self))
     }
 
-    /// Returns false after a failure.
+    /// Writes the file `timers` for electd-switch, and returns whether that has succeeded.
     func write(_ runs: TimerRuns) -> Bool {
         set(TimerRuns.fileName, to: runs.times.isEmpty ? nil : runs.text)
     }
 
-    /// The text that the daemon's last run has saved.
+    /// The `JobMemory` that the daemon saved before it restarted, as text.
     var savedJobMemory: String {
         let text = try? directory.contents(JobMemory.fileName, limit: 1 << 18)
         return String(decoding: text ?? [], as: UTF8.self)
     }
 
-    /// Writes the file if the memory has changed. After a failure, the next call tries again.
+    /// Saves the `JobMemory` if it has changed. After a failure, the next call tries again.
     mutating func save(_ memory: JobMemory) {
         if memory != jobMemory, set(JobMemory.fileName, to: memory.text) { jobMemory = memory }
     }
 
-    /// Removes the file if `text` is nil. Returns false after a failure.
+    /// Replaces a runtime file, or removes it if `text` is nil. Returns false after a failure.
     private func set(_ name: String, to text: String?) -> Bool {
         guard let text else { return (try? directory.removeIfPresent(name)) != nil }
         let bytes = Array(text.utf8)
@@ -111,11 +112,11 @@ struct Publisher: ~Copyable {
         published = answer
     }
 
-    /// Returns whether the answer is new, and not only its end.
+    /// Writes the answer to the lease page, and returns whether more than its expiry has changed.
     ///
-    /// After a restart, or after the lease was shortened, an earlier grant may last longer than any
-    /// renewal. Then renewals do not move the end, but the page is still written again: readers stop
-    /// before the end, by a fraction of the time between writing and end.
+    /// After a restart, or after the lease was shortened, renewals may not move the expiry for a
+    /// while. The page is rewritten anyway, because readers stop early by a fraction of the time
+    /// between the last write and the expiry.
     mutating func announce(_ answer: Answer, renewedAt: Instant, at now: Instant) -> Bool {
         let isOld =
             renewedAt > self.renewedAt
@@ -128,8 +129,8 @@ struct Publisher: ~Copyable {
         return AnswerKey(answer) != AnswerKey(published)
     }
 
-    /// When to write the files again even if only times have changed. With the default lease, a
-    /// reader finds about a third of it left, or more.
+    /// When to refresh the status files even if only their times have changed. With the default
+    /// settings, a reader then always finds at least about a third of the lease remaining.
     func refreshAt(_ lease: Span) -> Instant { filesWrittenAt + max(lease / 4, Self.refreshMin) }
 
     /// Writes the status files. Only the first of a series of errors is returned, so that it is
@@ -142,7 +143,8 @@ struct Publisher: ~Copyable {
             hasOutdatedFiles = false
             return nil
         } catch {
-            // The old answer must not stay. Removing it needs no space, and may free enough.
+            // Remove the files, so that nobody reads an outdated answer. That works on a full file
+            // system, and may free enough space for a second attempt.
             hasOutdatedFiles = false
             for name in [StatusFile.names.json, StatusFile.names.environment] {
                 do { try directory.removeIfPresent(name) } catch { hasOutdatedFiles = true }
@@ -175,6 +177,7 @@ struct Publisher: ~Copyable {
 /// Writes status.json, status.env and the member list. Each file is replaced by a rename, so a
 /// reader never sees half of it. No sync is needed, because the files are in memory.
 struct StatusFile {
+    /// A status and its encoded files, kept so that a renewal only has to patch the times.
     private struct Written {
         var status: Status
         var json: MovingText
@@ -188,7 +191,7 @@ struct StatusFile {
             members = MemberList(status).text
         }
 
-        /// Returns false if more than the times has changed.
+        /// Patches the times in the encoded files. Returns false if anything else has changed.
         mutating func move(to other: Status) -> Bool {
             guard status.differsOnlyInMoments(from: other) else { return false }
             status = other

@@ -3,16 +3,16 @@
 internal import ElectTypes
 internal import Election
 
-/// How long this host waited for a majority after a heartbeat was due. If that is longer than
-/// `JobMargin.silence`, the job is ended although this host stays the leader.
+/// Measures how long the leader waits for a majority after a heartbeat is due. A delay beyond the
+/// outage tolerance (`JobMargin.silence`) stops the job, even if this host stays the leader.
 struct RenewalDelays {
     private var last: (epoch: UInt64, renewedAt: Instant, due: Instant)?
     private(set) var histogram = Histogram()
-    /// The longest delay of each hour since the boot, for a day.
+    /// The longest delay in each of the last 24 hours, which are numbered from the boot.
     private var hourly: [(hour: Int64, delay: Span)] = []
 
-    /// A delay that is longer than this and than the lease is an outage. It says nothing about the
-    /// lease to set.
+    /// A delay longer than both this and the lease counts as an outage. `worst` ignores outages,
+    /// because they are no guide to choosing the length of the lease.
     private static let outage = Span.seconds(5)
     private static let hour: Int64 = 3_600_000_000_000
 
@@ -22,7 +22,8 @@ struct RenewalDelays {
         else { return }
         let settings = decree.state.settings
         let interval = JobMargin(lease: settings.lease, heartbeat: settings.heartbeat).interval
-        // A decree that changes the heartbeat applies before it is on disk and in the answer.
+        // Allow the longer of the old and new heartbeat intervals, because a change takes effect
+        // before its decree is on disk and appears in the answer.
         let before = last.flatMap {
             $0.epoch == decree.epoch ? max($0.due, $0.renewedAt + interval) : nil
         }

@@ -14,11 +14,12 @@ struct StatusReport {
     let clusterName: String
     let bootID: String
     private let version: String
-    /// In Unix seconds.
+    /// Reads the wall clock in Unix seconds. Tests replace it.
     var wallClock = { WallClock.seconds }
     private var last: CachedAnswer?
     private var known: CachedDecree?
 
+    /// The parts of the status that stay the same while an answer is only renewed.
     private struct CachedAnswer {
         var key: AnswerKey
         var since: Instant
@@ -29,6 +30,7 @@ struct StatusReport {
         var reason: (code: String, sentence: String)?
     }
 
+    /// The parts of the status that depend only on the decree.
     private struct CachedDecree {
         var decree: Decree
         var clusterID: String
@@ -179,7 +181,7 @@ extension UInt8 {
 }
 
 extension [UInt8] {
-    /// As the kernel writes a boot ID: 8-4-4-4-12 hexadecimal digits.
+    /// The bytes formatted like the kernel's boot ID: 8-4-4-4-12 hexadecimal digits.
     var uuid: String {
         enumerated().map { [4, 6, 8, 10].contains($0) ? "-\($1.hex)" : $1.hex }.joined()
     }
@@ -221,7 +223,8 @@ extension Election.Role {
 }
 
 extension HistoryEntry {
-    /// The reason for this leader, if the cause in the status is that of a later decree.
+    /// A clause for the status text that says why the current leader was elected. It is empty
+    /// unless later decrees have followed, because the status already explains the newest decree.
     func addition(to answer: LeaderReply) -> String {
         guard answer.role != .unsure, answer.epoch == epoch, answer.decree > decree,
             let known = Cause.allCases.first(where: { $0.description == cause })

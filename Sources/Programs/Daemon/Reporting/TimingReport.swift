@@ -82,8 +82,9 @@ struct TimingReport {
         )
     }
 
-    /// - Parameter leads: Only a leader measures round trips. The last ones of a former leader may be
-    ///   those of the outage that ended its lease.
+    /// Computes how long an outage the job survives, and how much time it has to stop. Round trips
+    /// count only if this host `leads`, because a former leader's last measurements may come from
+    /// the outage that ended its lease.
     func margin(stopGuard: Span?, leads: Bool) -> JobMargin {
         JobMargin(
             lease: settings.lease,
@@ -104,8 +105,8 @@ struct Measurements {
     private var next = 0
     private(set) var histogram = Histogram()
 
-    /// An outlier disappears after this many measurements, or after this time: an idle cluster
-    /// has no syncs.
+    /// How many samples are kept, and for how long they count towards `worst`. The age limit is
+    /// needed because an idle cluster has no new syncs to displace an outlier.
     static let count = 256
     static let life = Span.seconds(3600)
 

@@ -63,7 +63,7 @@ extension ControlServer {
             do throws(ControlError) {
                 let reply = try host.rotateKey(request)
                 if reply.without.isEmpty { return send(reply.reply(), to: connection) }
-                // Meanwhile, handshakes show which members have the key already.
+                // Delay the reply, so that handshakes can show which members already have the key.
                 connection.waitsFor = .measurement(until: now + Self.keyProbeTime) {
                     [unowned host] in
                     let without = host.status(at: .now()).withoutNewKey
@@ -94,7 +94,8 @@ extension ControlServer {
         return reply.reply(continues: true)
     }
 
-    /// Returns whether the program may make a change. Otherwise it gets the refusal.
+    /// Returns whether the caller may make this change. If it lacks permission, or there is an
+    /// `objection`, this also sends the error reply.
     func allows(_ connection: Connection, unless objection: String? = nil) -> Bool {
         let denied = ControlError.permissionDenied(
             "only root and members of the group \(AdminRights.groupName) may change anything: "
@@ -120,7 +121,8 @@ extension ControlServer {
 }
 
 extension Change {
-    /// - Parameter here: this host's name, the default of some commands.
+    /// Converts the request to the replica's command. `here` is this host's name, which drain and
+    /// undrain use by default.
     func command(here: String) -> Command {
         switch self {
         case .addMember(let name, let role): .admit(name: name, role: role.electionRole)

@@ -20,7 +20,7 @@ struct PendingCommand {
     var slot: Slot?
     /// When to check again whether there can be a leader at all.
     var checkAt: Instant
-    /// Whether the last check found that there cannot.
+    /// Whether the previous check found that no leader can be elected.
     var wasBlocked = false
     /// The error to reply with, once this host has given up waiting for the command.
     var obstacle: ControlError?
@@ -67,7 +67,8 @@ extension ControlServer {
         connection.waitsFor = .command(command)
         guard givesUp else { return }
         host.ask(.abandon(command.id))
-        // A success waits for this host's disk, which may hang.
+        // Reply now if the replica has not. It reports a successful command only once the decree is
+        // on this host's disk, which may hang.
         if case .command = connection.waitsFor { answered(command.id, .unknown) }
     }
 

@@ -12,11 +12,12 @@ internal import Paxos
 /// A local program's connection to the control socket: its buffers, and what its current call waits
 /// for.
 final class Connection {
+    /// What the current call is waiting for before its next reply.
     enum Wait {
         case none
         case leader(WaitLeader, until: Instant?)
         case events
-        /// Claim.swift explains this case and the next.
+        /// A change of the program's hold on the leadership; Claim.swift explains both kinds.
         case hold
         case keepHold
         case command(PendingCommand)
@@ -44,10 +45,11 @@ final class Connection {
     private var output: [UInt8] = []
     private var sent = 0
 
-    /// With more unread bytes, the connection is closed.
+    /// How many bytes of replies a program may leave unread before its connection is closed.
     static let outputMax = 256 << 10
     static let timeout = Span.seconds(10)
-    /// Some encoders end JSON with a line break, and the program writes the NUL right after that.
+    /// How long to wait for the NUL after a line break. The line break is not rejected at once,
+    /// because some JSON encoders append one before the program writes the NUL.
     private static let timeoutAfterLine = Span.seconds(1)
 
     init(token: UInt64, user: UInt32?, stream: consuming UnixStream) {
@@ -97,7 +99,7 @@ final class Connection {
         )
     }
 
-    /// Whether to read from the program: not while its last message is waiting.
+    /// Whether to read more input. Reading pauses while buffered input waits for an earlier call.
     var mayReceive: Bool { splitter.isEmpty || isIdle }
 
     func receive(with buffer: inout [UInt8]) -> Received {
@@ -109,6 +111,7 @@ final class Connection {
     /// Whether there is unread input. It may be an incomplete call.
     var hasMore: Bool { !splitter.isEmpty }
 
+    /// The result of parsing the next call from the input buffer.
     enum Next {
         case nothing
         case call(AnyCall)
@@ -153,7 +156,8 @@ final class Connection {
         return true
     }
 
-    /// Returns false if the connection must be closed: the program is gone, or too much is waiting.
+    /// Sends the bytes, and buffers what the socket does not accept. Returns false if the
+    /// connection must be closed, because the program is gone or has left too much unread.
     func enqueue(_ bytes: [UInt8], upTo most: Int = outputMax, at now: Instant) -> Bool {
         if hasOutput { return queue(bytes, upTo: most) }
         var done = 0

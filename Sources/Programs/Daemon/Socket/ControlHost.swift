@@ -8,7 +8,7 @@ internal import JobRules
 protocol ControlHost: AnyObject {
     func leader(at now: Instant) -> LeaderReply
 
-    /// A complete Varlink reply, which the daemon caches.
+    /// The encoded Varlink reply to GetLeader, which the daemon caches.
     func leaderBytes(at now: Instant) -> [UInt8]
 
     func status(at now: Instant) -> Status
@@ -23,7 +23,7 @@ protocol ControlHost: AnyObject {
 
     func metrics(at now: Instant) -> String
 
-    /// Returns the time when the measurement is done.
+    /// Starts probing the other members, and returns when the results will be ready.
     func beginMeasuring(at now: Instant) -> Instant
 
     func measured(at now: Instant) -> MeasureReply
@@ -39,6 +39,6 @@ protocol ControlHost: AnyObject {
 
     func makeRequestID() -> RequestID
 
-    /// The result of a command arrives later, or before this returns.
+    /// Passes a request to the replica. A command's result may arrive even before this returns.
     func ask(_ request: Election.Request)
 }

@@ -6,7 +6,8 @@ internal import JobRules
 internal import Linux
 internal import Paxos
 
-/// Serves local programs. None of them can delay the loop; docs/socket-api.adoc has the limits.
+/// Serves the Varlink calls of local programs on the control socket. Limits keep any program from
+/// delaying the event loop; docs/socket-api.adoc lists them.
 final class ControlServer {
     let listener: UnixListener
     let mayChange: (borrowing UnixStream) -> Bool
@@ -24,7 +25,8 @@ final class ControlServer {
     private var orphans: [(id: RequestID, until: Instant)] = []
     private var callsLeft = callsPerTurn.all
     private var turnEnds = Instant.never
-    /// When to accept connections again, if none is closed before; nil if they are accepted now.
+    /// When to accept connections again after running out of descriptors; nil while they are being
+    /// accepted. Closing a connection ends the wait early.
     var acceptAgainAt: Instant?
     /// When the warning about a lack of descriptors may be repeated.
     var quietUntil = Instant.zero
@@ -34,8 +36,8 @@ final class ControlServer {
     /// How long a command is still delivered after its one-way caller has left.
     static let onewayTimeout = Span.seconds(5)
     static let callsPerTurn = (each: 16, all: 64)
-    /// After this time no call is started in a turn, because heartbeats wait. A status with many
-    /// members costs as much as a hundred small replies.
+    /// How long one turn of the event loop may serve calls, so that heartbeats are not delayed.
+    /// Counting calls is not enough, since a large status costs as much as a hundred small replies.
     static let turn = Span.milliseconds(2)
 
     /// - Parameter host: must outlive the server.
@@ -148,7 +150,8 @@ final class ControlServer {
             }
             switch connection.waitsFor {
             case .none:
-                // The previous call may have been oneway, and then nothing would close the connection.
+                // A call has stayed incomplete for too long. Clear the previous call's oneway flag,
+                // or `send` would neither report the error nor close the connection.
                 connection.isEnding = true
                 connection.isOneway = false
                 send(connection.incompleteCall.reply(), to: connection)
@@ -259,12 +262,13 @@ final class ControlServer {
     ) {
         if connection.isOneway { return }
         let now = Instant.now()
-        // Many programs may wait for one event, so let heartbeats pass in between.
+        // Defer the reply once this turn's time is used up, so that an event for many programs does
+        // not delay heartbeats.
         if now >= turnEnds, !connection.hasOutput {
             _ = connection.queue(bytes, upTo: .max)
             return unsent.append(connection.token)
         }
-        // Share the limit, so that many programs together cannot use more memory.
+        // Divide the buffer limit among the connections, which bounds their total memory.
         let share = Self.outputMax / max(1, connections.count)
         let limit = max(1 << 16, min(Connection.outputMax, share))
         guard connection.enqueue(bytes, upTo: limit, at: now) else { return close(connection) }
@@ -283,19 +287,19 @@ final class ControlServer {
 }
 
 extension ControlServer {
-    /// The most connections of a user who may change nothing: a monitor that leaks connections must
-    /// not lock out electd-switch, which starts the job of the leader.
+    /// The connection limit for each user without admin rights. A monitor that leaks connections
+    /// must not lock out electd-switch, which starts the leader's job.
     static let connectionsPerUser = 2048
     /// About how many bytes may wait for all programs together.
     static let outputMax = 64 << 20
-    /// Additional connections for users who may change something.
+    /// How many connections beyond the overall limit are reserved for users with admin rights.
     static let reserve = 16
     static let acceptsPerTurn = 64
     static let acceptBackoff = Span.milliseconds(250)
     static let warningInterval = Span.seconds(60)
 
-    /// Programs beyond `acceptsPerTurn` follow in the next turn, because the poller is
-    /// level-triggered.
+    /// Accepts up to `acceptsPerTurn` connections. The rest follow in the next turn, because the
+    /// poller is level-triggered.
     func accept() {
         do throws(SystemError) {
             for _ in 0..<Self.acceptsPerTurn {

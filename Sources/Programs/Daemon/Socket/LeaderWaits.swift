@@ -9,7 +9,8 @@ extension ControlServer {
     func reply(to wait: WaitLeader, at now: Instant) -> [UInt8]? {
         let answer = host.leader(at: now)
         if wait.isSatisfied(by: answer, now: UInt64(now)) { return host.leaderBytes(at: now) }
-        // Without a leader, this host may not know the present length of the lease.
+        // Refuse a minimum validity that the lease can never satisfy. Check this only while there
+        // is a leader, because this host's settings may otherwise be outdated.
         guard wait.minimumValidityMilliseconds > 0, answer.role != .unsure,
             let settings = host.status(at: now).settings,
             let lease = settings.lease, let heartbeat = settings.heartbeat

@@ -6,8 +6,8 @@ internal import Election
 internal import Linux
 
 extension Node {
-    /// Names the lines of the file that have no effect, once after each start and reload. It waits for
-    /// a leader, because the decree on disk may be old.
+    /// Warns about configuration lines that the cluster's agreed values override, once after each
+    /// start and reload. It waits for a leader, because the decree on disk may be outdated.
     func reportIgnoredLines() {
         guard let file = settings.uncheckedFile, reporter.publisher.published.standing != .unsure
         else { return }

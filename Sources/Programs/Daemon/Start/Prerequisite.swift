@@ -83,7 +83,7 @@ enum Prerequisite: Equatable {
         }
     }
 
-    /// As `prerequisite` in the status.
+    /// The value of the field `prerequisite` in the status.
     var code: String {
         switch self {
         case .clusterKey: "cluster_key"

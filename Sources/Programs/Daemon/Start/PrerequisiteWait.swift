@@ -21,8 +21,8 @@ final class PrerequisiteWait {
     var jobs = JobControl(holdLimit: .zero)
 
     static let interval = Span.milliseconds(500)
-    /// How long to wait for a credential. Only a new process gets one, and nothing reports
-    /// that it exists.
+    /// How long to wait before exiting to try for the credential again. systemd passes credentials
+    /// only to a new process, and nothing announces that one has become available.
     static let credentialTimeout = Span.seconds(5)
 
     init(for missing: Prerequisite, _ configuration: Configuration, bootID: String) {
@@ -31,7 +31,7 @@ final class PrerequisiteWait {
         self.bootID = bootID
     }
 
-    /// Returns when another prerequisite or none is missing, or when a signal arrives.
+    /// Serves the socket until a signal arrives, or `poll` no longer reports the same prerequisite.
     func run(
         _ signals: consuming SignalSource,
         _ listener: consuming UnixListener,

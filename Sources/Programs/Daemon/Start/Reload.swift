@@ -29,9 +29,10 @@ final class Reload {
         let read: RunSettings
         do throws(StartupError) {
             var configuration = try Configuration(options)
-            // The host name matters only for a new identity.
+            // Without Name=, ignore a changed host name, because a member keeps its first name.
             if configuration.places[.nodeName] == nil { configuration.nodeName = started.nodeName }
-            // The checker may run in another container, which has that user.
+            // Require the user of the health checks only if the old configuration passed this test.
+            // Otherwise the checks may run in another container, where the user exists.
             if settings.configuration.userProblem(exists: Launch.hasUser) == nil {
                 try configuration.requireUser()
             }

@@ -5,8 +5,19 @@ internal import Glibc
 internal import Linux
 
 /// Delays the exit of a daemon that has failed, so that systemd keeps restarting it.
+///
+/// systemd restarts electd at once, so that a crash costs no lease, but gives up after 20 starts in
+/// a minute (`StartLimitBurst=`). With this delay only crashes reach that limit, and temporary
+/// failures such as a full disk do not.
+///
+///      start ── fails ············ ends ── start ── leads ─ its disk fails ······ ends ── start
+///      0                            4 s  0                1 s                      4 s
+///
+/// `RestartSteps=` (systemd 254) would also delay restarts after crashes, and it counts restarts of
+/// long ago.
 enum RestartDelay {
-    /// How long a process that fails lasts. This allows 15 starts in a minute.
+    /// A failing process exits no sooner than this after its start, which allows 15 starts a
+    /// minute.
     static let minimumLifetime = Span.seconds(4)
 
     static func remainingDelay(since began: Instant, at now: Instant) -> Span {
@@ -14,7 +25,7 @@ enum RestartDelay {
         return end > now ? end - now : .zero
     }
 
-    /// Returns success if a signal asked the process to stop meanwhile.
+    /// Waits out the delay and returns the exit code: failure, unless a signal asked for a stop.
     static func wait(
         _ message: String,
         since began: Instant,

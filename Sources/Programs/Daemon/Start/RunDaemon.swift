@@ -44,7 +44,8 @@ public struct RunEnvironment: Sendable {
 /// Runs the daemon until it stops, and returns its exit code.
 public func runDaemon(_ options: Options, in environment: RunEnvironment) -> Int32 {
     let began = Instant.now()
-    // Otherwise a message on standard error could be written into the record.
+    // If standard error is closed, the record file could get its descriptor and be overwritten by
+    // log messages.
     reserveStandardStreams()
     do throws(StartupError) {
         let configuration = try Configuration(options)
@@ -90,14 +91,3 @@ private func run(
         throw .refused(error, "the event loop has failed")
     }
 }
-
-// systemd restarts electd at once, so that a crash costs no lease, but gives up after 20 starts in
-// a minute (`StartLimitBurst=`). After a failure that may pass, such as a used port or a full disk,
-// electd must keep trying. So a process that fails lasts at least four seconds, and only crashes
-// reach the limit:
-//
-//      start ── fails ············ ends ── start ── leads ─ its disk fails ······ ends ── start
-//      0                            4 s  0                1 s                      4 s
-//
-// `RestartSteps=` (systemd 254) would also delay restarts after crashes, and it counts restarts of
-// long ago.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Opens everything that a run needs. The order matters: lock the state directory before changing
-// any file, write the record again before sending, and read the lease page before publishing.
+// Opens everything that the daemon needs. The order matters: lock the state directory before
+// changing any file, rewrite the record before sending, and read the lease page before publishing.
 
 internal import Config
 internal import Control
@@ -37,7 +37,7 @@ struct Startup {
             let bootID = (environment.bootID ?? ownBootID).uuid
             let run = PrerequisiteWait(for: missing, configuration, bootID: bootID)
             try run.run(signals, listener) {
-                // Ignore a file that is being edited.
+                // Keep waiting if the configuration is invalid, because it may be half edited.
                 guard let read = try? Configuration(options) else { return missing }
                 return Prerequisite(
                     missingFor: read,
@@ -53,8 +53,8 @@ struct Startup {
         ignoreSIGPIPE()
         // Do this before any thread exists, because threads inherit the signal mask.
         let signals = try openSignalSource()
-        // Looking up a group loads the modules of nsswitch.conf, and code that is loaded after the
-        // lock stays on the disk until its first use.
+        // Look up the group before locking memory. The lookup loads the modules of nsswitch.conf,
+        // and code that is loaded after `lockMemory` stays on disk until its first use.
         let rights = try lookUpAdminRights()
         lockMemory()
         let state = try OpenedState(
@@ -261,8 +261,8 @@ struct Startup {
         )
     }
 
-    /// Fails if the interface of a zone (`%eth0`) does not exist yet, as may happen early in a
-    /// boot. The next start may succeed.
+    /// The addresses of `Listen=`. Throws if the interface of a zone (`%eth0`) does not exist yet,
+    /// as may happen early in a boot, so the next start may succeed.
     private func listening() throws(SystemError) -> [SocketAddress] {
         var addresses: [SocketAddress] = []
         for endpoint in configuration.listen {

@@ -26,7 +26,7 @@ enum StartupError: Error, Equatable {
 }
 
 extension StartupError {
-    /// - Parameter what: the consequence; empty if the error says enough.
+    /// The error for a failed system call, with its `consequence` if given, and any known remedy.
     static func refused(_ error: SystemError, _ consequence: String = "") -> StartupError {
         let message = consequence.isEmpty ? "\(error)" : "\(error): \(consequence)"
         return .failed(error.remedy.map { "\(message); \($0)" } ?? message)
