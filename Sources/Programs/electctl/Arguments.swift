@@ -14,7 +14,7 @@ extension Electctl {
     ]
 
     static func normalized(_ arguments: [String]) -> [String] {
-        // These two belong to the parser, and are followed by no command.
+        // Leave ArgumentParser's own completion options alone, since no command follows them.
         if ["---completion", "--generate-completion-script"].contains(arguments.first) {
             return arguments
         }

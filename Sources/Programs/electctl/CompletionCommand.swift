@@ -15,6 +15,7 @@ struct CompletionCommand: ParsableCommand {
             """
     )
 
+    /// The shells for which there is a completion script.
     enum Shell: String, ExpressibleByArgument, CaseIterable {
         case bash, zsh, fish
     }
@@ -37,7 +38,7 @@ func memberCompletion(or keys: [String] = []) -> CompletionKind {
     .custom { words, _, _ in memberNames(words) + keys.map { "\($0)=" } }
 }
 
-/// Returns no names if electd does not reply in half a second, because a person is typing.
+/// The member names for tab completion; empty if electd does not reply within half a second.
 private func memberNames(_ words: [String]) -> [String] {
     let named = words.firstIndex(of: "--socket").map { $0 + 1 }
     let socket = named.flatMap { words.indices.contains($0) ? words[$0] : nil }

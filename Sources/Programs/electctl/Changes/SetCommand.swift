@@ -88,7 +88,8 @@ struct SetCommand: ParsableCommand {
         }
     }
 
-    /// A fifth of a new lease, if the present heartbeat is too long for it and no other is given.
+    /// The heartbeat to set along with a new lease: a fifth of that lease. Returns nil if the
+    /// current heartbeat is short enough, or the user has given one.
     private func heartbeat(for settings: ClusterSettings) throws(Failure) -> UInt32? {
         guard let lease = settings.values[.lease], settings.values[.heartbeat] == nil else {
             return nil
@@ -146,7 +147,8 @@ struct SetCommand: ParsableCommand {
     }
 }
 
-/// `url=a=b` sets a label, `url=` removes one, and an empty text removes all.
+/// Applies label assignments: `url=a=b` sets the label `url`, `url=` removes it, and an empty text
+/// removes all labels.
 private func changed(_ labels: Labels, by texts: [String]) throws(Failure) -> Labels {
     var pairs = labels.pairs
     for text in texts {

@@ -39,7 +39,8 @@ struct TransferCommand: ParsableCommand {
     func run() throws {
         let began = Instant.now()
         let reply = try transfer()
-        // The reply names the newest leader, and a stalled daemon may learn of several changes at once.
+        // The leadership may have moved on already. The reply names the newest leader, and a
+        // stalled daemon may learn of several changes at once.
         if let to, reply.to != to {
             throw Failure(
                 .failure,
@@ -70,8 +71,8 @@ struct TransferCommand: ParsableCommand {
         }
     }
 
-    /// Waits until the lease of the next leader is confirmed, a round trip or two after the decree.
-    /// If another host gets the lease because that one is too slow, waiting ends.
+    /// Waits until the next leader has its lease, a round trip or two after the decree. Throws if
+    /// the chosen successor was too slow and another host leads instead.
     private func waitFor(_ reply: TransferReply, taken: Span) throws {
         let wanted = WaitLeader(.anyone, afterEpoch: max(reply.epoch, 1) - 1)
         let left = timeoutOption.limit(at: socket.path).map { max(.zero, $0 - Duration(taken)) }

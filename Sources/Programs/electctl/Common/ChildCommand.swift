@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What `run` and `sandbox` need to wrap the user's command.
+// Helpers that `electctl run` and `electctl sandbox` share for running the user's command.
 
 import Glibc
 import Linux
@@ -22,6 +22,6 @@ func isIgnored(signal number: Int32) -> Bool {
 func die(of number: Int32) -> Never {
     Signals.raiseWithDefaultAction(number)
     Signals.unblockAll()
-    // The first process of a container survives its own signals.
+    // This is reached as PID 1 of a container, which its own signals do not kill.
     exit(128 + number)
 }

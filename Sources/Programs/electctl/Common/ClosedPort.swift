@@ -6,6 +6,7 @@ import Linux
 /// A port of electd that an active firewalld or ufw does not open. Both reject new connections by
 /// default, so this is the most common reason why a host cannot join.
 struct ClosedPort: Finding, Equatable {
+    /// The firewall manager that is active on this host.
     enum Manager: String {
         case firewalld, ufw
     }
@@ -15,7 +16,7 @@ struct ClosedPort: Finding, Equatable {
 
     var code: String { "firewall-port" }
 
-    /// Other rules may admit the members, for example by their addresses.
+    /// This is only a remark, because other rules may admit the members, for example by address.
     var isFault: Bool { false }
 
     var message: String {

@@ -17,7 +17,8 @@ extension Configuration {
         if Self.isSameFile(other, socket) { return false }
         let directory = other.lastIndex(of: "/").map { String(other[...$0]) } ?? "./"
         if Self.isSameFile(directory, runtimeDirectory) { return false }
-        // The status file outlasts its daemon.
+        // A status file in the configured directory shows that the daemon uses that directory, even
+        // if it is stopped now.
         if FileSystem.exists(RuntimeFile.status.path(in: runtimeDirectory)) { return true }
         guard let text = HostProbe.file(RuntimeFile.status.path(beside: other)),
             let status = try? JSONDecoder().decode(Status.self, from: Data(text.utf8))

@@ -41,7 +41,8 @@ struct DaemonUser {
             || controls(pathTo: path)
     }
 
-    /// Whether this user can make the path lead to another file. Each link of a chain counts.
+    /// Whether this user can redirect the path to another file, including through any symbolic link
+    /// along the way.
     ///
     /// - Parameter links: how many more links to follow; see path_resolution(7).
     func controls(pathTo path: FilePath, links: Int = 40) -> Bool {

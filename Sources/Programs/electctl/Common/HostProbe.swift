@@ -13,11 +13,11 @@ enum HostProbe {
         return text.hasSuffix("\n") ? String(text.dropLast()) : text
     }
 
-    /// Returns nil if the program fails or takes more than five seconds.
+    /// Runs a program and returns its output; nil if it fails or takes more than five seconds.
     static func program(_ words: String...) -> String? { program(words) }
 
     static func program(_ words: [String]) -> String? {
-        // The PATH of users may lack the programs of administrators.
+        // An ordinary user's PATH may lack the sbin directories.
         let script = "PATH=$PATH:/usr/sbin:/sbin exec timeout 5 \"$@\""
         var launch = Launch(["sh", "-c", script, "sh"] + words)
         launch.streams = (nil, nil, nil)
@@ -29,8 +29,8 @@ enum HostProbe {
         return Int32(text.filter(\.isNumber)).flatMap { $0 > 0 ? $0 : nil }
     }
 
-    /// This program is static, and the NSS modules that getpwnam(3) loads would crash it. So it
-    /// uses getent(1).
+    /// Looks up a user ID with getent(1). electctl is linked statically, so the NSS modules that
+    /// getpwnam(3) loads would crash it.
     static func user(named name: String) -> UInt32? {
         let fields = program("getent", "passwd", name)?.split(
             separator: ":",

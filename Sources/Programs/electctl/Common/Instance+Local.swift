@@ -24,7 +24,8 @@ extension Instance {
             guard FileSystem.exists($0.configurationFile) else {
                 return FileSystem.exists($0.socket)
             }
-            // `electctl leave` keeps a file that a person has written, but renames the key.
+            // Skip a cluster that this host has left. `electctl leave` keeps a hand-written
+            // configuration, so the renamed key file is the sign of that.
             return FileSystem.exists($0.keyFile) || !FileSystem.exists("\($0.keyFile).left.1")
                 || FileSystem.exists($0.socket)
         }

@@ -27,8 +27,8 @@ struct SocketOption: ParsableArguments {
     }
 }
 
-/// Retries a request once. A daemon that restarts closes its connections, but its socket stays
-/// open.
+/// Retries a request once if the connection is lost. A restarting daemon closes its connections,
+/// but systemd keeps the listening socket open.
 func acrossRestart<Reply>(_ ask: () throws(ClientError) -> Reply) throws(ClientError) -> Reply {
     do throws(ClientError) { return try ask() } catch .disconnected { return try ask() }
 }
@@ -155,7 +155,7 @@ struct ChangeOptions: ParsableArguments {
         do {
             reply = try electd.make(change, force: force, timeout: timeoutOption.limit(at: path))
         } catch {
-            // electd 0.1.0 can only replace all labels.
+            // Retry by replacing all labels, because electd 0.1.0 cannot change single labels.
             if error == .answered(.invalidParameter("label_keys")),
                 case .setMember(let name, var settings) = change, settings.labelKeys.take() != nil
             {
@@ -207,7 +207,8 @@ func riskOfVoters(_ change: String) -> String {
 let progressDelay = Span.seconds(3)
 
 extension Electd {
-    /// Tells the user if a change takes long. After a timeout, it waits for the daemon's explanation.
+    /// Sets the client up for a change to the cluster: it tells the user if the change takes long,
+    /// and waits a little beyond the timeout for the daemon to explain the failure.
     mutating func prepareForChange(at socket: String) {
         replyGrace = timeout
         delayNotice = (progressDelay, { reportWait(for: "the cluster to agree", at: socket) })

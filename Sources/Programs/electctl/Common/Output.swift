@@ -7,8 +7,8 @@ import Glibc
 import Linux
 import SystemPackage
 
-// Each reply is a single write. So a reader that closes the pipe early has seen all of it or
-// nothing, and the exit status stays the same: `electctl status | grep -q db1`.
+// Prints a line in a single write. A reader that closes the pipe early, as in `electctl status |
+// grep -q db1`, then cannot change the exit status.
 
 func standardOutput(_ line: String) {
     standardOutput(Array(Instance.current.qualify(line).utf8))
@@ -22,8 +22,8 @@ func standardOutput(lines: [String]) {
     if !lines.isEmpty { standardOutput(lines.joined(separator: "\n")) }
 }
 
-/// Folds lines to the width of the terminal. A file or a pipe gets each line whole, so that a
-/// search finds a word beside its label.
+/// Prints lines, wrapped to the width of the terminal. Output to a file or pipe is not wrapped, so
+/// that grep finds a value on the same line as its label.
 func standardOutput(page lines: [String]) {
     let width = FileDescriptor.standardOutput.terminalWidth
     let lines = lines.map(Instance.current.qualify)
@@ -37,15 +37,16 @@ func standardError(_ line: String) {
 /// Whether a person, and not a script, reads standard output.
 var isOutputTerminal: Bool { FileDescriptor.standardOutput.isTerminal }
 
-/// The user can disable colour (no-color.org).
+/// Whether to colour the output: only on a terminal, and not with NO_COLOR (no-color.org).
 func wantsColour() -> Bool {
     isOutputTerminal && variable("NO_COLOR").isEmpty && variable("TERM") != "dumb"
 }
 
-/// Ends as a write would, if the reader of standard output has exited, as after `| head -n 1`.
+/// Dies of SIGPIPE if the reader of standard output has exited, as after `| head -n 1`, without
+/// waiting for the next write to fail.
 func endIfOutputIsClosed() {
     guard FileDescriptor.standardOutput.isBrokenPipe else { return }
-    // The parent may have ignored it, as the service manager does.
+    // Restore the default action, because a parent such as systemd may have set SIGPIPE to ignored.
     Signals.raiseWithDefaultAction(SIGPIPE)
 }
 
@@ -78,7 +79,7 @@ func folded(_ line: String, width: Int) -> [String] {
     var current = ""
     for word in words(of: line) {
         let spaces = String(repeating: " ", count: word.blanks)
-        // A new line for a word that is first in its line would not make it fit.
+        // Never break before the first word of a line, since that would not make it fit.
         let isBegun = visibleWidth(current) > indent
         if isBegun, visibleWidth(current) + word.blanks + visibleWidth(word.text) > width {
             lines.append(current)
@@ -104,8 +105,8 @@ private func words(of line: String) -> [(blanks: Int, text: String)] {
     return words
 }
 
-/// The column of the text after a label and at least two spaces. Without a label: two more than the
-/// indent of the line. The star of a leader counts as indent.
+/// The indent for the continuation of a wrapped line. It aligns with the text after a label such as
+/// `Since    `, or else is two more than the line's own indent, including the leader's `* `.
 private func hangingIndent(of line: String) -> Int {
     let words = words(of: line.hasPrefix("* ") ? "  " + line.dropFirst(2) : line)
     let own = words.first?.blanks ?? 0
@@ -130,7 +131,7 @@ private func visible(_ text: String) -> String {
     return visible
 }
 
-/// - Parameter isNumber: the columns to align right.
+/// Formats rows as aligned columns. The columns listed in `isNumber` are aligned right.
 func table(_ rows: [[String]], isNumber: Set<Int>) -> [String] {
     let rows = rows.map { $0.map(\.printable) }
     let widths = (rows.first ?? []).indices.map { column in

@@ -38,7 +38,7 @@ extension Selection {
         try coversHost ? run(&command, inEachOf: local) : command.run()
     }
 
-    /// Continues after a failure, and ends with the status of the first one.
+    /// Runs the command for every cluster, even after a failure, and exits with the first failure.
     private func run(_ command: inout any ParsableCommand, inEachOf instances: [Instance]) throws {
         var status: Control.ExitCode?
         for instance in instances {

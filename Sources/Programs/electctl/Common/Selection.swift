@@ -12,14 +12,17 @@ struct Selection {
     /// The command line without those two options.
     private(set) var arguments: [String] = []
     private(set) var wantsAll = false
-    /// The options that select a cluster or, without any, the variables. They all agree.
+    /// The options that select a cluster, or else the environment variables that do. `init` ensures
+    /// that they all select the same one.
     private var choices: [Choice] = []
 
+    /// One option or environment variable, and the cluster that it selects.
     private struct Choice {
         /// The option or variable, as it is shown in an error.
         var source: String
         var instance: Instance
-        /// False for the path of a file, which a container may have mounted anywhere.
+        /// Whether the cluster was selected by name, and not by a path, which a container may have
+        /// mounted anywhere.
         var isName = false
     }
 
@@ -40,7 +43,7 @@ struct Selection {
         }
     }
 
-    /// Makes the selected instance the current one. Only setup may name one that does not exist.
+    /// Sets `Instance.current`. Only `create` and `join` may name an instance that does not exist.
     func apply() throws(Failure) {
         let instance = instance ?? .default
         let isByName = wantsAll || (!choices.isEmpty && choices.allSatisfy(\.isName))

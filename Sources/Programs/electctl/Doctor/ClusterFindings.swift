@@ -15,7 +15,7 @@ struct DiagnosedProblem: Finding {
     var message: String { problem.statement }
     var remedy: String { problem.remedy + (problem.lastResort.map { "; \($0)" } ?? "") }
 
-    /// The examination under which scripts find it in the JSON.
+    /// The `group` under which this problem appears in the doctor's JSON output.
     var group: String {
         switch problem.kind {
         case .noQuorum: "ways"
@@ -31,8 +31,8 @@ struct DiagnosedProblem: Finding {
 /// A sign of a second cluster or a second copy of the job, which the status does not show.
 enum ClusterFinding: Finding, Equatable {
     case otherKey(address: String)
-    /// This happens when a package's script runs `systemctl reenable`, which removes the link that
-    /// `add-wants` has made.
+    /// A leader unit runs here although this host does not lead. This happens when a package's
+    /// script runs `systemctl reenable`, which removes the link that `add-wants` has made.
     case unitOnFollower(MissingUnit)
 
     var code: String {
@@ -42,7 +42,7 @@ enum ClusterFinding: Finding, Equatable {
         }
     }
 
-    /// A packet with another key may come from any stranger.
+    /// Another cluster key is only a remark, because anyone can send such a packet.
     var isFault: Bool { if case .otherKey = self { false } else { true } }
 
     var message: String {
@@ -74,7 +74,7 @@ func examine(leaderOf status: Status, _ setup: Setup?) -> Examination {
     return Examination("leader", summary: "\(leader), epoch \(status.answer.epoch)", findings)
 }
 
-/// Returns nil if the cluster has no job, or this host knows no leader.
+/// Examines the job. Returns nil if the cluster has none, or this host knows no leader.
 func examine(jobOf status: Status, isActive: (String) -> Bool = isActive(unit:)) -> Examination? {
     guard let job = status.job, let host = job.host,
         job.kind != .none || !status.missingUnits.isEmpty

@@ -43,7 +43,7 @@ struct DoctorCommand: ParsableCommand {
         if report.faults > 0 { throw Failure(.failure) }
     }
 
-    /// `--config` also selects the daemon, unless `--socket` does.
+    /// The socket of the daemon to examine. Without `--socket`, it follows from `--config`.
     private func socketPath() throws(Failure) -> String {
         guard let file = configuration.config, let named = try? Configuration(readingFrom: file),
             named.isForeign(socket: socket.path)
@@ -52,7 +52,7 @@ struct DoctorCommand: ParsableCommand {
         throw Failure(.usage, "\(other) is not the socket of \(file): leave one of them out")
     }
 
-    /// - Parameter used: the file that the daemon has named.
+    /// Reads the file of `--config`, or else the file `used` by the daemon, or else the default.
     private func read(_ used: String?, of socket: String) -> Result<
         Configuration, ConfigurationError
     > {
@@ -90,8 +90,8 @@ struct DaemonSnapshot {
         timing = try electd.timing()
     }
 
-    /// Observers connect to each other only on demand. Over a long distance, their handshakes can
-    /// take up most of a first measurement.
+    /// Whether some observers have not reached each other, so that measuring again is worthwhile.
+    /// They connect only on demand, and slow handshakes can take up most of a first measurement.
     static func lacksPathBetweenObservers(_ hosts: [MeasuredHost], of members: [Member]) -> Bool {
         let observers = Set(members.filter { $0.role == .observer && $0.reachable }.map(\.name))
         return hosts.contains { host in
@@ -209,7 +209,7 @@ extension DoctorReport {
         examinations.append(KeySnapshot(reading: KeyFile(nil, configuration)).examined())
         var state = StateSnapshot(path: configuration.stateDirectory, daemon: reason)
         let sync = state.measure()
-        // Without Name=, electd keeps the name of its record.
+        // Only an explicit Name= can conflict. Without it, electd keeps the name stored on disk.
         if let name = state.name, name != configuration.nodeName,
             configuration.places[.nodeName] != nil
         {
@@ -223,7 +223,8 @@ extension DoctorReport {
             configured: [],
             listen: configuration.listen.map(\.description)
         )
-        // A running electd that this user may not query uses these addresses itself.
+        // Test the ports only if electd is surely stopped. It may be running and using them, even
+        // though this user cannot query it.
         if state.holder == nil, !state.isHidden, reason.exitCode == .unreachable {
             addresses.tryListening(on: configuration.listen)
             addresses.findVirtualIPs()
@@ -266,7 +267,7 @@ struct Examination: Sendable {
     var summary: String
     var findings: [any Finding]
 
-    /// The name for people. `group` is in the JSON, and cannot change.
+    /// The heading in the text output. It may differ from `group`, which is fixed by the JSON API.
     var title: String { group == "ways" ? "network" : group }
 
     init(_ group: String, summary: String, _ findings: [any Finding] = []) {
@@ -279,13 +280,13 @@ struct Examination: Sendable {
 /// All examinations, which `electctl doctor` prints as text or JSON.
 struct DoctorReport: JSONWritable {
     var examinations: [Examination]
-    /// Nil if the daemon does not answer.
+    /// The overall verdict on the cluster; nil if the daemon does not answer.
     private(set) var diagnosis: Diagnosis?
 
     var faults: Int { examinations.flatMap(\.findings).count { $0.isFault } }
     var remarks: Int { examinations.flatMap(\.findings).count { !$0.isFault } }
 
-    /// Files each problem under its examination.
+    /// Adds each problem of the diagnosis to the examination of its topic.
     mutating func add(_ diagnosis: Diagnosis) {
         self.diagnosis = diagnosis
         for finding in diagnosis.problems.reversed().map(DiagnosedProblem.init) {
@@ -297,13 +298,13 @@ struct DoctorReport: JSONWritable {
         }
     }
 
-    /// Faults come first, then remarks, and then what was checked.
+    /// The report as text: faults first, then remarks, and then what was checked.
     func page(_ paint: Paint) -> [String] {
         let diagnosed: [any Finding] = diagnosis?.problems.map(DiagnosedProblem.init) ?? []
         let findings =
             diagnosed + examinations.flatMap(\.findings).filter { !($0 is DiagnosedProblem) }
         var lines: [String] = []
-        // A fault of the diagnosis is the first finding anyway.
+        // Leave out the headline if it is a fault, because the first finding would repeat it.
         if let diagnosis, diagnosis.mainProblem?.isFault != true {
             lines += [paint.headline(of: diagnosis), ""]
         }

@@ -4,10 +4,11 @@ import Config
 import ElectTypes
 import Linux
 
-/// The rules of this host, as `nft list ruleset` prints them. They only explain why datagrams do
-/// not arrive, so a rule that this parser does not understand leads to no finding. That includes
-/// jumps to other chains, which firewalld and ufw use: `ClosedPort` asks those programs instead.
+/// This host's firewall rules, parsed from `nft list ruleset` to explain why datagrams do not
+/// arrive. A rule that the parser does not understand leads to no finding. That includes the jumps
+/// to other chains that firewalld and ufw use, so `ClosedPort` asks those programs instead.
 struct Firewall {
+    /// An nftables chain with its rules, which matters only if it filters incoming packets.
     private struct Chain {
         var name: String
         var isInput = false
@@ -15,6 +16,7 @@ struct Firewall {
         var rules: [String] = []
     }
 
+    /// What a rule or chain does with a datagram. `passed` means that it makes no decision.
     private enum Verdict {
         case accepted
         case dropped(by: String)
@@ -44,7 +46,7 @@ struct Firewall {
         }
     }
 
-    /// Returns nil if no rule drops these UDP datagrams, or if that is unclear.
+    /// The rule that drops UDP from `source` to `port`; nil if there is none, or that is unclear.
     func rule(dropping source: SocketAddress?, port: UInt16) -> String? {
         for chain in chains where chain.isInput {
             if case .dropped(let rule) = verdict(of: chain, source, port) { return rule }

@@ -61,7 +61,7 @@ struct ClockSnapshot {
     /// How much faster the clock of this host runs than its hardware counts, in parts per billion.
     var rate: Int64
     var source: String?
-    /// On arm64, a virtual machine has the same clock source as hardware.
+    /// Whether this is a virtual machine. On arm64 the clock source does not reveal that.
     var isGuest = false
 
     /// Clock sources that a hypervisor provides, or the kernel's own ticks.
@@ -73,7 +73,7 @@ struct ClockSnapshot {
         for host in hosts {
             guard let ppm = host.clockPPM else { continue }
             if abs(ppm) >= worst.ppm { worst = (abs(ppm), host.clockErrorPPM ?? 0) }
-            // The measurement may be wrong by its error, and each of the two clocks by the bound.
+            // Allow for the error of the measurement, and for the permitted drift of both clocks.
             let sure = abs(ppm) - (host.clockErrorPPM ?? 0)
             if sure > 2 * Int(clamping: drift) {
                 findings.append(.rateMismatch(host: host.name, ppm: ppm, allowed: drift))
@@ -291,7 +291,7 @@ struct ProcessSnapshot {
     var status: String
     var limits: String
     var oomScoreAdjustment: Int
-    /// As in /proc/PID/stat: 1 and 2 are real time.
+    /// The scheduling policy from /proc/PID/stat, where 1 is SCHED_FIFO and 2 is SCHED_RR.
     var policy: Int
 
     func examined() -> Examination {

@@ -29,7 +29,7 @@ struct MemorySnapshot {
     /// `status` is the text of /proc/PID/status.
     var processes: [(name: String, process: Int32, status: String)]
 
-    /// Returns nil if there is no such process.
+    /// Reports the processes whose memory is not locked; nil if there was no process to examine.
     func examined() -> Examination? {
         guard !processes.isEmpty else { return nil }
         let unlocked = processes.filter {

@@ -101,7 +101,7 @@ struct AddressSnapshot {
         findings += virtualIPs.map {
             .strayVirtualIP(host: $0.address.host, interface: $0.interface)
         }
-        // For a test, all members may run on one machine.
+        // Loopback addresses are fine if all members use them, as in a test on one machine.
         let isOneMachine = members.allSatisfy { $0.addresses.allSatisfy(isLoopback) }
         for member in members {
             if member.addresses.isEmpty, members.count > 1 {
@@ -131,7 +131,8 @@ struct AddressSnapshot {
         address.hasPrefix("127.") || address.hasPrefix("[::1]") || address.hasPrefix("localhost:")
     }
 
-    /// Uses getent(1), because this program is static and has no resolver.
+    /// Finds the members' host names that do not resolve. It uses getent(1), because electctl is
+    /// linked statically and has no resolver.
     mutating func lookUpNames() {
         for address in members.flatMap(\.addresses) {
             guard let endpoint = try? Endpoint(address),
@@ -185,7 +186,7 @@ struct AddressSnapshot {
 }
 
 extension Setup {
-    /// The addresses of this host that are silent because electd listens elsewhere now.
+    /// This host's addresses in the cluster at which electd no longer listens.
     var outdated: [String] {
         let sockets = listen.compactMap { try? Endpoint($0) }
         return own.filter { !$0.heard }.map(\.address).filter { text in
@@ -223,7 +224,8 @@ enum PathFinding: Finding, Equatable {
         }
     }
 
-    /// An address that has never answered may be in a network to which this host does not belong.
+    /// An address that has never answered is only a remark, because it may be in a network to which
+    /// this host does not belong.
     var isFault: Bool {
         if case .deadAddress(_, _, let hasAnswered) = self { hasAnswered } else { true }
     }
@@ -335,7 +337,7 @@ struct PathSnapshot {
             + roundedText(nanoseconds: longest)
     }
 
-    /// Returns the reasons why members are silent. This host may be the one that receives nothing.
+    /// Explains why members do not answer. The cause may be on this host, such as its firewall.
     private func explainSilence(_ silent: [String]) -> [PathFinding] {
         let firewall = Firewall(rules ?? "")
         let unheard = own.filter { !$0.heard }

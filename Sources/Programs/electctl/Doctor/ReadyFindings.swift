@@ -67,7 +67,7 @@ enum ReadyFinding: Finding, Equatable {
     }
 }
 
-/// Returns nil if this host has no health checks and there is nothing to report.
+/// Examines this host's readiness; nil if it has no health checks and there is nothing to report.
 func examine(readinessOf status: Status, _ setup: Setup?, _ configuration: Configuration?)
     -> Examination?
 {

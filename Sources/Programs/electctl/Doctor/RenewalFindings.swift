@@ -9,7 +9,7 @@ import Election
 struct LateRenewal: Finding, Equatable {
     let delay: UInt64
     let limit: UInt64
-    /// The shortest round lease with room for twice the delay.
+    /// The lease to recommend: the shortest round value that tolerates twice the delay.
     let lease: Span?
 
     init?(_ timing: TimingReply, stopGuard: Span?) {
@@ -51,7 +51,8 @@ struct LateRenewal: Finding, Equatable {
 }
 
 extension TimingReply {
-    /// Returns nil if this host has not led in the last day, or electd is of an older release.
+    /// Examines how late the lease renewals were. Returns nil if this host has not led in the last
+    /// day, or its electd is too old to report that.
     func examineRenewals(stopGuard: Span?) -> Examination? {
         guard let job, let delay = job.delay else { return nil }
         return Examination(

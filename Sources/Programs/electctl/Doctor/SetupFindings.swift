@@ -25,7 +25,7 @@ enum ConfigurationFinding: Finding, Equatable {
         }
     }
 
-    /// `electctl set` may have changed a value on purpose.
+    /// An ignored line is only a remark, because `electctl set` may have overridden it on purpose.
     var isFault: Bool {
         switch self {
         case .hidden, .ignored: false
@@ -73,7 +73,7 @@ func examine(
         return Examination("configuration", summary: "cannot be used", problems)
     case .success(let file):
         var findings: [ConfigurationFinding] = []
-        // Without Name=, electd keeps the name of its record.
+        // Only an explicit Name= can conflict. Without it, electd keeps the name stored on disk.
         if let status, status.selfName != file.nodeName, file.places[.nodeName] != nil {
             findings.append(.renamed(file: file.nodeName, running: status.selfName))
         }

@@ -11,7 +11,7 @@ import SystemPackage
 enum StateFinding: Finding, Equatable {
     case unreachable(String)
     case forbidden(String)
-    /// An older release replies with an error to a method that it does not have.
+    /// The daemon has replied with an error, usually because it is too old to know the method.
     case unable(String)
     case held(path: String, by: Int32)
     case removed(String)
@@ -97,7 +97,7 @@ struct StateSnapshot {
             case .refused: [.forbidden(message)]
             default: [.unable(message)]
             }
-        // A removed host or a copy must not be told to start electd.
+        // Do not advise starting electd on a host that was removed, or is a clone of another.
         if let end = tombstone.map(StateFinding.removed) ?? copy.map(StateFinding.copied) {
             findings = isSilent ? [end] : findings + [end]
         }
@@ -109,14 +109,14 @@ struct StateSnapshot {
     }
 }
 
-/// The files that a running electd has open and others may have removed.
+/// Checks that the files of a running electd still exist, and still belong to this machine.
 func examine(filesOf setup: Setup) -> Examination {
     let paths = [
         "\(setup.stateDirectory)/record", RuntimeFile.lease.path(in: setup.runtimeDirectory),
     ]
     let gone = paths.filter { FileSystem.lookupError($0) == .noSuchFileOrDirectory }
     var findings = gone.map { StateFinding.gone(path: $0) }
-    // The machine id may have changed since the start.
+    // /etc/machine-id may have changed while electd runs, which would prevent its next start.
     if let directory = try? Directory.open(setup.stateDirectory),
         let objection = MachineBinding.objection(to: directory)
     {
@@ -130,13 +130,14 @@ func examine(filesOf setup: Setup) -> Examination {
 }
 
 extension StateSnapshot {
-    /// Returns how long syncs in the state directory took.
+    /// Fills in this snapshot from the state directory, and returns how long test syncs took there.
     mutating func measure() -> Measured? {
         let directory: Directory
         do throws(SystemError) {
             directory = try Directory.open(path)
         } catch {
-            // Only root and the user of electd may open it.
+            // Denied access is no fault, because only root and electd's user may open the
+            // directory.
             isHidden = error.errno == .permissionDenied
             if isHidden {
                 record = "this user cannot read \(path)"

@@ -212,7 +212,7 @@ extension UnitReport {
         self.init(runtime: String(socket[..<(socket.lastIndex(of: "/") ?? socket.endIndex)]))
     }
 
-    /// The lines of `electctl status`.
+    /// The lines about units that `electctl status` prints.
     func page(_ paint: Paint) -> [String] {
         let running = all(.running).map(\.unit).joined(separator: " ")
         let others = all(
@@ -293,7 +293,7 @@ struct UnitSnapshot {
             guard let unit = HostProbe.value("Id", in: part, "="),
                 let timeout = HostProbe.value("TimeoutStopUSec", in: part, "=")
             else { continue }
-            // `infinity` is not a time span.
+            // A timeout that cannot be parsed is `infinity`, which is also too long.
             if (try? Span(timeSpan: timeout)).map({ $0 > stopGuard }) ?? true {
                 findings.append(.slowToStop(unit: unit, timeout: timeout, stopGuard: stopGuard))
             }
@@ -303,7 +303,7 @@ struct UnitSnapshot {
         return Examination("units", summary: summary, reported + findings)
     }
 
-    /// Returns nil if there is no systemctl(1), or no such target.
+    /// Reads this host's units; nil if there is no systemctl(1) or no leader target.
     static func here(runtime: String, stopGuard: Span) -> UnitSnapshot? {
         guard let members = show("ConsistsOf", of: Instance.current.target(.leader).text),
             let switchState = show("ActiveState", of: Instance.current.unit(.companion))?.first
@@ -318,12 +318,13 @@ struct UnitSnapshot {
             switchState: switchState,
             stopGuard: stopGuard
         )
-        // These belong to no cluster, so only the first one reports them.
+        // Missing instances concern the whole host, so report them only with the first cluster.
         if Instance.current == Instance.local.first { snapshot.missingInstances = Instance.missing }
         if switchState == "active", !units.isEmpty,
             show("ActiveState", of: Instance.current.unit(.guard))?.first != "active"
         {
-            // The daemon names the directory of the report, so a name may look like an option.
+            // The "--" keeps a unit name from acting as an option. The names are untrusted, because
+            // the unprivileged daemon says where the report is.
             let question = ["systemctl", "show", "-p", "Id", "-p", "TimeoutStopUSec", "--"]
             snapshot.unguarded = HostProbe.program(question + units) ?? ""
         }

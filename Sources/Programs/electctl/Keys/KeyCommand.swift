@@ -16,6 +16,7 @@ struct KeyCommand: ParsableCommand {
         subcommands: [Generate.self, Rotate.self]
     )
 
+    /// `electctl key generate` creates a random cluster key, for a setup without `electctl create`.
     struct Generate: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "generate",
@@ -68,6 +69,8 @@ struct KeyCommand: ParsableCommand {
 }
 
 extension KeyCommand {
+    /// `electctl key rotate` replaces the cluster key on this host without interrupting the
+    /// cluster.
     struct Rotate: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "rotate",
@@ -88,7 +91,8 @@ extension KeyCommand {
         func run() throws {
             var electd = try socket.connect()
             let file = try keyFile(of: &electd)
-            // The new key stays here until electd has it, even if this run is interrupted.
+            // Keep the new key in a separate file until electd has accepted it, so that an
+            // interrupted rotation can be resumed.
             let next = KeyFile(file.target + ".next")
             do {
                 let isResumed = FileSystem.exists(next.path)
@@ -96,14 +100,15 @@ extension KeyCommand {
                     let reply = try send(file, to: &electd)
                     if reply.isChange { return printResult(reply) }
                     try demandReplaceable(file)
-                    // A host that joins before all members have the new key needs both.
+                    // Keep the old key in the file too: a host that joins mid-rotation needs both.
                     try ClusterKey.make().write(to: FilePath(next.path), before: key(in: file))
                 }
                 let reply: RotateKeyReply
                 do throws(Failure) {
                     reply = try send(next, to: &electd)
                 } catch {
-                    // Without a reply, electd may have taken the key.
+                    // Keep the file if there was no reply, because electd may have accepted the
+                    // key.
                     if error.status == .unreachable { throw error }
                     if isResumed { throw keeping(next, after: error) }
                     FileSystem.removeFile(next.path)
@@ -147,9 +152,11 @@ extension KeyCommand {
             }
             let named = KeyFile(setup, configuration)
             guard let daemon else { return named }
-            // It may also name the unit or the configuration of another daemon, to get that one's key.
+            // A compromised daemon could also name another daemon's unit or configuration, to
+            // obtain that daemon's key. Unless the file is provably its own, drop root's rights.
             let runtime = configuration?.runtimeDirectory ?? Instance.current.runtimeDirectory
-            // A second daemon may get its directory from an option, so the default proves nothing.
+            // A custom configuration without Runtime= does not identify its daemon, which may get
+            // its directory from --runtime-dir.
             let namesRuntime =
                 [nil, Configuration.defaultPath].contains(source)
                 || configuration?.places[.runtime] != nil
@@ -168,7 +175,8 @@ extension KeyCommand {
             return named
         }
 
-        /// Replaces the file by a copy of itself. Only a rename shows whether it is a mount point.
+        /// Checks that the key file can be replaced, by replacing it with a copy of itself. Only a
+        /// rename reveals whether the file is a mount point.
         private func demandReplaceable(_ file: KeyFile) throws(Failure) {
             var reason = "it is a credential"
             do throws(SystemError) {
@@ -254,7 +262,7 @@ extension ClusterKey {
         return ClusterKey(using: &random)
     }
 
-    /// - Parameter previous: the key that this one replaces.
+    /// Creates a key file with this key, followed by the `previous` key during a rotation.
     func write(to path: FilePath, before previous: ClusterKey? = nil) throws(SystemError) {
         let parent = path.removingLastComponent()
         let directory = try Directory.open(parent.isEmpty ? "." : parent.string)
@@ -265,7 +273,7 @@ extension ClusterKey {
             try file.write(Array(lines.joined().utf8), at: 0)
             try file.sync()
         } catch {
-            // An existing file is never overwritten, so half a key must not stay.
+            // Remove the incomplete file, because a later attempt would refuse to overwrite it.
             try? directory.removeIfPresent(name)
             throw error
         }

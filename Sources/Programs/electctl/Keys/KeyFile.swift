@@ -12,12 +12,12 @@ struct KeyFile {
     let path: String
     /// Whether a container provides the file as a credential, and so decides its mode and owner.
     private(set) var isSecret: Bool
-    /// The copy that systemd has passed to the running electd.
+    /// The path of the credential, the copy of this file that systemd gave the running electd.
     let copy: String?
-    /// The unit that has received that copy.
+    /// The systemd unit that has received the credential.
     private(set) var unit: String?
 
-    /// The credential of this process, which in a container is that of electd too.
+    /// The path of electctl's own key credential. In a container, electd uses the same file.
     private static var ownCredential: String? {
         guard let directory = ProcessEnvironment["CREDENTIALS_DIRECTORY"] else { return nil }
         let path = directory + "/cluster.key"
@@ -55,7 +55,8 @@ struct KeyFile {
         }
     }
 
-    /// Returns nil if only systemd can tell the path, because it is relative or has a specifier.
+    /// Finds the key's path in a unit's `LoadCredential=` lines. Returns nil if there is none, or
+    /// if only systemd can resolve it because it is relative or has a specifier.
     static func credentialSource(inUnitText text: String) -> String? {
         var source: Substring?
         for line in text.split(separator: "\n") {
@@ -82,7 +83,8 @@ struct KeyFile {
 }
 
 extension Configuration {
-    /// The file with the cluster key. A credential of `electd.service` comes before `Key=`.
+    /// The file with the cluster key. A credential of `electd.service` takes precedence over
+    /// `Key=`.
     var keySource: String {
         guard runtimeDirectory == Instance.current.runtimeDirectory, HostProbe.hasSystemd,
             let source = KeyFile.credentialSource(of: Instance.current.unit(.daemon)),

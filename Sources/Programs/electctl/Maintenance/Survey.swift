@@ -6,14 +6,14 @@ import ElectClient
 import ElectTypes
 import JobRules
 
-/// What decides whether a host may be stopped, and whether it is back: the status, and a fresh probe
-/// of all members. The status alone would not do, because it shows a dead host as reachable for two
-/// more leases, and does not say whether the followers can reach each other.
+/// Answers `ok-to-stop` and `wait-ready` from the status and a fresh probe of all members. The
+/// status alone is not enough, because it shows a dead host as reachable for two more leases, and
+/// does not say whether the followers can reach each other.
 struct Survey {
     var status: Status
     var probes: [MeasuredHost]
-    /// Whether this host has leader units or a `Program=` line. Only then would a standby
-    /// without the job stand out, because hosts do not tell each other which programs are waiting.
+    /// Whether this host has leader units or a `Program=` line. Otherwise electd cannot tell
+    /// whether a standby has the job, because hosts do not tell each other about unlisted programs.
     var isJobDeclared = true
 
     /// Whether the cluster keeps its quorum and its job without this member.
@@ -82,7 +82,8 @@ struct Survey {
             return .no("\(name) is not ready: \(status.unreadyReasons.joined(separator: "; "))")
         }
         if let problem = jobProblem(on: leader) { return .no(problem) }
-        // Both may be intended, and `mayStop` relies on no such host.
+        // Being drained or lacking the job is no reason to wait. Either may be intended, and
+        // `mayStop` never counts on such a host to take over.
         let caveat =
             own.drained
             ? " but drained" : status.withoutJob.contains(name) ? " but lacks the job" : ""
@@ -122,7 +123,7 @@ struct Survey {
         voters.count { reaches(member, $0) } >= status.quorum.needed
     }
 
-    /// Nil if the job runs, or if none is meant to run and the leader is ready for one.
+    /// What is wrong with the job; nil if it runs, or if none should run and the leader is ready.
     private func jobProblem(on leader: Member) -> String? {
         guard let job = status.job else { return "this electd is too old to know the job" }
         switch job.kind {

@@ -30,7 +30,7 @@ extension HistoryEntry {
         }
         let word = reason.prefix { $0 != ":" }
         var detail = String(reason.dropFirst(word.count))
-        // A decree has room for only 61 characters, so leave out the clause that did not fit.
+        // The reason was truncated to the 61 characters of a decree, so drop its incomplete clause.
         if detail.hasSuffix("...") {
             let end = detail.dropFirst().lastIndex { ":;(".contains($0) } ?? detail.startIndex
             let words = detail[..<end].split(separator: " ")
@@ -46,7 +46,7 @@ extension HistoryEntry {
         }
     }
 
-    /// Nil unless the whole change is one event of one member, such as `db3 down`.
+    /// The change as a sentence, if it is a single event of one member, such as `db3 down`.
     private var memberEvent: String? {
         let words = change.split(separator: " ", maxSplits: 1)
         guard words.count == 2, cause != "settings" else { return nil }

@@ -74,13 +74,14 @@ private func askForLeader(at path: String) throws(Failure) -> LeaderReply {
     } catch { throw Failure(error) }
 }
 
-/// The two commands that probes run every second. swift-argument-parser finds the options by
+/// A fast path for the two commands that probes run every second. ArgumentParser finds options by
 /// reflection, which would take nine tenths of the time of `electctl leader`. It still parses every
 /// command line except exactly these forms:
 ///
 ///     leader [--socket PATH]
 ///     is-leader [--quiet | -q] [--socket PATH]
 struct FastQuery: Equatable {
+    /// Which of the two commands to run.
     enum Verb: Equatable {
         case leader
         case isLeader(quiet: Bool)

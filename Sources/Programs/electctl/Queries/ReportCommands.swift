@@ -34,7 +34,8 @@ struct WatchCommand: ParsableCommand {
             var watch = try Watch(socket: socket.path)
             var lines = 0
             while lines < count ?? .max {
-                // Check every second, because there may be no event for days.
+                // Check every second whether the reader has exited, because there may be nothing to
+                // write for days.
                 endIfOutputIsClosed()
                 guard let notice = try watch.next(timeout: .seconds(1)) else { continue }
                 if json { standardOutput(notice.json) } else { standardOutput(notice.line) }

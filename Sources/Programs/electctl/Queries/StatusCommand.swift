@@ -20,7 +20,7 @@ struct StatusCommand: ParsableCommand {
     @Flag(help: "Print the status as JSON, the same as in status.json.") var json = false
 
     func run() throws {
-        // This comes first, so that the status is fresh when it is printed.
+        // Fetch the history first, so that the status is fresh when it is printed.
         let newest = json ? nil : newestDecree()
         let status: Status
         do throws(ClientError) {
@@ -40,7 +40,7 @@ struct StatusCommand: ParsableCommand {
         if status.answer.role(at: now) == .unsure { throw Failure(.unknown) }
     }
 
-    /// The page is useful without the history, so a failure is not reported.
+    /// The newest history entry. Errors are ignored, because the status is useful without it.
     private func newestDecree() -> HistoryEntry? {
         guard var electd = try? Electd(socket: socket.path) else { return nil }
         electd.timeout = .seconds(1)
@@ -56,7 +56,7 @@ extension Status {
         newest: HistoryEntry? = nil
     ) -> [String] {
         let diagnosis = Diagnosis(of: self, at: Instant(now))
-        // The first line has no label, because scripts take the label `Job` for a fault.
+        // The headline has no label, because scripts treat a line starting with `Job` as a fault.
         let headline = job == nil ? [] : [paint.headline(of: diagnosis)]
         let head = [
             "Cluster  \(cluster)",
@@ -80,11 +80,13 @@ extension Status {
         return "\(leader); \(quorum.reachable) of \(quorum.voters) voters reachable\(work)"
     }
 
-    /// The daemon's own text serves if the history is not at the same decree as the status.
+    /// Describes the last change from the history. If the history and the status are at different
+    /// decrees, the status text is used instead.
     private func lastChange(_ newest: HistoryEntry?) -> String {
         if answer.role == .unsure { return job == nil ? text : "this host knows no leader" }
         guard let newest, newest.decree == answer.decree else { return text }
-        // `since` also starts again after a restart, or after a time without a quorum.
+        // Add the time of the change if it precedes `since`, which is also reset by a restart or a
+        // loss of the quorum.
         return (newest.message + (newest.time < since ? " (at \(newest.time))" : "")).printable
     }
 
@@ -114,7 +116,8 @@ extension Status {
         return "\(unsure): the lease has expired, and electd has reported nothing since"
     }
 
-    /// A pause can be the reason why there is no leader, and another operator may have started it.
+    /// The line about a pause of failover. The reader may not know of the pause, although it can be
+    /// the reason why there is no leader.
     private func pause(at now: UInt64, _ paint: Paint) -> [String] {
         guard pausedUntil > now else { return [] }
         let left = brief(pausedUntil, minus: now)
@@ -133,7 +136,7 @@ extension Status {
         unreadyReasons.map { "Ready    \(paint.bad("no")): \($0)" }
     }
 
-    /// What the first line leaves out.
+    /// The lines for the problems and warnings that the headline does not mention.
     private func advice(_ diagnosis: Diagnosis) -> [String] {
         diagnosis.problems.compactMap { problem -> String? in
             if problem == diagnosis.mainProblem {
@@ -202,7 +205,7 @@ private func brief(_ later: UInt64, minus earlier: UInt64) -> String {
     (Instant(later) - Instant(earlier)).roundedText
 }
 
-/// Scripts read the table, so its times have no fractions.
+/// Formats an age for the member table, without fractions because scripts parse the table.
 private func ageInTable(_ later: UInt64, minus earlier: UInt64) -> String {
     let age = max(.zero, Instant(later) - Instant(earlier))
     return age < .seconds(1)

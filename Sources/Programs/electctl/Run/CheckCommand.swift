@@ -23,7 +23,7 @@ struct CheckCommand: ParsableCommand {
     var once = false
     @OptionGroup var file: ConfigurationOption
 
-    /// A variable that marks the run which `runWithDropIns` has started.
+    /// The environment variable that tells electctl that `runWithDropIns` has started it.
     private static let mark = "ELECTCTL_IN_SERVICE"
 
     func run() throws {
@@ -61,13 +61,14 @@ struct CheckCommand: ParsableCommand {
             "DropInPaths",
             Instance.current.unit(.checker)
         )
-        // The drop-ins of all services apply to a transient one anyway.
+        // Skip the drop-ins for all services, which systemd applies to a transient service anyway.
         let paths = (shown ?? "").split(whereSeparator: \.isWhitespace).map(String.init)
             .filter { $0.contains("/electd-") }
         if paths.isEmpty { return nil }
         let settings = paths.flatMap { Self.settings(in: HostProbe.file($0) ?? "") }
         let path = file.config ?? Configuration.defaultPath
-        // The service starts in the root directory. A link must stay, because it names the drop-ins.
+        // Make the path absolute, because the service starts in /. Do not resolve a symbolic link
+        // to the file, since its drop-in directory is found by the link's name.
         let absolute = path.hasPrefix("/") ? path : "\(SymbolicLink.resolve("."))/\(path)"
         let words =
             ["systemd-run", "--quiet", "--pipe", "--collect"]
@@ -79,7 +80,8 @@ struct CheckCommand: ParsableCommand {
         return nil
     }
 
-    /// The lines of `[Service]` that shape its processes, and not its life cycle.
+    /// The `[Service]` settings of a drop-in that affect the environment of its processes, without
+    /// those that control how the service starts and stops.
     private static func settings(in dropIn: String) -> [String] {
         let lifeCycle = [
             "Exec", "Type", "Notify", "Restart", "Remain", "Watchdog", "Timeout", "Standard",
@@ -96,7 +98,8 @@ struct CheckCommand: ParsableCommand {
         }
     }
 
-    /// A check often fails only in the service, which lacks the PATH or the proxy of a terminal.
+    /// Replaces this process's environment with systemd's default for services, because a check
+    /// often fails only there, without the PATH or proxy of a terminal.
     ///
     /// The environment of the running service must not be copied: a check can name itself as the
     /// main process, and root would then run programs from its PATH.

@@ -3,10 +3,11 @@
 import Glibc
 import Linux
 
-/// Tells a signal to the whole process group (`kill %1`) from a signal to electctl alone.
+/// Distinguishes a signal to the whole process group (`kill %1`) from a signal to electctl alone,
+/// so that the command does not get it twice.
 ///
-/// The kernel does not say which it was. So another member of the group sleeps with its signals
-/// blocked: a signal that is pending there went to the group.
+/// The kernel does not report the difference, so a helper process in the group sleeps with its
+/// signals blocked. A signal that is pending in the helper was sent to the group.
 struct GroupSignals {
     private var sleeper = Self.startSleeper()
     /// The pending signals as a bit mask, in which bit 0 is signal 1.
@@ -35,7 +36,7 @@ struct GroupSignals {
         return try? launch.start()
     }
 
-    /// The sleeper may have been reaped unnoticed, and its number may then be another program's.
+    /// Kills the helper, but only if it is still our child, because its PID may have been reused.
     mutating func close() {
         guard let process = sleeper.take(), Children.isRunning(process) else { return }
         Signals.send(SIGKILL, to: process)

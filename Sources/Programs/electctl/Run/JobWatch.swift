@@ -42,7 +42,7 @@ struct JobRecord: ~Copyable {
         nonmutating set { memory.store32(newValue.map { UInt32($0) + 1 } ?? 0, at: 4, .release) }
     }
 
-    /// Why everything below the guard got SIGTERM; nil until then.
+    /// Why the command and its descendants were sent SIGTERM; nil until then.
     var cause: Tenure.EndReason? {
         get { Tenure.EndReason(rawValue: memory.load32(at: 8, .acquire)) }
         nonmutating set { memory.store32(newValue?.rawValue ?? 0, at: 8, .release) }
@@ -87,7 +87,8 @@ struct JobWatch: ~Copyable {
     /// such as a filter that still writes the log.
     private static let linger = Span.seconds(1)
 
-    /// Signals that stop a process are missing: they stop electctl itself, as a shell expects.
+    /// The signals that are forwarded to the command. Job control signals such as SIGTSTP are not
+    /// among them, because the shell expects them to stop electctl itself.
     private static let passed =
         [
             SIGHUP, SIGINT, SIGQUIT, SIGUSR1, SIGUSR2, SIGPIPE, SIGALRM, SIGTERM, SIGCONT, SIGURG,
@@ -116,7 +117,8 @@ struct JobWatch: ~Copyable {
         self.timer = timer
     }
 
-    /// Throws `lost` if the command was ended because of the lease.
+    /// Runs the command and returns its exit status. Throws `lost` if the command was ended because
+    /// the leadership ended.
     mutating func run() throws(Failure) -> Int32 {
         do throws(SystemError) {
             try Children.adoptOrphans()
@@ -186,7 +188,7 @@ struct JobWatch: ~Copyable {
         while true {
             let hasStarted = record.process != 0 || record.status != nil
             if hasStarted { try passSignals() }
-            // This wakes the guard, which limits the time that the command takes to react.
+            // Wake the guard, so that it starts the command's grace period for exiting.
             if record.exitSignal != 0 { Signals.send(SIGCHLD, to: guardPID) }
             // In a container electctl may be process 1, which has other children as well.
             while let change = try Children.next() {
@@ -223,13 +225,15 @@ struct JobWatch: ~Copyable {
     private mutating func endInTime(for electctl: Int32?) throws(SystemError) {
         var lingerUntil = Instant.never
         while true {
-            // In the other order, the SIGCHLD of a process that ends in between would be lost.
+            // Drain the signals before reaping, or the SIGCHLD of a process that ends in between
+            // would be lost.
             while try nextSignal() != nil {}
             guard try reap(electctl) else { return }
             pollLease()
             let now = Instant.now()
             if let status = record.status {
-                // A signal that has ended a wrapper was meant for its children too.
+                // If a signal has killed the command, end its children at once. The command may be
+                // a wrapper, and the signal was then meant for them too.
                 lingerUntil = min(lingerUntil, status > 128 ? now : now + Self.linger)
             }
             if record.exitSignal != 0 {
@@ -245,7 +249,8 @@ struct JobWatch: ~Copyable {
                     try wait(until: killAt)
                 } else {
                     if try !signalAll(SIGKILL) { Children.killHidden() }
-                    // A killed process can take long to end, for example if its disk hangs.
+                    // Remove the virtual IPs now, because a killed process can take long to end,
+                    // for example if its disk hangs.
                     try? addresses.removeLeftovers()
                     try wait(until: now + killDelay)
                     killDelay = Backoff.repeatedKill.delay(after: killDelay)
@@ -278,7 +283,8 @@ struct JobWatch: ~Copyable {
                     record.process = 0
                     record.status = status
                 } else if hasTerminal, let electctl {
-                    // The shell gets the terminal back when electctl stops too.
+                    // The command was suspended. Suspend electctl too, so that the shell gets the
+                    // terminal back.
                     Signals.send(SIGSTOP, to: electctl)
                 }
             }
@@ -327,9 +333,9 @@ struct JobWatch: ~Copyable {
         } catch {
             hold = nil
         }
-        // This also opens a page that was created again.
+        // Called for its side effect: it reopens the lease page if the file has been replaced.
         _ = page.leads()
-        // If electd was stopped while it wrote, the previous reading stays valid.
+        // The read fails if electd is frozen in mid-write. The previous lease then still applies.
         if let fields = page.readForRunningJob() { tenure.see(fields, at: now) }
     }
 
@@ -337,7 +343,7 @@ struct JobWatch: ~Copyable {
         throws(SystemError)
     {
         let instant = min(instant, readiness?.due ?? .never)
-        // Without a connection only the page shows that a lease was given up.
+        // Without a connection to the daemon, poll the lease page to notice a withdrawn lease.
         let daemon = hold?.descriptor
         let isBlind = daemon == nil
         try timer.arm(at: isBlind ? min(instant, .now() + .milliseconds(20)) : instant)

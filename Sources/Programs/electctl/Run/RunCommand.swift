@@ -57,7 +57,7 @@ struct RunCommand: ParsableCommand {
     func run() throws {
         // A process inherits blocked signals from its parent.
         Signals.unblockAll()
-        // It also inherits ignored ones. Without SIGCHLD, no exit status could be read.
+        // Ignored signals are inherited too, and an ignored SIGCHLD would discard exit statuses.
         Signals.restoreDefault(SIGCHLD)
         ignoreReloads()
         guard Children.canBeFound else {
@@ -69,15 +69,17 @@ struct RunCommand: ParsableCommand {
         Glibc.exit(try runAsLeader())
     }
 
-    /// A signal that reloads the job is sent on all hosts, and must not end a standby.
+    /// Ignores the usual reload signals. Operators send them to the job on all hosts, and they must
+    /// not kill an electctl that is waiting on a standby.
     private func ignoreReloads() {
         for number in [SIGUSR1, SIGUSR2] + (Children.haveTerminal ? [] : [SIGHUP]) {
             Signals.ignoreUntilExec(number)
         }
     }
 
-    /// For `--no-wait`. A follower fails silently, so that cron sends no mail. Every other failure
-    /// has a message, because the command may then run on no host.
+    /// Throws unless this host leads, for `--no-wait`. A follower fails silently, so that cron
+    /// sends no mail. Every other failure has a message, because the command may then run on no
+    /// host.
     private func demandLeadership() throws(Failure) {
         do { try printRole(askingAt: socket.path, quiet: true) } catch {
             guard error.status == .unknown, error.message.isEmpty else { throw error }
@@ -87,9 +89,9 @@ struct RunCommand: ParsableCommand {
 
     private func runAsLeader() throws(Failure) -> Int32 {
         let readiness = ReadyReporter(socket: socket.path)
-        // A standby reads its code from the disk now, and not at a failover.
+        // Lock memory while still waiting, so that reading the code does not delay a failover.
         if !noWait { lockMemory() }
-        // A command that does not wait must not attract leadership.
+        // With --no-wait, report no readiness: a one-off command must not attract the leadership.
         readiness.state(noWait ? [] : [SetReady(name: program, isReady: true)])
         guard forever else { return try runOnce(readiness) }
         readiness.warnIfUnlisted = { standardError("electctl: \($0)") }
@@ -111,7 +113,8 @@ struct RunCommand: ParsableCommand {
             } else {
                 try waitForLeadership(readiness)
             }
-            // A lease that was too short to continue the command is still valid for a moment.
+            // Do not restart the command on the remainder of the lease that has just forced it to
+            // stop. Wait for a renewal.
             if forever, try openPage().isRenewalLate(grace.map { .grace($0) } ?? .standard) {
                 sleep(for: .milliseconds(100))
                 continue
@@ -120,7 +123,7 @@ struct RunCommand: ParsableCommand {
             var epoch: UInt64?
             do {
                 hold = try Hold(socket: socket.path, loss: .atExpiry, isOneOff: noWait)
-                // electd does not reply during a hand-over.
+                // Limit the wait, because electd grants no hold during a hand-over.
                 if case .held(let reply)? = try hold?.next(timeout: .seconds(1)) {
                     epoch = reply.epoch
                 }

@@ -22,7 +22,8 @@ struct Sandbox: ~Copyable {
     private let signals: SignalSource
 
     private static let startTimeout = Span.seconds(30)
-    /// With these, a daemon would take the key of the caller's service, or report in its name.
+    /// Variables to hide from the daemons. If the caller is a systemd service, they would otherwise
+    /// use its cluster key, or send notifications in its name.
     private static let serviceVariables = ["CREDENTIALS_DIRECTORY", "NOTIFY_SOCKET"]
 
     init() throws(SystemError) {
@@ -34,7 +35,7 @@ struct Sandbox: ~Copyable {
         self.signals = signals
     }
 
-    /// Returns when all hosts follow the first one.
+    /// Starts the daemons, and waits until all of them see the first host as the leader.
     mutating func start(hostCount: Int, programs: [String]) throws {
         hosts = try Self.freeAddresses(count: hostCount).enumerated().map { index, address in
             let name = "db\(index + 1)"
@@ -96,7 +97,8 @@ struct Sandbox: ~Copyable {
         _ = reap()
     }
 
-    /// Uses SIGKILL, because no state is worth a hand-over, and a test may have frozen a daemon.
+    /// Kills the daemons and deletes their files. It uses SIGKILL, because no clean shutdown is
+    /// needed, and a test may have frozen a daemon.
     func remove() {
         for host in hosts where host.isRunning {
             Signals.send(SIGKILL, to: host.process)
@@ -117,8 +119,8 @@ struct Sandbox: ~Copyable {
         for (name, value) in hidden { ProcessEnvironment[name] = value }
     }
 
-    /// If another host has won the first election, this asks it to hand over, so that a program
-    /// that only knows $ELECTD_SOCKET gets to work.
+    /// Whether `host` sees the first host as the leader and all voters as reachable. If another
+    /// host leads, this requests a transfer, because $ELECTD_SOCKET points to the first host.
     private func followsFirstHost(_ host: SandboxHost) -> Bool {
         guard let status = host.status, let leader = status.answer.leader else { return false }
         if leader == hosts[0].name {

@@ -4,13 +4,13 @@ import Config
 import ElectTypes
 import Linux
 
-/// Finds a host that still sends to this one. Members call a silent member twice a second, so a
-/// reinstalled host can hear that its cluster lives.
+/// Detects whether a cluster still sends packets to this host. Members contact an unreachable
+/// member twice a second, so a reinstalled host can find out that its cluster still exists.
 enum Callers {
     private static let time = Span.milliseconds(1500)
 
-    /// Returns the first sender of a datagram of electd; nil if there is none, or if the addresses
-    /// cannot be used. It replies to nothing.
+    /// Listens briefly without replying, and returns the sender of the first electd datagram.
+    /// Returns nil if none arrives, or if the addresses cannot be bound.
     static func listen(at endpoints: [Endpoint]) -> SocketAddress? {
         let ports = endpoints.compactMap(Port.open)
         let end = Instant.now() + time
@@ -23,7 +23,7 @@ enum Callers {
         return nil
     }
 
-    /// A class, because an array cannot hold a socket.
+    /// A listening socket, wrapped in a class because an array cannot hold a noncopyable value.
     private final class Port {
         private var socket: UDPSocket
 
@@ -41,7 +41,8 @@ enum Callers {
             var head = [UInt8](repeating: 0, count: 2)
             for _ in 0..<1000 {
                 guard let arrival = try? socket.receive(into: &head) else { break }
-                // Version and kind, as in docs/wire-format.adoc. The rest needs the cluster key.
+                // Recognise electd by the version and kind bytes (docs/wire-format.adoc), because
+                // the rest cannot be checked without the cluster key.
                 if arrival.isTruncated, head[0] == 1, (1...5).contains(head[1]) {
                     return arrival.source
                 }

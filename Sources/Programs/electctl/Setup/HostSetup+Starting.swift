@@ -24,7 +24,7 @@ extension HostSetup {
             if state?.member == nil {
                 try service.systemctl("try-restart", Instance.current.unit(.companion))
             }
-            // A daemon that has not found its cluster may still have the key of an earlier attempt.
+            // Restart a daemon that is no member yet: it may have the key of an earlier attempt.
             try service.systemctl(state?.member == nil ? "restart" : "start")
         } else if configuration.status() == nil {
             let command = "electd" + (options.file.config.map { " --config \($0)" } ?? "")
@@ -109,7 +109,7 @@ extension Status {
         return ["\(selfName) waits for a vote, because max-voters is \(limit)"] + repairs
     }
 
-    /// The role of this host, and how many hosts may fail, whichever they are.
+    /// The final message of the setup: this host's role, and how many hosts may fail.
     var outcome: String {
         let role = members.first { $0.name == selfName }?.role ?? .observer
         let place =

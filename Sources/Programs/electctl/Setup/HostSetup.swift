@@ -9,10 +9,10 @@ import Linux
 import StateStore
 import SystemPackage
 
-/// The files of a host, as `create` and `join` find and complete them.
+/// Plans and writes the configuration and key for `electctl create` and `electctl join`.
 ///
-/// These commands only add what is missing, each file in one step, and refuse to contradict what is
-/// there. So a run can be interrupted anywhere, and repeated.
+/// These commands only add what is missing, write each file atomically, and refuse to contradict
+/// existing files. They can therefore be interrupted at any point, and repeated.
 struct HostSetup: ~Copyable {
     let options: SetupOptions
     let files: SetupFiles
@@ -24,7 +24,7 @@ struct HostSetup: ~Copyable {
     /// Whether files that contradict this command only set `isOutdated`, instead of causing an
     /// error.
     private let mayStartOver: Bool
-    /// Locked, so that two runs at once do not write two keys.
+    /// A lock that keeps two concurrent setup commands from writing different keys.
     private let lock: Directory?
 
     /// The configuration before the additions.
@@ -34,7 +34,7 @@ struct HostSetup: ~Copyable {
 
     private var hasFile: Bool { (try? FileIdentity(files.mainFile)) != nil }
 
-    /// False in a container whose whole configuration is in the environment.
+    /// Whether settings are written to files; false in a container configured by variables alone.
     var usesFiles: Bool { hasFile || options.file.config != nil || Configuration.variables.isEmpty }
 
     /// - Parameter correcting: whether a host that never was a member may get another name, key or
@@ -54,8 +54,8 @@ struct HostSetup: ~Copyable {
         lock = directory
     }
 
-    /// Any user could lock the directory of the key, so the lock is a private directory in it.
-    /// Returns nil if that cannot be created, as beside a read-only key.
+    /// Takes the setup lock on a private subdirectory, because any user could lock the key's
+    /// directory itself. Returns nil if that cannot be created, as beside a read-only key.
     private static func acquireLock(beside key: String) throws(Failure) -> Directory? {
         let path: String
         do { path = try SetupFiles.directory(of: key).path + "/.lock" } catch {
@@ -81,16 +81,18 @@ struct HostSetup: ~Copyable {
         try applyOptions()
     }
 
-    /// Refuses with this message, unless the host may start over.
+    /// Handles existing files that contradict the command. It throws `message`, or only marks the
+    /// files as outdated if the host may start over.
     mutating func contradict(_ message: String) throws(Failure) {
         guard mayStartOver else { throw Failure(.refused, message) }
         isOutdated = true
     }
 
-    /// Whether the key of this host is too old or foreign for these keys, the newest first.
+    /// Whether this host's key file does not match a token's keys, which are given newest first.
     func lacks(_ new: [ClusterKey]) -> Bool {
         guard let keys else { return false }
-        // A member keeps its earlier keys in the state directory, and learns of a rotation.
+        // A new host needs the newest key. For a member any of the keys is enough, because it keeps
+        // earlier keys in its state directory and learns of a rotation.
         let enough = state?.isNewcomer ?? true ? Array(new.prefix(1)) : new
         return !keys.contains { enough.contains($0) }
     }
@@ -173,8 +175,8 @@ struct HostSetup: ~Copyable {
         )
     }
 
-    /// Lets a failing job leave a new host. The default stays off, because an upgrade must not begin
-    /// to move databases.
+    /// Adds `MoveAfter=` on a new host, so that a failing job causes a failover. The built-in
+    /// default stays off, because an upgrade must not begin to move databases.
     mutating func wantToMove() {
         guard keys == nil, usesFiles, configuration.places[.moveAfter] == nil else { return }
         additions.append((.moveAfter, "30s"))
@@ -183,7 +185,8 @@ struct HostSetup: ~Copyable {
         )
     }
 
-    /// Adds a setting unless the configuration has it. Another value there is refused.
+    /// Plans to add a setting if the configuration lacks it. If the configuration already `has` a
+    /// different value, the command is refused.
     mutating func want(_ key: ConfigurationKey, _ value: String, has: String) throws(Failure) {
         guard let place = configuration.places[key] else { return additions.append((key, value)) }
         if has == value { return }
@@ -274,7 +277,7 @@ extension Configuration {
 }
 
 extension [Endpoint] {
-    /// As in electd.conf.
+    /// The addresses separated by spaces, as in electd.conf.
     var text: String { map(\.description).joined(separator: " ") }
 }
 

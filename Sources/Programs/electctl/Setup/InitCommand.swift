@@ -49,7 +49,7 @@ struct InitCommand: ParsableCommand {
             )
         }
         let path = configuration.stateDirectory
-        // Before the key: a host that is refused must not create another key.
+        // Prepare the state first, so that no new key is created if the command is refused.
         let founding = try prepare(configuration)
         if founding.isNew, host.stateDir == nil { try Service(reading: host.file)?.claim(path) }
         let key = configuration.clusterKeyPath

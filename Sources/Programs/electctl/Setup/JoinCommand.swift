@@ -31,7 +31,8 @@ struct JoinCommand: ParsableCommand {
     @Flag(help: "Do not ask before a former member gives up its identity.") var yes = false
     @OptionGroup var options: SetupOptions
 
-    /// Call this before the arguments are parsed, because the parser repeats them in its errors.
+    /// Refuses a token on the command line, where other users can read it. Call this before
+    /// parsing, because the parser would print the token in its error message.
     static func refuseToken(among words: ArraySlice<String>) throws(Failure) {
         guard words.first == "join", words.contains(where: { $0.contains(Token.prefix) }) else {
             return
@@ -106,7 +107,8 @@ struct JoinCommand: ParsableCommand {
         let new = token.addresses.filter { !known.contains(where: $0.isSame) }
         if !new.isEmpty { host.additions.append((.join, new.text)) }
         if let role { try host.want(.role, "\(role)", has: host.configuration.role.rawValue) }
-        // If no single address fits, the members record where the datagrams come from.
+        // Set Address= if exactly one local address shares a subnet with a member. Otherwise the
+        // members use the source address of this host's datagrams.
         let peers = token.addresses.compactMap { SocketAddress(numericHost: $0.host, port: 0) }
         let near = host.localAddresses { peers.contains(where: $0.isInNetwork) }
         if host.statedAddresses == nil, near.count == 1, host.usesFiles {
@@ -116,7 +118,7 @@ struct JoinCommand: ParsableCommand {
     }
 
     private func check(_ host: inout HostSetup, against token: Token) throws(Failure) {
-        // R20, who may found: electd would found a cluster with the key of the token.
+        // After `electctl init`, electd would create a second cluster with the token's key (R20).
         if host.state?.founders != nil {
             throw Failure(
                 .refused,
@@ -144,11 +146,11 @@ struct JoinCommand: ParsableCommand {
         }
     }
 
-    /// Sets the identity of a former member aside, so that the host joins as a new one. The
-    /// configuration stays. Returns the name of that member if the configuration has another.
+    /// Sets the identity of a former member aside, so that the host joins as a new one with the
+    /// same configuration. Returns the former member's name if it differs from the configured name.
     ///
-    /// A token from before the recovery of this host's cluster loses its id, and so changes nothing:
-    /// a playbook may have stored it.
+    /// If the token predates a recovery of this host's cluster, its cluster ID is cleared. An old
+    /// token stored in a playbook therefore cannot take the host out of the recovered cluster.
     private func giveUpIdentity(for token: inout Token) throws(Failure) -> String? {
         let files = try SetupFiles(path: options.file.path(), cluster: token.cluster)
         let configuration = files.configuration
@@ -194,7 +196,8 @@ struct JoinCommand: ParsableCommand {
         return state?.name == configuration.nodeName ? nil : state?.name
     }
 
-    /// Returns nil unless this host was removed, or a recovery has parted it from the token's cluster.
+    /// Why this host needs a new identity to join: it was removed, or a recovery has separated it
+    /// from the token's cluster. Returns nil if neither applies.
     private func reasonToFollow(_ token: Token, _ files: SetupFiles, _ state: HostState?)
         throws(Failure) -> String?
     {
@@ -220,15 +223,15 @@ struct JoinCommand: ParsableCommand {
         }
     }
 
-    /// The shell would run the text that was pasted after the token. A long paste arrives in
-    /// pieces, so this waits for a pause.
+    /// Discards text that was pasted after the token, which the shell would otherwise run. A long
+    /// paste arrives in pieces, so this continues until the input pauses.
     private static func discardInput(of source: FileDescriptor) {
         while source.discardTerminalInput(), source.isReadable(within: .milliseconds(300)) {}
-        // A line without its end does not wake poll(2).
+        // Discard once more, because poll(2) does not report a last line without a newline.
         source.discardTerminalInput()
     }
 
-    /// Stops reading at the end of the token, so that a person need not end the input.
+    /// Reads the token and stops at its end, so that the user need not press Ctrl-D.
     private func readToken(from source: FileDescriptor) throws -> Token {
         var fault = Token.Fault.missing
         do throws(SystemError) {

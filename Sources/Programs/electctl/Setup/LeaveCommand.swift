@@ -32,9 +32,9 @@ struct LeaveCommand: ParsableCommand {
         let isOut = files.tombstone != nil || files.copyObjection != nil
         let state = isOut ? nil : try files.configuration.hostState()
         var isRemoved = state?.isRemoved ?? false
-        // The survivor of a recovery may have kept this host.
+        // Whether the cluster may still list this host, as it can after `recover --keep`.
         var isCounted = files.tombstone?.survivor != nil && files.copyObjection == nil
-        // The others still count on an identity that is lost.
+        // A host that has lost its state is also still listed, under its old identity.
         if !isOut, !isRemoved, state?.member == nil, files.hasLostRecord(beside: state) {
             isCounted = true
         }
@@ -60,7 +60,7 @@ struct LeaveCommand: ParsableCommand {
         if isRemoved { try waitForExit(files) }
         try files.stop(service)
         try service?.systemctl("disable")
-        // Only the default cluster has these services without being set up.
+        // Stop the helpers of a named instance. Those of the default instance run on every host.
         for helper in [Instance.Service.companion, .guard] where Instance.current != .default {
             try service?.systemctl("stop", Instance.current.unit(helper))
         }
@@ -76,7 +76,8 @@ struct LeaveCommand: ParsableCommand {
         )
     }
 
-    /// Returns false if the cluster could not be asked, which needs `--force`.
+    /// Asks the cluster to remove this host. Returns false if that was impossible, but `--force`
+    /// allows the host to leave anyway.
     private func remove(_ state: HostState, in configuration: Configuration) throws(Failure) -> Bool
     {
         let socket = configuration.socket
@@ -101,7 +102,8 @@ struct LeaveCommand: ParsableCommand {
                 return true
             }
             let failure = Failure(changing: error)
-            // After a refusal, the others would lose their majority or the job if this host left.
+            // Never override the cluster's refusal, even with --force: the others would lose their
+            // quorum or the job if this host left.
             guard [.unknown, .unreachable].contains(error.exitCode) else { throw failure }
             if force { return false }
             throw Failure(
@@ -111,8 +113,8 @@ struct LeaveCommand: ParsableCommand {
         }
     }
 
-    /// electd exits by itself when a majority of the remaining voters holds the decree (R22,
-    /// leaving).
+    /// Waits for electd to exit, which it does once a majority of the remaining voters has stored
+    /// its removal (R22, leaving).
     private func waitForExit(_ files: SetupFiles) throws(Failure) {
         let began = Instant.now()
         let limit = timeoutOption.timeout ?? .seconds(30)

@@ -45,7 +45,7 @@ struct RecoverCommand: ParsableCommand {
     @OptionGroup var host: HostOptions
 
     func run() throws {
-        // Not in validate(), which also runs for `recover inspect`.
+        // This check cannot be in validate(), which also runs for `recover inspect`.
         if (keep == nil) != follow {
             throw Failure(
                 .usage,
@@ -103,7 +103,7 @@ struct RecoverCommand: ParsableCommand {
                     + "before you start electd"
             )
         }
-        // An unreadable state, or a removed member, has no vote to give up.
+        // Do not ask if the state is unreadable or the member was removed, since no vote is lost.
         if !yes, let record = try? inspect(path), let risk = record.riskOfFollowing {
             try ask(risk, "recover --follow")
         }
@@ -119,6 +119,7 @@ struct RecoverCommand: ParsableCommand {
         )
     }
 
+    /// `electctl recover inspect` compares state directories, to choose the host to recover on.
     struct Inspect: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "inspect",
@@ -184,7 +185,7 @@ func survivors(_ records: [(path: String, record: Record)]) -> [String] {
 }
 
 extension Record {
-    /// A recovery cannot use a decree that was only accepted.
+    /// The number of the newest decided decree. A recovery cannot use one that was only accepted.
     fileprivate var newest: UInt64 { decided?.slot ?? 0 }
 
     fileprivate func riskOfRecovering(keeping names: [String]) -> String {
@@ -196,7 +197,7 @@ extension Record {
             """
     }
 
-    /// The cases that R25 (recovery) cannot prevent.
+    /// The warning about the cases in which R25 (recovery) cannot prevent split brain.
     fileprivate var limitsOfRecovery: String {
         let twice = "there are two clusters, and the job runs twice"
         guard decided?.state.voters.contains(node) ?? false else {
@@ -210,7 +211,7 @@ extension Record {
             """
     }
 
-    /// Returns nil if this identity belongs to no cluster.
+    /// The warning to confirm before `--follow`; nil if this identity belongs to no cluster.
     fileprivate var riskOfFollowing: String? {
         let advice = "Do not do this on a host that a running cluster still needs."
         if let decided {

@@ -7,7 +7,7 @@ import Glibc
 import Linux
 import StateStore
 
-/// `electd.service`, as the commands that set a host up start and stop it.
+/// Lets the setup commands start and stop `electd.service`.
 struct Service {
     /// Returns nil unless systemd runs here, and the service reads this configuration.
     init?(reading file: ConfigurationOption) {
@@ -29,7 +29,8 @@ struct Service {
             launch.signalAtParentEnd = SIGTERM
             child = try launch.start()
         } catch { throw Failure(error) }
-        // If SIGCHLD is ignored there is no result, and the next step shows a failure.
+        // If SIGCHLD is ignored, there is no exit status. Assume success, because the next step of
+        // the setup would reveal a failure.
         let result = Children.wait(for: child) ?? 0
         if result == 0 { return }
         throw Failure(

@@ -38,7 +38,7 @@ struct SetupOptions: ParsableArguments {
     var timeout: Span?
     @OptionGroup var file: ConfigurationOption
 
-    /// The values of `--address`. One without a port gets that of `--port`.
+    /// The values of `--address`, with `--port` applied to any address that has no port.
     var address: [Endpoint]? {
         guard let text = addressText else { return nil }
         return (try? OperatorValue.reachable(text))?.map {
@@ -84,7 +84,7 @@ struct CreateCommand: ParsableCommand {
         try host.plan(for: cluster)
         if host.state?.cluster == nil { try prepare(&host) }
         host.wantToMove()
-        // The key comes last, so a key without state is never left by an interrupted run.
+        // Write the key last, so that an interrupted command never leaves a key without state.
         try host.write(keys: [.make()])
         let outcome = try host.startAndWait()
         standardError("run 'electctl join' on each other host, and paste this secret token:")
@@ -95,7 +95,7 @@ struct CreateCommand: ParsableCommand {
     private func prepare(_ host: inout HostSetup) throws {
         let configuration = host.configuration
         let founders = host.state?.founders
-        // R20, who may found: a member that has lost its state must not found a second cluster.
+        // A member that has lost its state but kept its key must not create a second cluster (R20).
         guard host.keys == nil || founders != nil else {
             throw Failure(
                 .refused,
@@ -110,7 +110,7 @@ struct CreateCommand: ParsableCommand {
                 (.lease, Self.recommendedLease), (.heartbeat, Self.recommendedHeartbeat),
             ]
         }
-        // Hosts that join later then cannot outvote the first three.
+        // With at most five voters, hosts that join later cannot outvote the first three.
         if configuration.places[.maxVoters] == nil { host.additions.append((.maxVoters, "5")) }
         if let founders, founders.names == [host.name], options.address == nil, options.port == nil
         {

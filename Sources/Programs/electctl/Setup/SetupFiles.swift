@@ -16,13 +16,14 @@ struct SetupFiles {
     /// The first line of a configuration file that `create` or `join` has written.
     static let header = "# See electd.conf(5)."
 
-    /// How the lines begin that these commands write. A person has added all others.
+    /// The prefixes of the lines that `create` and `join` write. Other lines are the operator's.
     private static let ownLines = [
         "Name=", "Join=", "Address=", "Listen=0.0.0.0:", "Role=", "Label=\(ForgetAfter.label)=",
         "Lease=", "Heartbeat=", "MaxVoters=", "MoveAfter=30s",
     ]
 
-    /// The tombstone comes after the identity, which must not run without it.
+    /// The state files, in the order in which they are renamed. The identity precedes the
+    /// tombstone, so that an interruption cannot leave a removed identity able to start.
     private static let stateFiles = [
         "identity", "record", Tombstone.name, "founders", "joins", MachineBinding.file, "history",
         "cluster.keys", "addresses", OutlivedSurvivors.file, LeaveRequest.file,
@@ -63,10 +64,11 @@ struct SetupFiles {
         return MachineBinding.objection(to: directory)
     }
 
-    /// Whether the record is damaged, or electd has set one aside and begun `state` instead.
+    /// Whether this host has lost its record: the file is damaged, or electd has already set it
+    /// aside and `state` belongs to a new identity.
     func hasLostRecord(beside state: HostState?) -> Bool {
         func has(_ name: String) -> Bool { (try? FileIdentity("\(statePath)/\(name)")) != nil }
-        // After a `leave`, the name of this host may be that of another member.
+        // Ignore an old loss after a `leave`, since another member may have this host's name now.
         return state == nil ? has("record") : has("record.lost.1") && !has("identity.left.1")
     }
 
@@ -88,7 +90,7 @@ struct SetupFiles {
         return "this host is in no cluster: run 'electctl create' or 'electctl join'"
     }
 
-    /// Stops the service. The operator must stop an electd that runs otherwise.
+    /// Stops the service, and throws if an electd that was started in another way is still running.
     func stop(_ service: Service?) throws(Failure) {
         try service?.systemctl("stop")
         if isInUse {
@@ -96,11 +98,11 @@ struct SetupFiles {
         }
     }
 
-    /// Renames the state, the key, and the configuration that these commands have written. Returns
-    /// whether there were any. electd must be stopped.
+    /// Renames the state, the key, and the configuration that the setup commands have written.
+    /// Returns whether there were any such files. electd must be stopped.
     ///
-    /// The configuration comes last, because it names the others. So an interrupted run can be
-    /// repeated.
+    /// The configuration is renamed last, because an interrupted command needs it to find the other
+    /// files when it is repeated.
     @discardableResult
     func setAside() throws(Failure) -> Bool {
         let own = [dropIn, mainFile].filter(isOwn)
@@ -124,7 +126,9 @@ struct SetupFiles {
         }
     }
 
-    /// Lines that a person has added stay in force: a host without its `Fence=` would be unsafe.
+    /// Removes the lines that the setup commands have written, and returns whether the file
+    /// changed. The operator's lines are kept, because losing a `Fence=`, for example, would be
+    /// unsafe.
     private func removeOwnLines(from path: String, _ ending: String) throws(SystemError) -> Bool {
         let lines = (HostProbe.file(path) ?? "").split(
             separator: "\n",
@@ -169,7 +173,8 @@ struct SetupFiles {
 }
 
 extension Failure {
-    /// The advice to start electd would be wrong on a host that is new, removed or a copy.
+    /// The failure for an unreachable daemon. It replaces the usual advice to start electd on a
+    /// host that is not set up, was removed, or is a clone.
     init(_ error: ClientError, advising socket: SocketOption) {
         guard error.exitCode == .unreachable, socket.path == Instance.current.socket,
             let reason = (try? SetupFiles(path: nil))?.reasonNotToStart

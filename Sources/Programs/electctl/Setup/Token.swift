@@ -19,9 +19,9 @@ import StateStore
 struct Token: Equatable {
     var cluster: String
     var addresses: [Endpoint]
-    /// As in the key file, which also has the previous key after `key rotate`.
+    /// The cluster keys, newest first. After `key rotate` they include the previous key.
     var keys: [ClusterKey]
-    /// Nil before the cluster is created, and from release 0.2.0.
+    /// The cluster's ID; nil before the cluster is created, and in tokens of release 0.2.0.
     var clusterID: ClusterID?
     /// Shows whether the token is from before a recovery.
     var generation: UInt32 = 0
@@ -29,6 +29,7 @@ struct Token: Equatable {
     static let prefix = "electd_token1_"
     private static let checksumLength = 4
 
+    /// Why no token could be read from the input. The raw value is the message for the user.
     enum Fault: String, Error {
         case missing = "the input has no token"
         case incomplete = "the token is incomplete"
@@ -65,7 +66,7 @@ extension Token {
         let keysEnd = 3 + Int(content[2]) * ClusterKey.length
         let words = String(decoding: content.dropFirst(keysEnd), as: UTF8.self)
             .split(separator: " ", maxSplits: 1).map(String.init)
-        // These words are written into the configuration.
+        // Validate the name and addresses, because they will be written into the configuration.
         guard keysEnd > 3, words.count == 2, let cluster = try? OperatorValue.name(words[0]),
             let addresses = try? OperatorValue.reachable(words[1]), !addresses.isEmpty
         else { throw .damaged }
