@@ -4,7 +4,7 @@ import HealthChecks
 import Linux
 import Systemd
 
-/// Gives the same answers as `systemctl is-active`, over one lasting connection.
+/// Answers the `Unit=` health checks like `systemctl is-active`, over one lasting D-Bus connection.
 final class BusUnitQueries: UnitStateQueries {
     private var bus: UnitBus?
     private var unanswered = 0

@@ -8,6 +8,7 @@ import Glibc
 import Linux
 import SystemPackage
 
+/// The command line of the daemon, which parses the options and calls `runDaemon`.
 struct DaemonCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "electd",

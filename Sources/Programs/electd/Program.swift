@@ -3,12 +3,14 @@
 import Linux
 import electd_switch
 
-/// All services share this program file, so a host has their code in memory only once. They stay
-/// separate processes with their own rights. The name under which the file is started selects one.
+/// The entry point of all services, which selects one by the name under which it was started.
+/// Sharing one executable keeps their code in memory only once, while they remain separate
+/// processes with their own privileges.
 @main
 enum Program {
     static func main() {
-        // dpkg-divert(1) and administrators add suffixes.
+        // Match only the prefix, because dpkg-divert(1) and administrators add suffixes to the
+        // name.
         switch programName() {
         case let name where name.hasPrefix("electd-switch"): runSwitch()
         case let name where name.hasPrefix("electctl"): ServiceCommands.main()

@@ -36,6 +36,7 @@ struct ServiceCommands: ParsableCommand {
         }
     }
 
+    /// `electctl check` as electd-check.service runs it: performs the health checks continuously.
     struct Check: ParsableCommand {
         @Option var config: String?
 
@@ -50,6 +51,8 @@ struct ServiceCommands: ParsableCommand {
         }
     }
 
+    /// `electctl hold-address` as electd-address@.service runs it: holds a virtual IP on the
+    /// leader.
     struct HoldAddress: ParsableCommand {
         @Option var socket = Electd.socket
         @Option var interface = ""
