@@ -15,8 +15,8 @@ public import RecordFormat
 public enum BootstrapError: Error, Equatable, Sendable, CustomStringConvertible {
     /// The host belongs to a cluster of these members.
     case isMember(path: String, cluster: ClusterID, members: [String])
-    /// Prepared with another name or list. `members` have their addresses if only the addresses
-    /// differ.
+    /// The directory was prepared with another name or member list. `members` includes the
+    /// addresses if those are the only difference.
     case isPrepared(path: String, asName: String, members: [String])
     /// A running daemon created the directory, and waits to join a cluster.
     case isJoining(path: String)
@@ -58,7 +58,8 @@ public enum BootstrapResult: Hashable, Sendable {
     case alreadyPrepared(NodeID)
 }
 
-/// Creates the state directory of a founder. Its parent must exist.
+/// Creates the state directory of one of a new cluster's first members. The parent directory must
+/// exist.
 public func prepareToBootstrap(
     at path: String,
     name: String,
@@ -96,7 +97,8 @@ public func prepareToBootstrap(
         let founders = try? directory.contents(InitialList.file, limit: 1 << 20)
         if record.node.name == name, founders == list.lines { return .alreadyPrepared(record.node) }
         let found = try compare(record, path, name, list)
-        // Release 0.1.0 kept no list. A full disk must not prevent the start that follows.
+        // Add the list if it is missing, as after release 0.1.0. Ignore errors, so that a full disk
+        // does not prevent the start that follows.
         if founders == nil { try? list.write(in: directory) }
         return found
     }
@@ -142,7 +144,7 @@ private func compare(
         return .alreadyPrepared(record.node)
     }
     if let decided = record.decided {
-        // The members may have changed since `init`.
+        // Also accept a list of the current members, which may have changed since the first `init`.
         if hasSameName, list.isOfMembers(decided.state) { return .alreadyPrepared(record.node) }
         let members = decided.state.members.map { member in
             InitialList.Entry(name: member.id.name, addresses: member.allAddresses).text
@@ -156,8 +158,8 @@ private func compare(
 }
 
 extension InitialList {
-    /// A separate file keeps the list, because the record drops it with the first decree, and a
-    /// container repeats `init` at each start.
+    /// The file that keeps the initial member list, so that a container can repeat `init` at each
+    /// start. The record cannot serve for that, because it drops the list with the first decree.
     fileprivate static let file = "founders"
 
     fileprivate var lines: [UInt8] { entries.flatMap { Array("\($0.text)\n".utf8) } }

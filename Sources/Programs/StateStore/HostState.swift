@@ -41,15 +41,16 @@ public struct HostState: Sendable {
     /// The newest decree; nil before this host has created a cluster or heard of one.
     public var cluster: ClusterState? { record.decided?.state }
 
-    /// The entry of this identity. An earlier identity with the same name does not count.
+    /// This host's entry in the member list. An earlier identity with the same name does not count.
     public var member: Member? { cluster?.member(record.node) }
 
     public var clusterID: ClusterID? { record.decided?.cluster }
 
-    /// Whether a decree has removed this host. It may still be needed (R22, leaving).
+    /// Whether a decree has removed this host. Its daemon may still have to run until the remaining
+    /// voters know that (R22, leaving).
     public var isRemoved: Bool { record.isRemoved }
 
-    /// Whether no cluster counts on this identity.
+    /// Whether this identity is unused: not a member, not removed, and not creating a cluster.
     public var isNewcomer: Bool { member == nil && !isRemoved && founders == nil }
 
     public var isOnlyVoter: Bool { record.isWholeCluster }
@@ -59,7 +60,8 @@ public struct HostState: Sendable {
         if cluster == nil, case .bootstrap(let list) = record.origin { list } else { nil }
     }
 
-    /// The addresses of the members or founders, those of voters first.
+    /// The members' addresses, with voters first. Before the cluster exists, the initial list is
+    /// used.
     public var addresses: [String] {
         guard let all = cluster?.members else {
             return founders?.entries.flatMap(\.addresses) ?? []
@@ -67,8 +69,8 @@ public struct HostState: Sendable {
         return (all.filter(\.role.votes) + all.filter { !$0.role.votes }).flatMap(\.allAddresses)
     }
 
-    /// Sets an identity without a record aside. A process that is killed between the two files
-    /// leaves one.
+    /// Sets an identity file aside if it has no record, which happens when a process is killed
+    /// between writing the two files.
     public static func setAsideUnfinished(at path: String) throws(SystemError) {
         guard try FileIdentity("\(path)/\(StateFile.identity)") != nil else { return }
         let directory = try Directory.open(path)

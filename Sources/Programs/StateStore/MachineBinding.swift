@@ -2,22 +2,24 @@
 
 public import Linux
 
-/// Ties a state directory to its machine.
+/// Ties a state directory to its machine, so that electd refuses to start on a clone.
 ///
-/// Once a copy has written and sent, the original is an older image of it, and loses its identity
-/// (R23, copies and old images). So a copy must not start at all.
+/// Once a clone has taken part in the cluster, the original looks like an outdated snapshot of it,
+/// and loses its identity (R23, copies and old images).
 public enum MachineBinding {
     public static let file = "machine"
     private static let source = "/etc/machine-id"
 
-    /// A hash, because machine-id(5) asks programs not to store the id itself.
+    /// Identifies this machine. It is a hash, because machine-id(5) asks programs not to store the
+    /// ID.
     private static var machineHash: [UInt8]? {
         // The file is empty, or says `uninitialized`, before the first boot is complete.
         guard let id = try? File.contents(source, limit: 64), id.count >= 32 else { return nil }
         return SHA256Digest.checksum(Array("electd ".utf8) + id.prefix(32))
     }
 
-    /// Does nothing if the directory has its mark, or if the machine gets a new id at each boot.
+    /// Binds the directory to this machine, unless it is bound already or the machine gets a new ID
+    /// at each boot.
     public static func claim(_ path: String) throws(SystemError) {
         guard let machineHash, try !File.open(source).isInMemory else { return }
         let directory = try Directory.create(path, mode: 0o700)

@@ -16,15 +16,15 @@ extension Directory: StateDirectory {
     }
 }
 
-/// The cluster that a new identity must join. Hosts that a recovery has left behind still send to
-/// the address of a former member, and its new identity would take the first decree that arrives.
+/// Stores which cluster a new identity must join. After a recovery, hosts of the old cluster still
+/// send to this address, and the new identity would otherwise adopt the first decree that arrives.
 public enum WantedCluster {
     public static func read(in directory: borrowing Directory) -> ClusterID? {
         (try? directory.contents(StateFile.wantedCluster, limit: 64)).flatMap { ClusterID($0) }
     }
 
-    /// Does nothing on a host that had no earlier identity. So a token from before a recovery still
-    /// admits new hosts.
+    /// Stores the cluster ID, but only on a host that had an earlier identity. New hosts can
+    /// therefore still join with a token from before a recovery.
     public static func write(_ cluster: ClusterID?, at path: String) throws(SystemError) {
         let earlier = [StateFile.firstLostIdentity, StateFile.firstLeftIdentity]
         guard earlier.contains(where: { (try? FileIdentity("\(path)/\($0)")) != nil }) else {
@@ -41,15 +41,16 @@ public enum WantedCluster {
     }
 }
 
-/// The voters that were recovered by mistake (R25, recovery). An older release refuses a record
-/// with an unknown field, so they have a file of their own.
+/// The voters on which `electctl recover` was run by mistake, while the cluster still had a leader
+/// (R25, recovery). An older release refuses a record with an unknown field, so they have a file of
+/// their own.
 ///
 ///     cluster id │ public key │ public key │ …
 public enum OutlivedSurvivors {
     public static let file = "outlived"
 
-    /// Reads the survivors, unless the file is from another cluster. A survivor keeps its key, so
-    /// the file does not count after this host has followed it.
+    /// Reads the list, unless the file is from another cluster. A recovered voter keeps its key, so
+    /// an old list would otherwise still match it after this host has joined its new cluster.
     public static func read(in directory: borrowing Directory, for decree: Decree?) -> [NodeID] {
         guard let decree, let bytes = try? directory.contents(file, limit: 1 << 16),
             bytes.starts(with: decree.cluster.bytes)
@@ -74,7 +75,8 @@ public enum OutlivedSurvivors {
 public enum LeaveRequest {
     public static let file = "leaving"
 
-    /// The file holds the host's public key, so it does not count for a later identity.
+    /// Whether `node` has asked to leave. The file holds its public key, so the request does not
+    /// apply to a later identity of this host.
     public static func exists(by node: NodeID, in directory: borrowing Directory) -> Bool {
         (try? directory.contents(file, limit: PublicKey.length)) == node.key.bytes
     }

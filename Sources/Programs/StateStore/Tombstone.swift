@@ -4,13 +4,14 @@ public import Election
 public import Linux
 import Paxos
 
-/// A host writes this file before it ends for good: it was removed (R22, leaving), or gives way to
-/// a survivor (R25, recovery). So a later start does not vote or join with the old identity.
+/// The file that keeps a former member from voting or joining again with its old identity. The
+/// daemon writes it when the host is removed (R22, leaving), or learns that the cluster was
+/// recovered without it (R25, recovery).
 public struct Tombstone: Hashable, Sendable {
     /// Which host has left which cluster, why and when.
     public let text: String
-    /// The voter that was recovered without this host. It is the second line, which older releases
-    /// do not read.
+    /// The host on which the cluster was recovered; nil after an ordinary removal. It is stored in
+    /// the file's second line, which older releases do not read.
     public let survivor: String?
 
     public static let name = "tombstone"
