@@ -459,7 +459,7 @@ END
 silent "docs/wire-format: bounds"
 
 sed -n 's/.*below 2^\([0-9]*\).*/\1/p' docs/wire-format.adoc >"$work/page"
-code Paxos | sed -n 's/.* heardLimit: UInt64 = 1 << \([0-9]*\)$/\1/p' >"$work/code"
+code Paxos | sed -n 's/.* receivedNumberLimit: UInt64 = 1 << \([0-9]*\)$/\1/p' >"$work/code"
 same "docs/wire-format: the limit of numbers"
 
 between docs/wire-format "example heartbeat" | tr -d ' \n' >"$work/page"

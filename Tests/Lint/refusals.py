@@ -27,7 +27,7 @@ SOURCES = [
     ("Election", "func objection("),
     ("Election", "struct Member:"),
     ("Election", "struct Settings:"),
-    ("Election", "enum RootError:"),
+    ("Election", "enum RecoveryDecreeError:"),
     ("Election", "func enqueue(_ queued"),
     ("Election", "func handleAsk("),
     ("Election", "func requireQuorum("),

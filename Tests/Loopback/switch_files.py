@@ -36,7 +36,7 @@ def write(host, name, text=""):
     return draft.rename(directory(host) / name)
 
 
-def await_missing_companion(host):
+def await_missing_switch(host):
     """Waits until the daemon has given up on electd-switch. It only says so while a job is installed."""
     report = write(host, "report", "target electd-leader.target\n")
     eventually("electd-switch is missed", lambda: "this host is not ready" in host.journal)
@@ -75,7 +75,7 @@ def guard(host, verdict):
 def only_a_live_guard_counts(verdict, offset):
     """a leader steps down only if the guard keeps writing its verdict, whatever the date of the file"""
     with leading() as (_, host):
-        await_missing_companion(host)
+        await_missing_switch(host)
         date = time.time() + offset
         os.utime(write(host, verdict), (date, date))
         write(host, "units", "app.service\n")
@@ -90,7 +90,7 @@ def only_a_live_guard_counts(verdict, offset):
 def a_verdict_expires():
     """the verdict of a guard that has died no longer counts, although the daemon saw it being written"""
     with leading() as (_, host):
-        await_missing_companion(host)
+        await_missing_switch(host)
         write(host, "units", "app.service\n")
         assert ABORTED in transfer(host)
         write(host, "ended")

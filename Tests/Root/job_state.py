@@ -29,7 +29,7 @@ def all_say(hosts, state):
 
 
 def give_units(host):
-    """Writes the report of a companion. No companion runs, so the host soon becomes unready."""
+    """Writes the report of electd-switch. No electd-switch runs, so the host soon becomes unready."""
     directory = pathlib.Path(f"{host.runtime}-switch")
     directory.mkdir(exist_ok=True)
     (directory / "report").write_text("target electd-leader.target\nidle app.service\n")

@@ -22,7 +22,7 @@ def no_daemon(machine):
     replace_program(machine, "electd", "/usr/sbin/absent")
 
 
-def no_companion(machine):
+def no_switch(machine):
     replace_program(machine, "electd-switch", "/usr/sbin/absent")
 
 
@@ -45,4 +45,4 @@ def no_job(machine):
     everywhere("systemctl daemon-reload", [machine])
 
 
-WAYS = [no_power, no_cable, no_daemon, no_companion, job_cannot_start, job_keeps_crashing, no_interface, no_job]
+WAYS = [no_power, no_cable, no_daemon, no_switch, job_cannot_start, job_keeps_crashing, no_interface, no_job]

@@ -38,13 +38,13 @@ MOUNT = f"[Mount]\nWhat=tmpfs\nWhere=/srv/data\nType=tmpfs\n{INSTALL}"
 
 
 @contextlib.contextmanager
-def without_companion(machine):
+def without_switch(machine):
     """Kills electd-switch, and keeps it away."""
     drop_in = f"{UNITS}/electd-switch.service.d/away.conf"
     machine.write(drop_in, "[Service]\nRestart=no\n")
     try:
         machine.run("sh", "-ec", "systemctl daemon-reload; systemctl kill -s KILL electd-switch", check=True)
-        soon("the companion is gone", lambda: not machine.is_active("electd-switch"))
+        soon("electd-switch is gone", lambda: not machine.is_active("electd-switch"))
         yield
     finally:
         machine.run("sh", "-ec", f"rm {drop_in}; systemctl daemon-reload; systemctl start electd-switch", check=True)
@@ -91,10 +91,10 @@ def restart_behind_the_gate():
     with installed({"again.service": unit}) as leader, contextlib.ExitStack() as stack:
         is_ticking(leader, "again")
         prints(leader, "cat /run/electd-switch/units", "again")
-        # A leader with a closed gate hands over if its companion is away for four seconds.
+        # A leader with a closed gate hands over if electd-switch is away for four seconds.
         leader.run("electctl", "pause", "--for", "5min", check=True)
         stack.callback(leader.run, "electctl", "resume")
-        with without_companion(leader):
+        with without_switch(leader):
             script = "rm /run/electd-switch/permitted; systemctl kill -s KILL again"
             leader.run("sh", "-ec", script, check=True)
             prints(leader, "systemctl show -p NRestarts again", "=1")
@@ -115,7 +115,7 @@ def guard_waits_for_systemd():
     with installed(files) as leader:
         leader.run("systemctl", "restart", "electd-guard", check=True)
         prints(leader, "cat /run/electd-switch/units", "talk.socket")
-        with without_companion(leader):
+        with without_switch(leader):
             os.kill(leader.pid(), signal.SIGSTOP)
             try:
                 runs_on(cut_off(leader), "talk.socket", fleet.others(leader))
@@ -126,11 +126,11 @@ def guard_waits_for_systemd():
 
 @pytest.mark.case
 def restarted_promotion_is_killed():
-    """the guard does not take a promotion for a demotion if it has started again without the companion"""
+    """the guard does not take a promotion for a demotion if it has started again without electd-switch"""
     start = f"ExecStart=/bin/sh -c '[ ! -e /run/slow ] || STOP=60 exec {TICKS} promoting'"
     with installed({"promote.service": f"{ONESHOT}{start}\nExecStop=/bin/true\n{INSTALL}"}) as leader:
         prints(leader, "cat /run/electd-switch/undo/*", "finished")
-        with without_companion(leader):
+        with without_switch(leader):
             leader.run("sh", "-ec", "touch /run/slow; systemctl --no-block restart promote", check=True)
             is_ticking(leader, "promoting")
             leader.run("rm", "/run/slow")
@@ -288,7 +288,7 @@ def isolated():
 
 
 @pytest.mark.case
-def reboot_without_a_companion():
+def reboot_without_switch():
     """the guard outlasts any job at a shutdown, and kills it before the next leader starts its own"""
     files = {"slow.service": ticks.unit("slow", WANTED, more="DefaultDependencies=no", stop=15)}
     with installed(files) as leader:

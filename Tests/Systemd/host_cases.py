@@ -98,7 +98,7 @@ def namesakes_are_told():
 
 
 @pytest.mark.case
-def electd_brings_its_companion():
+def electd_brings_its_switch():
     """`systemctl start electd` also starts electd-switch, which starts the job"""
     fleet.ready()
     for machine in fleet.machines:

@@ -246,7 +246,7 @@ def started_in_a_hand_over():
 
 
 @pytest.mark.case
-def companion_killed_in_a_hand_over():
+def switch_killed_in_a_hand_over():
     """a hand-over still waits for the job when electd-switch is killed in the meantime"""
     with job(stop=3) as leader:
         with handing_over(leader, fleet.others(leader)[0]):
@@ -417,7 +417,7 @@ def crashed():
 
 
 @pytest.mark.case
-def companion_restarted():
+def switch_restarted():
     """the job keeps running when electd-switch is killed, or restarted as by needrestart"""
     with job() as leader:
         before = len(ticks.runs([leader]))

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Random faults and commands for minutes, while a client sends requests to the job. One host breaks for good.
 
-    MINUTES=10 SEED=7 BREAK=no_companion make long-run
+    MINUTES=10 SEED=7 BREAK=no_switch make long-run
 
 - The job may never run on two hosts at once.
 - The client gets answers again after a failover and the stop and start of the job. Once a host is broken, that time

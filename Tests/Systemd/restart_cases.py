@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A dead job is restarted and then moved, a stopped one is not, and a hand-over needs no lucky companion."""
+"""A dead job is restarted and then moved, a stopped one is not, and a hand-over needs no lucky electd-switch."""
 
 import itertools
 import time
@@ -347,7 +347,7 @@ def default_limits():
 
 @pytest.mark.case
 def transfer_after_a_restart():
-    """a transfer reaches a companion that starts after it began; with HoldLimit=0 that one kills the job"""
+    """a transfer reaches an electd-switch that starts after it began; with HoldLimit=0 that one kills the job"""
     for limit, stop in (("20s", 0), ("0", 99)):
         with hold_limit(limit), job(stop=stop) as leader:
             # Until the watchdog restarts it.
@@ -361,8 +361,8 @@ def transfer_after_a_restart():
 
 
 @pytest.mark.case
-def stop_without_a_companion():
-    """if the companion dies as electd stops, promotion and demotion finish before another host promotes"""
+def stop_without_switch():
+    """if electd-switch dies as electd stops, promotion and demotion finish before another host promotes"""
     files = {
         "promote.service": f"{ONESHOT}ExecStart=/bin/sh -c 'systemd-run -u primary {TICKS} primary; sleep 3'\n"
         f"ExecStop=/bin/sh -c 'sleep 1; systemctl stop primary'\n{INSTALL}",

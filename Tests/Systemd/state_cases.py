@@ -28,7 +28,7 @@ def doctor_finds(machine, word, exit_status):
 
 @pytest.mark.case
 def followers_know_the_job():
-    """a follower says that the job was stopped, has failed, or has a silent companion, and names the outage"""
+    """a follower says that the job was stopped, has failed, or has a silent electd-switch, and names the outage"""
     leader = fleet.ready()
     follower = fleet.others(leader)[0]
     drop_in = "/etc/systemd/system/job.service.d/fails.conf"

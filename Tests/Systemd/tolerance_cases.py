@@ -20,8 +20,8 @@ MISSING = "electd-switch does not report"
 
 
 @contextlib.contextmanager
-def without_companion(machine):
-    """A typing error makes the companion fail for good."""
+def without_switch(machine):
+    """A typing error makes electd-switch fail for good."""
     machine.write(WRONG, "[Switch]\nFense=x\n")
     try:
         machine.run("systemctl", "restart", "electd-switch")
@@ -69,15 +69,15 @@ def job_leaves(leader, within=30):
 
 
 @pytest.mark.case
-def companion_fails_for_good():
-    """without its companion a follower is not ready, and a leader has the guard stop the job after MoveAfter="""
+def switch_fails_for_good():
+    """without electd-switch a follower is not ready, and a leader has the guard stop the job after MoveAfter="""
     fleet.ready()
     with configured("[Switch]\nMoveAfter=3s\n") as leader:
         second, third = fleet.others(leader)
-        with without_companion(second):
+        with without_switch(second):
             says(second, MISSING)
-            with without_companion(leader):
-                expect(job_leaves(leader) is third, "a host without a companion leads")
+            with without_switch(leader):
+                expect(job_leaves(leader) is third, "a host without electd-switch leads")
                 expect(leader.show("job", "Result") == {"Result": "success"}, "the job was killed, not stopped")
                 says(leader, MISSING)
                 for machine in fleet.machines:
@@ -90,8 +90,8 @@ def companion_fails_for_good():
 
 
 @pytest.mark.case
-def companion_never_ran():
-    """the generator tells electd that it needs a companion; a job without one runs on until it is transferred"""
+def switch_never_ran():
+    """the generator tells electd that it needs electd-switch; a job without one runs on until it is transferred"""
     leader = fleet.ready()
     follower = fleet.others(leader)[0]
     everywhere("systemctl stop electd-switch; rm /run/electd-switch/report", [follower])
@@ -99,7 +99,7 @@ def companion_never_ran():
     fleet.ready()
     all_ready()
     lines = fleet.job_lines(leader)
-    with without_companion(leader):
+    with without_switch(leader):
         time.sleep(7)
         expect(fleet.agreed() is leader, "a running job has moved without MoveAfter=")
         fleet.job_went_on(leader, lines)
@@ -109,8 +109,8 @@ def companion_never_ran():
 
 
 @pytest.mark.case
-def job_and_companion_removed():
-    """the last report of a masked companion does not keep a host unready after its job is removed"""
+def job_and_switch_removed():
+    """the last report of a masked electd-switch does not keep a host unready after its job is removed"""
     follower = fleet.others(fleet.ready())[0]
     try:
         everywhere("systemctl mask --now electd-switch", [follower])
@@ -180,7 +180,7 @@ def short_carrier_loss():
 
 @pytest.mark.case
 def stalled_host():
-    """a stall within the promised silence ends no job, even if the daemon wakes before its checker and companion"""
+    """a stall within the promised silence ends no job, even if the daemon wakes before its checker and electd-switch"""
     fleet.ready()
     helpers = "electd-check electd-switch"
     with configured("[Ready]\nCommand=true\nStrict=yes\n[Switch]\nMoveAfter=1s\n"), lease("20s") as leader:

@@ -43,12 +43,12 @@ package struct Instance: Hashable, Comparable, Sendable, CustomStringConvertible
     package func path(of file: SwitchFile) -> String { file.path(runtime: runtimeDirectory) }
 
     /// The generator leaves this empty file in its directory if the leader's target has units.
-    package var jobMark: String { "electd-has-job\(suffix)" }
+    package var jobMarkerFile: String { "electd-has-job\(suffix)" }
 
     package enum Service: String, CaseIterable {
         case daemon = "electd"
         case checker = "electd-check"
-        case companion = "electd-switch"
+        case electdSwitch = "electd-switch"
         case `guard` = "electd-guard"
     }
 

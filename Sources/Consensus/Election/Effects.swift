@@ -170,5 +170,5 @@ public struct Envelope: Hashable, Sendable {
 
     /// Whether to start a new handshake because the receiver may have lost the session. This is
     /// true if the receiver has not been heard for a lease, and on every third retransmission.
-    public var doubtsSession: Bool { isInDoubt || (attempt > 0 && attempt.isMultiple(of: 3)) }
+    public var needsNewHandshake: Bool { isInDoubt || (attempt > 0 && attempt.isMultiple(of: 3)) }
 }

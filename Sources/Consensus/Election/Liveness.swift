@@ -94,7 +94,9 @@ struct Liveness: Hashable, Sendable {
         if isHeard { silentSince = nil } else { missedHeartbeats(at: now) }
     }
 
-    mutating func listed(isUp: Bool, at now: Instant) { downSince = isUp ? nil : downSince ?? now }
+    mutating func recordAgreedStatus(isUp: Bool, at now: Instant) {
+        downSince = isUp ? nil : downSince ?? now
+    }
 
     /// The peer was the leader, and its lease has expired. If it has not answered the canvass
     /// either, its earlier replies no longer show that it is reachable.

@@ -7,7 +7,7 @@ struct Peer: Hashable, Sendable {
     let id: NodeID
     var requests = Retransmission()
     private(set) var recentTrip = RecentWorst()
-    var copies = CopyDetector()
+    var copyDetector = CopyDetector()
     var address = ObservedAddress()
 
     var liveness = Liveness()
@@ -76,19 +76,19 @@ struct Peer: Hashable, Sendable {
         -> Bool
     {
         versions = hello.versions
-        let before = copies.run
-        let isCopy = copies.greeted(hello, session: session, quarantine: quarantine, at: now)
+        let before = copyDetector.run
+        let isCopy = copyDetector.greeted(hello, session: session, quarantine: quarantine, at: now)
         // The peer has restarted, so forget what it reported. It may even have lost a decree that
         // was not on its disk yet (R5, learned decrees).
-        if before != nil, copies.run != before {
+        if before != nil, copyDetector.run != before {
             shownSlot = 0
             isRecovering = false
             inventory = InventoryExchange()
             for topic in Inventory.Topic.allCases { requests.stopResending(.inventory(topic)) }
             liveness.restarted()
         }
-        if copies.run != before { requests.restartMeasuring(at: now) }
-        guard copies.run == hello.run else { return isCopy }
+        if copyDetector.run != before { requests.restartMeasuring(at: now) }
+        guard copyDetector.run == hello.run else { return isCopy }
         isReady = hello.isReady
         if !hello.isStopping { hasJob = hello.hasJob }
         if hello.isStopping {
@@ -123,7 +123,7 @@ struct Peer: Hashable, Sendable {
         // An unready peer becomes ready only if the leader has heard it, because a leader that has
         // just started reports all unheard members as ready.
         isReady = entry.isReady && (entry.isHeard || isReady)
-        copies.wrote(entry.writeNumber, at: now)
+        copyDetector.wrote(entry.writeNumber, at: now)
         liveness.describedByLeader(isHeard: entry.isHeard, at: now)
     }
 
@@ -194,7 +194,7 @@ struct Peer: Hashable, Sendable {
     mutating func forgetIncidentals() {
         requests.forgetIncidentals()
         recentTrip = RecentWorst()
-        copies.forgetIncidentals()
+        copyDetector.forgetIncidentals()
         address = ObservedAddress()
         heartbeatHistory = HeartbeatHistory()
         pulledAt = nil

@@ -24,7 +24,7 @@ extension Replica {
         job.local.unreadyReason = unreadyReason
         queue.forgetIncidentals()
         recovery.forgetIncidentals()
-        currentList = CurrentList()
+        memberListValidity = MemberListValidity()
         sentTable = SentTable()
         heardTable = HeardTable()
         recentDecrees = RecentDecrees()

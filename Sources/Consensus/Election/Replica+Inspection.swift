@@ -37,10 +37,10 @@ extension Replica {
 
     /// The end of the lease that this run's ballots support, without any lease inherited from the
     /// previous run.
-    package func backed(by decree: Decree) -> Instant { leader.renewedUntil(by: decree) }
+    package func renewedLeaseEnd(by decree: Decree) -> Instant { leader.renewedUntil(by: decree) }
 
     /// For each ballot of this run, until when the leader counts this node's grant.
-    package func counted(_ node: NodeID) -> [(ballot: Ballot, until: Instant)] {
+    package func countedGrants(_ node: NodeID) -> [(ballot: Ballot, until: Instant)] {
         let alone = Quorum(of: [node])
         return leader.ballots.map { ($0.ballot, $0.grantedUntil(by: alone) ?? .zero) }
     }

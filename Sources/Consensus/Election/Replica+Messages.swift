@@ -29,7 +29,7 @@ extension Replica {
         withPeer(node) { peer in
             peer.abilities = abilities
             peer.base.heard(message)
-            peer.copies.heard(over: session, quarantine: quarantine, at: now)
+            peer.copyDetector.heard(over: session, quarantine: quarantine, at: now)
             peer.heard(showing: message.slot, newest: newest, at: now)
         }
         if case .hello(let hello) = message.body {
@@ -72,7 +72,7 @@ extension Replica {
     /// Whether the node is a voter that has not answered this leader's recent heartbeats. Such a
     /// voter needs the newest decree urgently, because it cannot grant a lease without it.
     private func hasMissedHeartbeats(_ node: NodeID, at now: Instant) -> Bool {
-        guard heartbeats, isElector(node) else { return false }
+        guard sendsHeartbeats, isElector(node) else { return false }
         return peer(node)?.liveness.isAnswering(within: settings.freshnessWindow, at: now) != true
     }
 
@@ -195,7 +195,9 @@ extension Replica {
         outgoing.deliver(envelope, from: me)
         withPeer(node) { peer in
             peer.requests.stopResending(.hello)
-            if peer.copies.run == nil { peer.requests.ask(.hello, envelope, sync: .zero, at: now) }
+            if peer.copyDetector.run == nil {
+                peer.requests.ask(.hello, envelope, sync: .zero, at: now)
+            }
         }
     }
 
@@ -205,22 +207,22 @@ extension Replica {
     /// The number also acknowledges the receiver's own Hello. It is therefore left out until that
     /// Hello has arrived, even if other hosts have reported the number.
     func hello(to node: NodeID) -> Hello {
-        var heard: [HeardNumber] = []
-        if let copies = peer(node)?.copies, copies.writeNumber > 0, copies.run != nil {
-            heard = [HeardNumber(node: node, number: copies.writeNumber)]
+        var heard: [KnownWriteNumber] = []
+        if let copies = peer(node)?.copyDetector, copies.writeNumber > 0, copies.run != nil {
+            heard = [KnownWriteNumber(node: node, number: copies.writeNumber)]
         }
         var hello = Hello(
             run: own.run,
             writeNumber: recordState.written,
             heard: heard,
             versions: own.versions,
-            writeRun: peer(node)?.copies.writeRun
+            writeRun: peer(node)?.copyDetector.writeRun
         )
         hello.isReady = isReady
         hello.hasJob = job.local.hasJob
         hello.outlived = electorate.filter(recovery.outlived.contains)
         hello.generation = learner.decided?.state.generation ?? 0
-        hello.apart = recovery.timeApart(at: lastStep)
+        hello.timeSinceRecovery = recovery.timeInRecoveredCluster(at: lastStep)
         return hello
     }
 
@@ -262,8 +264,9 @@ extension Replica {
 
     /// How many non-members are kept in `peers`. Before the first decree every host is a
     /// non-member, so the limit then includes room for the whole initial list.
-    private var strangersLimit: Int {
-        learner.decided == nil ? 64 + (founding.list?.entries.count ?? 0) : own.limits.strangers
+    private var nonMemberPeersLimit: Int {
+        learner.decided == nil
+            ? 64 + (founding.list?.entries.count ?? 0) : own.limits.nonMemberPeersMax
     }
 
     /// The node's index in `peers`. Frequent lookups use it to avoid copying the large `Peer`
@@ -287,7 +290,7 @@ extension Replica {
             let node = peers[index].id
             return !isMember(node) && !maintenance.joiners.contains { $0.member.id == node }
         }
-        if strangers.count >= strangersLimit {
+        if strangers.count >= nonMemberPeersLimit {
             let oldest = strangers.min {
                 (peers[$0].liveness.heardAt ?? .zero) < (peers[$1].liveness.heardAt ?? .zero)
             }
@@ -299,11 +302,11 @@ extension Replica {
 
     mutating func recordWrite(_ number: UInt64, of node: NodeID, at now: Instant) {
         guard node != me else { return }
-        withPeer(node) { $0.copies.wrote(number, in: $0.copies.sendingRun, at: now) }
+        withPeer(node) { $0.copyDetector.wrote(number, in: $0.copyDetector.sendingRun, at: now) }
     }
 
     /// The protocol versions that the node supports; nil before its Hello.
-    func spoken(by node: NodeID) -> ClosedRange<UInt8>? {
+    func supportedVersions(by node: NodeID) -> ClosedRange<UInt8>? {
         node == me ? own.versions : peer(node)?.versions
     }
 
@@ -333,7 +336,7 @@ extension Replica {
             let wait = isVoter && member.role.votes ? .zero : RoundTrip.shortest * observers
             withPeer(member.id) { peer in
                 peer.requests.pace(atLeast: wait)
-                peer.liveness.listed(isUp: member.isUp, at: now)
+                peer.liveness.recordAgreedStatus(isUp: member.isUp, at: now)
             }
         }
     }

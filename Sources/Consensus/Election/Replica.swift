@@ -28,7 +28,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     var sentTable = SentTable()
     var heardTable = HeardTable()
     var publishing = Publishing()
-    var currentList = CurrentList()
+    var memberListValidity = MemberListValidity()
     var maintenance = Maintenance()
     var joining = Joining()
     var recovery = RecoveryWatch()
@@ -87,7 +87,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         case .stored(let id): stored(id, at: now)
         case .storageFailed: storageFailed(at: now)
         case .deadline: break
-        case .asked(let request): asked(request, at: now)
+        case .asked(let request): handleLocalRequest(request, at: now)
         case .unreachable(let node): unreachable(node, at: now)
         case .located(let node, let address): located(node, address, at: now)
         }
@@ -141,8 +141,8 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
             if let due = canvassDue, due <= now { canvass(at: now) }
             if let due = contactDue, due <= now { retryContact(at: now) }
         case .canvassing(let canvassing):
-            if let due = standDue(canvassing) {
-                if due <= now { standIfFree(canvassing, at: now) }
+            if let due = nextBallotDue(canvassing) {
+                if due <= now { startBallotIfVotersFree(canvassing, at: now) }
             } else if let due = contactDue, due <= now {
                 retryContact(at: now)
             }
@@ -170,7 +170,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     private var phaseDue: Instant? {
         switch phase {
         case .resting: joinDue ?? min(canvassDue ?? .never, contactDue ?? .never)
-        case .canvassing(let canvassing): standDue(canvassing) ?? contactDue
+        case .canvassing(let canvassing): nextBallotDue(canvassing) ?? contactDue
         case .holdingBallot: min(ballotDue, leader.transition?.deadline ?? .never)
         case .departing: contactDue
         case .halted: nil
@@ -217,7 +217,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     private mutating func announce(at now: Instant) {
         let answer = answer(at: now)
         if answer.standing == .leader {
-            recovery.led(until: answer.validUntil, lease: settings.lease, at: now)
+            recovery.recordLiveLeader(until: answer.validUntil, lease: settings.lease, at: now)
         }
         for event in publishing.announce(answer) {
             emit(event)
@@ -292,7 +292,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         if recordState.decided?.epoch != epoch {
             shortenBallotDeadline(roundTrip: usualLease, at: now)
         }
-        currentList.stored(recordState.decided)
+        memberListValidity.stored(recordState.decided)
         // Start the ballot's timeout now, because a ballot may be used only once it is on disk (R3,
         // ballots).
         if isBallotPending, recordState.after(.promised) == nil { resetBallotDeadline(at: now) }
@@ -388,7 +388,7 @@ struct OwnHost: Hashable, Sendable {
         wantedCluster = recovered.wantedCluster
         abilities = recovered.abilities
         // The cluster has not agreed on a version yet.
-        settings.protocolVersion = ProtocolVersion.spoken(
+        settings.protocolVersion = ProtocolVersion.negotiatedVersion(
             agreed: settings.protocolVersion,
             by: versions,
             and: versions

@@ -68,7 +68,7 @@ struct Retransmission: Hashable, Sendable {
     /// Returns the requests that are due again: the same bytes under the same number.
     mutating func resend(sync: Span, at now: Instant) -> [Envelope] {
         guard pending.contains(where: { $0.due <= now }) else { return [] }
-        roundTrip.doubled()
+        roundTrip.doubleTimeout()
         var late: [Envelope] = []
         for index in pending.indices where pending[index].due <= now {
             pending[index].envelope.attempt += 1
@@ -83,7 +83,7 @@ struct Retransmission: Hashable, Sendable {
     /// have timed out more than once. One timeout is not enough, because a reply that leaves its
     /// request pending would then trigger the next copy, in a tight loop.
     mutating func resendSoon(at now: Instant) {
-        defer { roundTrip.heard() }
+        defer { roundTrip.resetTimeoutBackoff() }
         guard roundTrip.backoff > 1 else { return }
         for index in pending.indices where pending[index].after == nil { pending[index].due = now }
     }
@@ -196,7 +196,7 @@ package struct RoundTrip: Hashable, Sendable {
         return isLate ? min(usual, fastest * 2 + Self.shortest) : usual
     }
 
-    mutating func doubled() { backoff = min(backoff + 1, 10) }
+    mutating func doubleTimeout() { backoff = min(backoff + 1, 10) }
 
-    mutating func heard() { backoff = 0 }
+    mutating func resetTimeoutBackoff() { backoff = 0 }
 }

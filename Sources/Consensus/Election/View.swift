@@ -10,7 +10,7 @@ public struct View: Hashable, Sendable {
     public var needed: Int
     /// How many voters are reachable, with this host if it votes.
     public var reachable: Int
-    public var members: [Seen]
+    public var members: [MemberReachability]
     /// See `Replica.membersUntil`.
     public var membersUntil = Instant.zero
     /// Hosts on the initial list that have not been heard.
@@ -25,7 +25,7 @@ public struct View: Hashable, Sendable {
     public var abstains = false
 
     /// What this host knows about its connection to one member.
-    public struct Seen: Hashable, Sendable {
+    public struct MemberReachability: Hashable, Sendable {
         public var id: NodeID
         /// Whether the member answers. Followers do not talk to each other, so for the other
         /// followers they take this from the leader's last heartbeat.
@@ -51,7 +51,7 @@ public struct View: Hashable, Sendable {
         decree: Decree?,
         needed: Int,
         reachable: Int,
-        members: [Seen],
+        members: [MemberReachability],
         missing: [String],
         activity: String
     ) {
@@ -92,7 +92,7 @@ extension Replica {
             reachable: held?.quorum.voters.count(where: isReachable) ?? 0,
             members: (held?.state.members ?? []).map { member in
                 let peer = peer(member.id)
-                var seen = View.Seen(
+                var seen = View.MemberReachability(
                     id: member.id,
                     isReachable: isReachable(member.id),
                     heardAt: peer?.liveness.heardAt,

@@ -19,7 +19,7 @@ public struct Ballot: Hashable, Comparable, Sendable, CustomStringConvertible {
     public static let roundLimit: UInt64 = 1 << 62
     /// The exclusive upper bound for received rounds, slots and epochs. It leaves ample room to
     /// increment them without reaching `roundLimit`.
-    public static let heardLimit: UInt64 = 1 << 61
+    public static let receivedNumberLimit: UInt64 = 1 << 61
 
     public init(round: UInt64, owner: NodeID) {
         self.round = round

@@ -11,12 +11,12 @@
 public struct Proposer<Value: Hashable & Sendable>: Hashable, Sendable {
     public let ballot: Ballot
 
-    private struct Pledge: Hashable, Sendable {
+    private struct ReceivedPromise: Hashable, Sendable {
         let node: NodeID
         let slot: Slot
         let accepted: Proposal<Value>?
     }
-    private var pledges: [Pledge] = []
+    private var receivedPromises: [ReceivedPromise] = []
 
     /// The proposal for the newest slot. A ballot has only one value for each slot (R13).
     public private(set) var proposed: Accept<Value>?
@@ -30,21 +30,23 @@ public struct Proposer<Value: Hashable & Sendable>: Hashable, Sendable {
     /// kept, because it is good for both.
     public mutating func receive(_ promise: Promise<Value>, from node: NodeID) {
         guard promise.ballot == ballot else { return }
-        let pledge = Pledge(node: node, slot: promise.slot, accepted: promise.accepted)
+        let pledge = ReceivedPromise(node: node, slot: promise.slot, accepted: promise.accepted)
         guard let index = self.pledge(of: node) else {
-            pledges.append(pledge)
-            return pledges.sort { $0.node < $1.node }
+            receivedPromises.append(pledge)
+            return receivedPromises.sort { $0.node < $1.node }
         }
-        if promise.slot < pledges[index].slot { pledges[index] = pledge }
+        if promise.slot < receivedPromises[index].slot { receivedPromises[index] = pledge }
     }
 
     private func pledge(of node: NodeID) -> Int? {
-        for index in pledges.indices where pledges[index].node == node { return index }
+        for index in receivedPromises.indices where receivedPromises[index].node == node {
+            return index
+        }
         return nil
     }
 
     public func hasPromise(of node: NodeID, for slot: Slot) -> Bool {
-        pledge(of: node).map { pledges[$0].slot <= slot } ?? false
+        pledge(of: node).map { receivedPromises[$0].slot <= slot } ?? false
     }
 
     // A leader calls the next three functions at every step. They are inlined, so that the proposer
@@ -54,8 +56,8 @@ public struct Proposer<Value: Hashable & Sendable>: Hashable, Sendable {
     @inline(__always)
     public func isPrepared(for slot: Slot, by quorum: Quorum) -> Bool {
         var missing = quorum.needed
-        for index in pledges.indices where pledges[index].slot <= slot {
-            if quorum.contains(pledges[index].node) { missing -= 1 }
+        for index in receivedPromises.indices where receivedPromises[index].slot <= slot {
+            if quorum.contains(receivedPromises[index].node) { missing -= 1 }
         }
         return missing <= 0
     }
@@ -66,10 +68,12 @@ public struct Proposer<Value: Hashable & Sendable>: Hashable, Sendable {
     @inline(__always)
     public func isClear(for slot: Slot, by quorum: Quorum) -> Bool {
         var missing = quorum.needed
-        for index in pledges.indices where pledges[index].slot <= slot {
+        for index in receivedPromises.indices where receivedPromises[index].slot <= slot {
             // A value that was accepted for an earlier slot does not matter here.
-            if pledges[index].slot == slot, pledges[index].accepted != nil { continue }
-            if quorum.contains(pledges[index].node) { missing -= 1 }
+            if receivedPromises[index].slot == slot, receivedPromises[index].accepted != nil {
+                continue
+            }
+            if quorum.contains(receivedPromises[index].node) { missing -= 1 }
         }
         return missing <= 0
     }
@@ -83,7 +87,7 @@ public struct Proposer<Value: Hashable & Sendable>: Hashable, Sendable {
 
     private func highestAccepted(for slot: Slot) -> Proposal<Value>? {
         var highest: Proposal<Value>?
-        for pledge in pledges where pledge.slot == slot {
+        for pledge in receivedPromises where pledge.slot == slot {
             guard let accepted = pledge.accepted else { continue }
             if highest.map({ accepted.ballot > $0.ballot }) ?? true { highest = accepted }
         }

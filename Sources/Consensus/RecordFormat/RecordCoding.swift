@@ -248,18 +248,20 @@ public struct RecordCopy: Hashable, Sendable {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(length)
         bytes += magic
-        bytes += big(UInt64(format), width: 4)
+        bytes += bigEndianBytes(UInt64(format), width: 4)
         bytes += record.node.key.bytes
         bytes += (record.cluster ?? .none).bytes
-        bytes += big(record.id.number, width: 8)
-        bytes += big(UInt64(content.count), width: 4)
+        bytes += bigEndianBytes(record.id.number, width: 8)
+        bytes += bigEndianBytes(UInt64(content.count), width: 4)
         bytes += content
         return sealed(bytes, hash)
     }
 
     func record<Hash: RecordHash>(_ hash: Hash.Type) throws(RecordError) -> Record {
         // Reject a write number that leaves no room for later writes.
-        guard number < Ballot.heardLimit else { throw .objection("its write number is \(number)") }
+        guard number < Ballot.receivedNumberLimit else {
+            throw .objection("its write number is \(number)")
+        }
         let record = try Record(content, id: RecordID(number), key: key, hash: hash)
         guard record.cluster == cluster else {
             throw .objection(
@@ -273,7 +275,7 @@ public struct RecordCopy: Hashable, Sendable {
         bytes.reduce(0) { $0 << 8 | UInt64($1) }
     }
 
-    private static func big(_ value: UInt64, width: Int) -> [UInt8] {
+    private static func bigEndianBytes(_ value: UInt64, width: Int) -> [UInt8] {
         (1...width).map { UInt8(truncatingIfNeeded: value >> UInt64(8 * (width - $0))) }
     }
 }

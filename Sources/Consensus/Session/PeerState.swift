@@ -35,7 +35,7 @@ struct PeerState: Sendable {
     /// Which of `targets` answer.
     var paths = Paths()
     /// The addresses at which the peer was contacted before its key was known.
-    var found: [SocketAddress] = []
+    var discoveryAddresses: [SocketAddress] = []
     /// The sessions with the peer, oldest first. Datagrams are normally sent on the newest.
     var sessions: [LiveSession] = []
     var reassembly = Reassembly()
@@ -81,7 +81,9 @@ struct PeerState: Sendable {
 
     /// The addresses for message 1. A peer that is not a member may have returned to the address at
     /// which it was found.
-    var knownAddresses: [SocketAddress] { targets + found.filter { !targets.contains($0) } }
+    var knownAddresses: [SocketAddress] {
+        targets + discoveryAddresses.filter { !targets.contains($0) }
+    }
 
     private mutating func updateTargets() {
         targets = configured

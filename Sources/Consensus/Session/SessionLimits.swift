@@ -17,7 +17,7 @@ struct SessionLimits: Sendable, Equatable {
     var halfOpenMaxPerSource = 4
     /// The age at which a half-open handshake may be evicted, if its source has reached
     /// `halfOpenMaxPerSource`.
-    var roundTrip = Span.milliseconds(500)
+    var halfOpenEvictionAge = Span.milliseconds(500)
     var unfinishedMax = 1024
     /// The maximum number of replies to the same message 1. It covers all retransmissions over
     /// eight network paths.
@@ -30,7 +30,7 @@ struct SessionLimits: Sendable, Equatable {
     /// The number of sent datagrams after which a session is replaced, whatever its age.
     var rekeyDatagrams: UInt64 = 1 << 32
     /// A replaced session ends when nothing has arrived in it for this long.
-    var silence = Span.seconds(2)
+    var replacedSessionTimeout = Span.seconds(2)
     /// A session ends this long after its cluster key was removed.
     var removedKeyLifetime = Span.seconds(5)
     var keyProbeInterval = Span.seconds(600)

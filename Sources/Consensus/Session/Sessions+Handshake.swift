@@ -50,7 +50,7 @@ extension Sessions {
 
     /// Starts a handshake with a member for which the caller has a message but no session. Unlike
     /// `begin`, it gives up after a few seconds.
-    public mutating func demand(
+    public mutating func connectOnDemand(
         _ peer: PublicKey,
         at now: Instant,
         using random: inout some RandomNumberGenerator
@@ -58,7 +58,8 @@ extension Sessions {
         guard let known = position(of: peer), peers[known].isMember, peers[known].sessions.isEmpty
         else { return SessionEffects() }
         return SessionEffects(
-            outgoing: beginOnSuspicion(known, isSingleAttempt: true, at: now, &random) ?? []
+            outgoing: beginRateLimitedHandshake(known, isSingleAttempt: true, at: now, &random)
+                ?? []
         )
     }
 
@@ -66,8 +67,8 @@ extension Sessions {
     /// found there.
     public mutating func abandon(_ endpoints: [SocketAddress]) {
         outgoingHandshakes.removeAll { $0.expected == nil && $0.endpoints == endpoints }
-        for known in peers.indices where peers[known].found == endpoints {
-            peers[known].found = []
+        for known in peers.indices where peers[known].discoveryAddresses == endpoints {
+            peers[known].discoveryAddresses = []
         }
     }
 
@@ -79,13 +80,13 @@ extension Sessions {
         using random: inout some RandomNumberGenerator
     ) -> SessionEffects {
         guard let known = position(of: peer) else { return SessionEffects() }
-        return SessionEffects(outgoing: beginOnSuspicion(known, at: now, &random) ?? [])
+        return SessionEffects(outgoing: beginRateLimitedHandshake(known, at: now, &random) ?? [])
     }
 
     /// Starts a handshake with a known peer whose session is missing, in doubt, or due for new
     /// keys. Returns nil if it has no address, or if a handshake is running or was started too
     /// recently.
-    mutating func beginOnSuspicion(
+    mutating func beginRateLimitedHandshake(
         _ known: Int,
         isSingleAttempt: Bool = false,
         at now: Instant,
@@ -241,7 +242,7 @@ extension Sessions {
         let message1Proof = Self.proof(of: datagram)
         guard
             !peers.contains(where: { $0.sessions.contains { $0.message1Proof == message1Proof } }),
-            !unfinished.contains(message1Proof)
+            !expiredHandshakeProofs.contains(message1Proof)
         else { return .duplicate }
         guard makeRoom(for: source, at: now) else { return .tooManyHalfOpen }
 
@@ -282,8 +283,10 @@ extension Sessions {
     }
 
     private mutating func recordUnfinished(_ half: HalfOpen) {
-        if unfinished.count >= limits.unfinishedMax { unfinished.removeFirst() }
-        unfinished.append(Self.proof(of: half.message1))
+        if expiredHandshakeProofs.count >= limits.unfinishedMax {
+            expiredHandshakeProofs.removeFirst()
+        }
+        expiredHandshakeProofs.append(Self.proof(of: half.message1))
     }
 
     /// Makes room for another half-open handshake. Members have priority, so that replayed messages
@@ -293,7 +296,9 @@ extension Sessions {
         if sameSource.count >= limits.halfOpenMaxPerSource {
             // Evict this source's oldest handshake once it has had a round trip to finish.
             // Otherwise replays with a forged source address could lock out the real peer.
-            guard now - halfOpen[sameSource[0]].begun >= limits.roundTrip else { return false }
+            guard now - halfOpen[sameSource[0]].begun >= limits.halfOpenEvictionAge else {
+                return false
+            }
             recordUnfinished(halfOpen.remove(at: sameSource[0]))
         }
         if halfOpen.count < limits.halfOpenMax { return true }
@@ -428,12 +433,14 @@ extension Sessions {
         }
         let rest = [UInt8](datagram[DatagramSize.message3...])
         guard !rest.isEmpty else { return isRepeated ? .duplicate : nil }
-        if let refused = receiveFollowing(rest, from: source, at: now, &effects) { return refused }
+        if let refused = receivePiggybackedDatagram(rest, from: source, at: now, &effects) {
+            return refused
+        }
         if isRepeated { askForHello(index, at: now, &effects) }
         return nil
     }
 
-    private mutating func receiveFollowing(
+    private mutating func receivePiggybackedDatagram(
         _ datagram: [UInt8],
         from source: SocketAddress,
         at now: Instant,
@@ -590,7 +597,7 @@ extension Sessions {
                 outgoingHandshakes[index].isKeyProbe = true
             }
         }
-        if !found.isEmpty { peers[peerIndex].found = found }
+        if !found.isEmpty { peers[peerIndex].discoveryAddresses = found }
         effects.events.append(.established(session.description, from: source))
         if let expected, expected != peer {
             if let absent = position(of: expected) {

@@ -130,7 +130,7 @@ extension Sessions {
     ) {
         guard
             let peerIndex = member(at: source),
-            let begun = beginOnSuspicion(peerIndex, at: now, &random)
+            let begun = beginRateLimitedHandshake(peerIndex, at: now, &random)
         else { return }
         effects.outgoing.append(contentsOf: begun)
         effects.events.append(.undecryptable(from: source, peer: peers[peerIndex].key))

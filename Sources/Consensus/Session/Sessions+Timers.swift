@@ -34,7 +34,7 @@ extension Sessions {
         var effects = SessionEffects()
         endSessions(at: now, &effects, &random)
         for peerIndex in peers.indices where rekeyTime(of: peers[peerIndex], by: now) <= now {
-            effects.outgoing += beginOnSuspicion(peerIndex, at: now, &random) ?? []
+            effects.outgoing += beginRateLimitedHandshake(peerIndex, at: now, &random) ?? []
         }
         for peerIndex in peers.indices where peers[peerIndex].keyProbeDeadline <= now {
             effects.outgoing += tryNewestKey(peerIndex, at: now, &random)
@@ -112,7 +112,7 @@ extension Sessions {
             guard hasExpired else { continue }
             peers.remove(at: peerIndex)
             // The caller still wants a session with the host at these addresses.
-            let again = begin(at: peer.found, expecting: nil, at: now, using: &random)
+            let again = begin(at: peer.discoveryAddresses, expecting: nil, at: now, using: &random)
             effects.outgoing += again.outgoing
         }
     }
@@ -164,7 +164,7 @@ extension Sessions {
     private func end(of session: LiveSession, with peer: PeerState) -> Instant {
         var silent = Instant.never
         if let replaced = session.replaced, session.localIndex != peer.lastUsedSession {
-            silent = max(replaced, session.lastHeard) + limits.silence
+            silent = max(replaced, session.lastHeard) + limits.replacedSessionTimeout
         }
         return min(silent, session.endsAt ?? .never)
     }

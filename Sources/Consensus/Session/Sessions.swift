@@ -20,7 +20,7 @@ public struct Sessions: Sendable {
     /// The longest message, with room for a decree of 64 KiB and the fields around it.
     public static let messageBytesMax = 65 << 10
     /// The longest message that fits into one datagram. A fragment has this length too.
-    public static let wholeBytesMax = DatagramSize.plaintextMax
+    public static let unfragmentedBytesMax = DatagramSize.plaintextMax
 
     let identity: StaticKey
     let introduction: Introduction
@@ -33,7 +33,7 @@ public struct Sessions: Sendable {
     var outgoingHandshakes: [OutgoingHandshake] = []
     var halfOpen: [HalfOpen] = []
     /// The HMAC of message 1 of each handshake that timed out, kept in order to reject replays.
-    var unfinished: [[UInt8]] = []
+    var expiredHandshakeProofs: [[UInt8]] = []
     var pacedMessages: [PacedMessage] = []
     var acknowledgedMessages: [AcknowledgedMessage] = []
     var generation: UInt64 = 0
@@ -160,7 +160,7 @@ public struct Sessions: Sendable {
                 return Sealed(number: number, outgoing: sendPacedFragments(at: now))
             }
         }
-        let isWhole = message.count <= Self.wholeBytesMax
+        let isWhole = message.count <= Self.unfragmentedBytesMax
         let parts = isWhole ? [message] : Fragment.split(message, number: number)
         let kind = isWhole ? DatagramKind.whole : .fragment
         let targets = endpoint.map { [$0] } ?? (isUrgent ? peers[peerIndex].targets : nil)

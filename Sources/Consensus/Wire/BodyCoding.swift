@@ -203,7 +203,7 @@ extension [Heartbeat.TableEntry] {
             let (head, tail) = try rest.split(at: 8)
             let word: UInt64 = try head.number()
             let number = word & ~heardBit
-            guard number < Ballot.heardLimit else { throw .value(tag: field.tag) }
+            guard number < Ballot.receivedNumberLimit else { throw .value(tag: field.tag) }
             append(.init(writeNumber: number, isHeard: word & heardBit != 0))
             rest = tail
         }
@@ -296,7 +296,9 @@ extension Hello {
         for node in outlived { row.put(Tag.outlived, node) }
         if let resignation { row.put(Tag.resignation, resignation.rawValue) }
         if generation > 0 { row.put(Tag.generation, generation) }
-        if apart > .zero { row.put(Tag.apart, UInt32(clamping: apart.millisecondsUp)) }
+        if timeSinceRecovery > .zero {
+            row.put(Tag.apart, UInt32(clamping: timeSinceRecovery.millisecondsUp))
+        }
     }
 
     init(from row: inout FieldCursor, versions: ClosedRange<UInt8>) throws(WireError) {
@@ -307,7 +309,7 @@ extension Hello {
         let heard = try row.list(Tag.heard, atMost: ClusterState.memberLimit) {
             field throws(FieldError) in
             let (number, node) = try field.numberOfNode()
-            return HeardNumber(node: node, number: number)
+            return KnownWriteNumber(node: node, number: number)
         }
         let writeRun = try row.field(ifAny: Tag.writeRun)?.reading { field throws(FieldError) in
             try field.number(UInt64.self)
@@ -336,7 +338,7 @@ extension Hello {
         let milliseconds = try row.field(ifAny: Tag.apart)?.reading { field throws(FieldError) in
             try field.number(UInt32.self)
         }
-        apart = .milliseconds(Int64(milliseconds ?? 0))
+        timeSinceRecovery = .milliseconds(Int64(milliseconds ?? 0))
     }
 }
 

@@ -15,11 +15,11 @@ public struct Probe: Hashable, Sendable {
     /// The send time on the sender's clock, which the reply echoes unchanged.
     public var sentAt: Instant
     /// Whether the receiver measures its round trips to all other members too.
-    public var prompts: Bool
+    public var requestsMeasurement: Bool
 
-    public init(sentAt: Instant, prompts: Bool) {
+    public init(sentAt: Instant, requestsMeasurement: Bool) {
         self.sentAt = sentAt
-        self.prompts = prompts
+        self.requestsMeasurement = requestsMeasurement
     }
 }
 
@@ -72,14 +72,14 @@ extension Probe {
     private func encoded(padding: Int?) -> [UInt8] {
         encodeMessage(.probe) { row in
             row.put(Tag.sentAt, sentAt)
-            row.put(Tag.prompts, prompts)
+            row.put(Tag.prompts, requestsMeasurement)
             if let padding { row.put(Tag.padding, [UInt8](repeating: 0, count: padding)) }
         }
     }
 
     init(from row: inout FieldCursor) throws(WireError) {
         sentAt = try row.instant(Tag.sentAt)
-        prompts = try row.flag(Tag.prompts)
+        requestsMeasurement = try row.flag(Tag.prompts)
     }
 }
 

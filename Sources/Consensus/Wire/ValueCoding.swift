@@ -50,7 +50,7 @@ extension FieldWriter {
 extension Field {
     package func boundedNumber() throws(FieldError) -> UInt64 {
         let value: UInt64 = try number()
-        guard value < Ballot.heardLimit else { throw .value(tag: tag) }
+        guard value < Ballot.receivedNumberLimit else { throw .value(tag: tag) }
         return value
     }
 

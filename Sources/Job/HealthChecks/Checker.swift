@@ -42,7 +42,7 @@ package struct Checker {
         let configuration = try read()
         var checks = try self.checks(of: configuration, keeping: [])
         guard !checks.isEmpty else {
-            notifier.finishOnlyTurn()
+            notifier.notifyReadyBeforeExit()
             return log(Self.nothingToCheck)
         }
         defer { for check in checks { check.kill() } }
@@ -117,7 +117,7 @@ package struct Checker {
             let failure = reporter.failure?.description
             if let failure, failure != logged { log("cannot report: \(failure)") }
             logged = failure
-            notifier.finishTurn(extraTime: extraTime(page?.leaseForRunningJob()))
+            notifier.sendDueNotifications(extraTime: extraTime(page?.leaseForRunningJob()))
             if reporter.configuredAt != configuredAt { continue }
             var due = checks.reduce(min(reporter.due, notifier.due)) { min($0, $1.due) }
             if links == nil, checks.contains(where: { $0.condition.kind == .link }) {

@@ -64,7 +64,7 @@ struct CommandGuard {
 
     private static func killDescendants(group: Int32) {
         let isFound =
-            Children.canBeFound
+            Children.areVisibleInProc
             && (try? Children.signalAll(SIGKILL, group: group, shared: [CurrentProcess.id])) == true
         if !isFound { Children.killHidden() }
     }

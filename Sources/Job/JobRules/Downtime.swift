@@ -12,9 +12,9 @@ package import ElectTypes
 /// those in which the job did not run.
 package struct Downtime {
     package struct Period: Equatable {
-        package enum Lack: String { case leader, job }
+        package enum OutageKind: String { case leader, job }
 
-        package let lack: Lack
+        package let lack: OutageKind
         package let begin: Instant
         package let end: Instant
         /// The state of the job when the outage began; nil if it began with the loss of the leader.

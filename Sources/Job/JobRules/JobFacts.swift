@@ -81,7 +81,7 @@ extension JobState {
 
         if facts.hasJob, let silence = facts.silence {
             let instance = facts.report.target.flatMap { Instance(target: $0.unit) } ?? .default
-            self.init(.unknown, unit: instance.unit(.companion), reason: silence)
+            self.init(.unknown, unit: instance.unit(.electdSwitch), reason: silence)
         } else if let stuck = facts.report.all(.stuck, .undemoted).first, facts.hasJob {
             self.init(.failed, unit: stuck.unit.text, reason: Self.cannotEnd)
         } else if let end, gate != .closed || facts.hasHolder {

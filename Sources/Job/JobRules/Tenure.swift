@@ -44,9 +44,9 @@ package struct Tenure {
     }
 
     /// How late the guard process may be before electctl kills it and ends the command itself.
-    package var tolerance: Span { killAhead / 3 }
+    package var tolerance: Span { killMargin / 3 }
 
-    private var killAhead: Span { validUntil - jobEnd.killAt }
+    private var killMargin: Span { validUntil - jobEnd.killAt }
 
     private var jobEnd: JobEnd {
         JobEnd(writtenAt: writtenAt, validUntil: validUntil, grace.map { .grace($0) } ?? .standard)
@@ -93,6 +93,6 @@ package struct Tenure {
         if now >= endBy { end(.notRenewed, at: now) }
         guard cause != nil else { return .run(until: endBy) }
         let timeout = cause == .unguarded ? grace ?? Self.unguardedGrace : grace ?? Self.timeToStop
-        return .end(killAt: min(killBy, letGoBy.map { $0 - killAhead } ?? endingSince + timeout))
+        return .end(killAt: min(killBy, letGoBy.map { $0 - killMargin } ?? endingSince + timeout))
     }
 }

@@ -39,7 +39,7 @@ extension Placement {
     private static var rotationMemory: Span { .seconds(600) }
     /// How long a leader that took over from an unready host waits before it hands over to a host
     /// that is still recovering. This limits the rate of moves if the job fails everywhere.
-    private static var fruitlessMoveInterval: Span { .seconds(15) }
+    private static var recoveringSuccessorDelay: Span { .seconds(15) }
     /// How long a leader without units waits for an installation or removal to reach all hosts.
     package static var installationGrace: Span { .seconds(10) }
     /// How long a host must have been ready before the job moves there for a unit that the leader
@@ -47,7 +47,7 @@ extension Placement {
     private static var lostUnitDelay: Span { .seconds(2) }
     /// If the job has moved for a lost unit, and that host then became unready, a job that still
     /// serves clients is not interrupted for another attempt within this time.
-    private static var fruitlessReturnInterval: Span { .seconds(600) }
+    private static var lostUnitRetryInterval: Span { .seconds(600) }
 
     /// Returns nil if this leader should stay. The rules are the rows of the table in electd(7).
     ///
@@ -95,14 +95,16 @@ extension Placement {
         // If no part of the job runs here, even a host that is still recovering is better, as long
         // as such moves are not too frequent.
         let isTooSoon =
-            leader.memory.origin == .unreadyLeader && leader.ledFor < Self.fruitlessMoveInterval
+            leader.memory.origin == .unreadyLeader && leader.ledFor < Self.recoveringSuccessorDelay
         if better.isEmpty, leader.job.isIdle, !isTooSoon {
             better = preferringJob(hosts.filter(\.isRecovering))
         }
         if better.isEmpty { better = hosts.filter { isLessBroken($0, than: self[me]) } }
         // Prefer the host that led longest ago. Some failures show only on a leader, and two hosts
         // with such a failure must not take turns forever.
-        return better.filter { isRetryDue($0, leader) }.min { rest(of: $0) > rest(of: $1) }
+        return better.filter { isRetryDue($0, leader) }.min {
+            timeSinceLeading(of: $0) > timeSinceLeading(of: $1)
+        }
     }
 
     private func hostWithLostUnit(among hosts: [HostReport], _ leader: LeaderReport) -> HostReport?
@@ -113,7 +115,7 @@ extension Placement {
         }
         let hasFailedReturn =
             leader.memory.origin == .unreadyLeader
-            && leader.returnedAgo.map { $0 < Self.fruitlessReturnInterval } == true
+            && leader.returnedAgo.map { $0 < Self.lostUnitRetryInterval } == true
         return hosts.first { host in
             // Without its service or its virtual IP, the job has no clients to protect.
             let servesClients = self[me].hasService && (self[me].hasAddress || !host.hasAddress)
@@ -146,7 +148,7 @@ extension Placement {
             || !hosts.contains { $0.mayLead && $0.priority > host.priority && lacksJob($0) }
     }
 
-    private func rest(of host: HostReport) -> Span {
+    private func timeSinceLeading(of host: HostReport) -> Span {
         min(host.ledAgo ?? Self.rotationMemory, Self.rotationMemory)
     }
 

@@ -92,7 +92,7 @@ package struct Placement: Sendable {
     }
 
     /// Whether this successor is unready, and would at once hand over to one of the candidates.
-    package func wouldHandOn(_ node: NodeID, toOneOf candidates: [NodeID]) -> Bool {
+    package func wouldHandOverAgain(_ node: NodeID, toOneOf candidates: [NodeID]) -> Bool {
         let successor = self[node]
         let rivals = candidates.map { self[$0] }.filter { !lacksJob($0) || lacksJob(successor) }
         return !successor.isReady

@@ -83,7 +83,7 @@ struct AddressHolder: ~Copyable {
             let due = isHeld ? min(pollAt, announce(now)) : pollAt
             // Extend systemd's watchdog by the rest of the lease, so that a stall that the lease
             // survives does not cause the address to be removed.
-            notifier.finishTurn(at: now, extraTime: leaseLeft(now))
+            notifier.sendDueNotifications(at: now, extraTime: leaseLeft(now))
             try timer.arm(at: min(due, notifier.due, presence?.due ?? .never))
             for ready in try poller.wait() {
                 switch Token(rawValue: ready.token) {

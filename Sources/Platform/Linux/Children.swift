@@ -62,7 +62,7 @@ public enum Children {
     package static func isRunning(_ process: Int32) -> Bool { waitpid(process, nil, WNOHANG) == 0 }
 
     /// Whether /proc shows the processes of this PID namespace. Descendants are found there.
-    public static var canBeFound: Bool {
+    public static var areVisibleInProc: Bool {
         let text = (try? File.contents("/proc/self/stat", limit: 4096)) ?? []
         return text.starts(with: "\(clinux_process_id()) ".utf8)
     }

@@ -10,7 +10,7 @@ internal import Glibc
 /// Reports the state of a service to the service manager, and feeds its watchdog. Does nothing
 /// without a manager, and never blocks.
 ///
-/// The loop that does the work calls `finishTurn` after each turn, and wakes at `due`.
+/// The loop that does the work calls `sendDueNotifications` after each turn, and wakes at `due`.
 public final class Notifier {
     private let manager: ManagerSocket?
     /// The longest time between two `WATCHDOG=1`; nil if the manager does not expect any.
@@ -47,7 +47,7 @@ public final class Notifier {
 
     public var isSupervised: Bool { manager != nil }
 
-    /// When `finishTurn` must be called again.
+    /// When `sendDueNotifications` must be called again.
     public var due: Instant { min(retryAt, watchdogInterval == nil ? .never : feedAt) }
 
     /// Sends the notifications that are due. Call this after each iteration of the event loop.
@@ -58,7 +58,7 @@ public final class Notifier {
     ///   - isHealthy: false lets the watchdog expire.
     ///   - extraTime: how much longer than configured the service may now stand still.
     @discardableResult
-    public func finishTurn(
+    public func sendDueNotifications(
         at now: Instant = .now(),
         isHealthy: Bool = true,
         extraTime: Span = .zero
@@ -92,14 +92,14 @@ public final class Notifier {
 
     /// Reports readiness for a service that exits at once. Waits up to two seconds for systemd to
     /// read the message, because systemd cannot identify a sender that has already exited.
-    public func finishOnlyTurn() {
-        finishTurn()
+    public func notifyReadyBeforeExit() {
+        sendDueNotifications()
         // When the manager has taken this second message, it has handled the first.
         guard notify("STATUS=nothing to do") else { return }
         for _ in 0..<200 where manager?.hasUnreadMessages == true { sleep(for: .milliseconds(10)) }
     }
 
-    /// Reports that a reload has begun. The next `finishTurn` reports that the service is ready
+    /// Reports that a reload has begun. The next `sendDueNotifications` reports that the service is ready
     /// again.
     public func notifyReloading(at monotonicMicroseconds: UInt64) {
         notify("RELOADING=1", "MONOTONIC_USEC=\(monotonicMicroseconds)")

@@ -20,7 +20,7 @@ internal import Glibc
     }
 
     /// The number of the request, if this is a reply.
-    var question: UInt64? {
+    var replyCookie: UInt64? {
         var number: UInt64 = 0
         guard unsafe pointer != nil, unsafe sd_bus_message_get_reply_cookie(pointer, &number) >= 0
         else { return nil }

@@ -235,7 +235,7 @@ package enum UnitEvent: Equatable, Sendable {
     /// error reply, the value is the error message.
     package func nextReply() throws(BusError) -> (question: UInt64, value: BusValue)? {
         while let message = try nextMessage() {
-            if let question = message.question { return (question, message.read() ?? .list([])) }
+            if let question = message.replyCookie { return (question, message.read() ?? .list([])) }
         }
         return nil
     }

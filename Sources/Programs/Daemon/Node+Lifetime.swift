@@ -50,7 +50,7 @@ extension Node {
         recovered.versions = settings.versions
         step(.started(recovered), at: .now())
         if let longest = recovered.record.longestOwnLease {
-            let run = FormerRun(
+            let run = PreviousProcess(
                 leaseEnd: leads ? reporter.publisher.published.validUntil : nil,
                 promisedUntil: reporter.publisher.promisedUntil,
                 lostPageEndsBy: reporter.publisher.lostPageEndsBy,
@@ -99,7 +99,7 @@ extension Node {
         jobs.holdLimit = configuration.holdLimit
         settings.restartGrace = configuration.restartGrace
         settings.stopGuard = configuration.stopGuard
-        settings.uncheckedFile = configuration
+        settings.configurationToCompare = configuration
         settings.moveAfter = configuration.moveAfter
         configure(configuration.ready)
         connect(at: .now())

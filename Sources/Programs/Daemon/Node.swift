@@ -108,7 +108,7 @@ final class Node {
     private func send(_ envelope: Envelope) {
         if reporter.publisher.failedToWithdraw { return }
         let spoken = network.sessions.session(with: envelope.to.key)?.peer.versions.range
-        let version = ProtocolVersion.spoken(
+        let version = ProtocolVersion.negotiatedVersion(
             agreed: clusterSettings.protocolVersion,
             by: settings.versions,
             and: spoken ?? settings.versions
@@ -131,7 +131,7 @@ final class Node {
     func receiveErrors(from port: Int) {
         // Ignore "port unreachable" after a probe from `MissedHeartbeats`, because the leader may
         // only be restarting.
-        for node in network.unreachable(on: port) where node != missedHeartbeats.reminded {
+        for node in network.unreachable(on: port) where node != missedHeartbeats.probedLeader {
             step(.unreachable(node), at: .now())
         }
     }
@@ -143,7 +143,7 @@ final class Node {
 
     func handleResolvedAddresses() {
         for failure in network.applyResolverResults(at: .now()) { warn(failure) }
-        guard let bytes = network.book.takeChangedContents() else { return }
+        guard let bytes = network.addressBook.takeChangedContents() else { return }
         let path = state.directory.path
         // A sync would delay the next record, and a lost file costs only a lookup.
         writer.submit(.addressBook) { () throws(SystemError) in
@@ -181,7 +181,7 @@ final class Node {
                     + "'electctl status' names no host without the new one"
             )
         case .addressBook:
-            if network.book.recordWriteFailure(at: now) {
+            if network.addressBook.recordWriteFailure(at: now) {
                 warn(
                     "\(error): cannot store the addresses of names; a restart needs a name server"
                 )
@@ -220,7 +220,7 @@ final class Node {
                 )
             case .reachedOurselves(let endpoint):
                 handleOwnKey(endpoint, at: now)
-                network.isDisplaced = true
+                network.hasReachedItself = true
                 connect(at: now)
             case .undecryptable, .ended: break
             }
@@ -280,12 +280,12 @@ final class Node {
 
     func connect(at now: Instant) {
         let isLed = reporter.publisher.published.standing != .unsure
-        if isLed { network.isDisplaced = false }
+        if isLed { network.hasReachedItself = false }
         network.update(lease: lease)
         let wanted = Contact.all(
             decree: replica.answer(at: now).decree,
             isLed: isLed,
-            isDisplaced: network.isDisplaced,
+            hasReachedItself: network.hasReachedItself,
             needsAll: network.sessions.clusterKeys.count > 1,
             origin: state.record.origin,
             join: settings.join,

@@ -23,5 +23,5 @@ struct NodeSettings {
     /// The files that the daemon uses, for `electctl doctor`; nil in tests.
     var setup: Setup?
     /// The configuration, until it has been compared with the decree.
-    var uncheckedFile: Configuration?
+    var configurationToCompare: Configuration?
 }

@@ -53,7 +53,7 @@ public struct HostState: Sendable {
     /// Whether this identity is unused: not a member, not removed, and not creating a cluster.
     public var isNewcomer: Bool { member == nil && !isRemoved && founders == nil }
 
-    public var isOnlyVoter: Bool { record.isWholeCluster }
+    public var isOnlyVoter: Bool { record.isOnlyVoter }
 
     /// The hosts with which this one is about to create a cluster; nil if it is not.
     public var founders: InitialList? {

@@ -11,7 +11,7 @@ internal import RecordFormat
 /// Why `electctl recover` cannot use a state directory.
 public enum RecoveringError: Error, Equatable, Sendable, CustomStringConvertible {
     case nothing(path: String, reason: String)
-    case root(RootError)
+    case root(RecoveryDecreeError)
     case inUse(String)
     case system(SystemError)
 
@@ -54,7 +54,7 @@ public func recover(at path: String, keeping kept: [String], above: UInt64 = 0)
         )
     }
     let state: ClusterState
-    do throws(RootError) {
+    do throws(RecoveryDecreeError) {
         let now = WallClock.milliseconds
         state = try record.root(keeping: kept, after: decided, above: above, wallClock: now)
     } catch {
@@ -97,7 +97,7 @@ extension StoredState {
         switch self {
         case .unreadable:
             "another release of electd wrote it; install that one, nothing was changed"
-        case .whole(_, let record, _) where record.isWholeCluster:
+        case .whole(_, let record, _) where record.isOnlyVoter:
             "this host is the only voter of its cluster, as after 'recover --keep': the others "
                 + "follow it. To follow another host, run 'electctl leave --force' and 'electctl "
                 + "join'; nothing was changed"
@@ -117,7 +117,7 @@ extension StoredState {
 }
 
 extension Record {
-    var isWholeCluster: Bool { decided?.state.voters == [node] }
+    var isOnlyVoter: Bool { decided?.state.voters == [node] }
 }
 
 private func openAndLock(_ path: String) throws(RecoveringError) -> Directory {

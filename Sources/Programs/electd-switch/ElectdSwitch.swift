@@ -72,7 +72,9 @@ struct ElectdSwitch: ParsableCommand {
     private func runToEnd() -> Control.ExitCode {
         ignoreSIGPIPE()
         if keepGates {
-            for set in UnitFiles(root: "").sets { GateFiles(instance: set.instance).keep(set) }
+            for set in UnitFiles(root: "").sets {
+                GateFiles(instance: set.instance).persistBeforeRemoval(set)
+            }
             return .success
         }
         if let generate {

@@ -59,7 +59,7 @@ struct Guard: ~Copyable {
                 else { return }
                 awaitedKill = killAt
             }
-            notifier.finishTurn()
+            notifier.sendDueNotifications()
             timer.acknowledge()
             try timer.arm(at: min(rules.deadline, notifier.due))
             waitForInput(at: [

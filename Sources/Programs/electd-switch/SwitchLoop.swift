@@ -73,11 +73,11 @@ struct SwitchLoop: ~Copyable {
     /// systemd sends for a restart, leaves them running.
     mutating func run() throws(SystemError) {
         try files.write(.pid, SwitchProcess(id: CurrentProcess.id))
-        notifier.finishTurn()
+        notifier.sendDueNotifications()
         while true {
             while let signal = try signals.next() {
                 if signal == SIGUSR1 { return }
-                seen.isEnding = true
+                seen.isSwitchTerminating = true
             }
             try observe()
             let actions = supervisor.step(seen, at: .now())
@@ -89,8 +89,8 @@ struct SwitchLoop: ~Copyable {
                 _ = units.update(files.state)
                 return
             }
-            if seen.isEnding { notifier.notify("EXTEND_TIMEOUT_USEC=10000000") }
-            notifier.finishTurn()
+            if seen.isSwitchTerminating { notifier.notify("EXTEND_TIMEOUT_USEC=10000000") }
+            notifier.sendDueNotifications()
             if actions.isEmpty { wait() }
         }
     }
@@ -103,7 +103,7 @@ struct SwitchLoop: ~Copyable {
         seen.isCurrent = units.update(seen.files, timeout: timeout)
         seen.set = units.set
         seen.units = units.states
-        seen.listensSince = units.listensSince
+        seen.receivesEventsSince = units.listensSince
         if seen.isCurrent, generation != units.generation { try adoptSet() }
         if seen.isCurrent { try examineProcesses() }
         failedTurns = units.error == nil ? 0 : failedTurns + 1

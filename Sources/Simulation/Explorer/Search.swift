@@ -18,11 +18,11 @@ protocol SmallWorld {
 
 package struct Violation: Hashable, Sendable {
     package let property: String
-    package let sentence: String
+    package let summary: String
 
-    init(_ property: String, _ sentence: String) {
+    init(_ property: String, _ summary: String) {
         self.property = property
-        self.sentence = sentence
+        self.summary = summary
     }
 }
 

@@ -83,7 +83,7 @@ struct ClusterWorld<Host: Participant>: SmallWorld {
     private var letterSum: UInt64 = 0
     private var broken: UInt32?
     /// Whether the last step has added a mark. Otherwise the properties need no new check.
-    private var isNews = true
+    private var isWorthAnEvent = true
     let hostCount: Int
     let registry: Registry<Host>
 
@@ -107,7 +107,7 @@ struct ClusterWorld<Host: Participant>: SmallWorld {
         guard !letters.contains(letter) else { return }
         letters.append(letter)
         letterSum &+= stir(UInt64(letter))
-        if registry.marks[Int(letter)] { isNews = true }
+        if registry.marks[Int(letter)] { isWorthAnEvent = true }
     }
 
     var fingerprint: UInt64 {
@@ -127,7 +127,7 @@ struct ClusterWorld<Host: Participant>: SmallWorld {
         if claiming > 1 {
             return Violation("leasesNeverOverlap", "\(claiming) hosts hold a lease at once")
         }
-        return isNews ? registry.check(self) : nil
+        return isWorthAnEvent ? registry.check(self) : nil
     }
 
     /// The world after this outcome of a host; nil if nothing has changed.
@@ -139,7 +139,7 @@ struct ClusterWorld<Host: Participant>: SmallWorld {
             return nil
         }
         var world = self
-        world.isNews = false
+        world.isWorthAnEvent = false
         world.hosts[host] = outcome.host
         for letter in outcome.letters { world.add(letter) }
         if let cost { world.budget = budget - cost }
@@ -177,7 +177,7 @@ struct ClusterWorld<Host: Participant>: SmallWorld {
         if budget.ticks > 0 {
             var world = self
             world.tick += 1
-            world.isNews = false
+            world.isWorthAnEvent = false
             world.budget.ticks -= 1
             visit(world, .time)
         }

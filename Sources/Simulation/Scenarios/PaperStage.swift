@@ -141,8 +141,8 @@ struct PaperStage<Role: PaperRole> {
         diagram.lines[at(name)] = .down
     }
 
-    mutating func claim(_ sentence: String, _ holds: Bool) {
-        claims.append(Claim(sentence: sentence, holds: holds))
+    mutating func claim(_ summary: String, _ holds: Bool) {
+        claims.append(Claim(summary: summary, holds: holds))
     }
 
     consuming func act(_ title: String? = nil) -> Act {

@@ -6,26 +6,26 @@ package struct Scenario: Sendable {
     /// The name on the command line.
     package let name: String
     /// A summary, in at most 99 characters.
-    package let sentence: String
+    package let summary: String
     /// The paper or the incident that the story comes from.
     package let source: String
     private let script: @Sendable () -> [Act]
 
     init(
         _ name: String,
-        _ sentence: String,
+        _ summary: String,
         source: String,
         script: @escaping @Sendable () -> [Act]
     ) {
         self.name = name
-        self.sentence = sentence
+        self.summary = summary
         self.source = source
         self.script = script
     }
 
     /// Plays the story. The result is the same every time.
     package func perform() -> Performance {
-        Performance(scenario: name, sentence: sentence, source: source, acts: script())
+        Performance(scenario: name, summary: summary, source: source, acts: script())
     }
 
     package static func named(_ name: String) -> Scenario? { all.first { $0.name == name } }
@@ -57,7 +57,7 @@ package struct Scenario: Sendable {
 
 /// A sentence about what happened, and whether it is true.
 package struct Claim {
-    package let sentence: String
+    package let summary: String
     package let holds: Bool
 }
 
@@ -72,7 +72,7 @@ package struct Act {
 /// The result of a scenario.
 package struct Performance {
     let scenario: String
-    let sentence: String
+    let summary: String
     let source: String
     package let acts: [Act]
 
@@ -81,13 +81,13 @@ package struct Performance {
 
     /// The diagrams, each followed by its claims.
     package var text: String {
-        var text = "\(scenario)\n\n\(sentence)\nSource: \(source)\n"
+        var text = "\(scenario)\n\n\(summary)\nSource: \(source)\n"
         for act in acts {
             text += "\n"
             if let title = act.title { text += "\(title)\n\n" }
             text += act.diagram.text + "\n"
             for claim in act.claims {
-                text += (claim.holds ? "holds:  " : "BROKEN: ") + claim.sentence + "\n"
+                text += (claim.holds ? "holds:  " : "BROKEN: ") + claim.summary + "\n"
             }
         }
         return text

@@ -399,13 +399,13 @@ extension Stage {
         }
     }
 
-    func claim(_ sentence: String, _ holds: Bool) {
-        claims.append(Claim(sentence: sentence, holds: holds))
+    func claim(_ summary: String, _ holds: Bool) {
+        claims.append(Claim(summary: summary, holds: holds))
     }
 
     /// Lets time pass until this is so.
-    func claim(_ sentence: String, soon isSo: @autoclosure () -> Bool) {
-        claim(sentence, run(until: isSo()))
+    func claim(_ summary: String, soon isSo: @autoclosure () -> Bool) {
+        claim(summary, run(until: isSo()))
     }
 
     /// Ends the story, with two claims that every story makes.

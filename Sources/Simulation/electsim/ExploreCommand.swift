@@ -58,7 +58,7 @@ struct ExploreCommand: ParsableCommand {
             if let violation = findings.violation {
                 isBroken = true
                 for line in findings.story { printLine(line) }
-                printLine("BROKEN \(violation.property): \(violation.sentence)")
+                printLine("BROKEN \(violation.property): \(violation.summary)")
             }
         }
         printLine(isBroken ? "FAILED" : "PASSED")
@@ -135,7 +135,7 @@ struct ListCommand: ParsableCommand {
         let width = Scenario.all.map(\.name.count).max() ?? 0
         for scenario in Scenario.all {
             let gap = String(repeating: " ", count: width - scenario.name.count + 2)
-            print(scenario.name + gap + scenario.sentence)
+            print(scenario.name + gap + scenario.summary)
         }
     }
 }

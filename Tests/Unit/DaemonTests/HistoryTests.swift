@@ -80,7 +80,7 @@ struct HistoryTests {
         let found = next.leaderChange
         let entry = try #require(found)
         #expect(entry.decree == 2 && entry.reason == why && entry.askedBy.isEmpty)
-        let text = entry.addition(to: FakeElectd.Samples.answer(leader: "db1", epoch: 2))
+        let text = entry.leaderReasonClause(to: FakeElectd.Samples.answer(leader: "db1", epoch: 2))
         #expect(text == "; it leads since decree 2: transfer (\(why))")
     }
 

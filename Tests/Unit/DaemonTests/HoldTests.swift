@@ -131,7 +131,7 @@ struct HoldTests {
         server.answer = FakeElectd.Samples.answer(.leader, leader: "db1", epoch: 6)
         server.handsOver = true
         server.jobs.resume(
-            FormerRun(leaseEnd: .never),
+            PreviousProcess(leaseEnd: .never),
             longestLease: .zero,
             at: now
         )
@@ -155,7 +155,7 @@ struct HoldTests {
         server.jobClock = now
         server.answer = FakeElectd.Samples.answer(.leader, leader: "db1", epoch: 6)
         server.jobs.resume(
-            FormerRun(leaseEnd: .never),
+            PreviousProcess(leaseEnd: .never),
             longestLease: .zero,
             at: now
         )
@@ -170,7 +170,7 @@ struct HoldTests {
         server.jobs.holdLimit = .milliseconds(1)
         server.handsOver = true
         server.jobs.resume(
-            FormerRun(leaseEnd: .never),
+            PreviousProcess(leaseEnd: .never),
             longestLease: .zero,
             at: now
         )
@@ -228,7 +228,7 @@ struct HoldTests {
     }
 
     @Test(
-        "a transfer is called off if the units do not stop in time, and the companion keeps its hold"
+        "a transfer is called off if the units do not stop in time, and electd-switch keeps its hold"
     )
     func unitsTooLate() throws {
         change {

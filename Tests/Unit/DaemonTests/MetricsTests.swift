@@ -125,7 +125,7 @@ struct TimingTests {
             needed: 2,
             reachable: 3,
             members: zip(decree.state.members, trips).map { member, trip in
-                View.Seen(
+                View.MemberReachability(
                     id: member.id,
                     isReachable: true,
                     heardAt: nil,

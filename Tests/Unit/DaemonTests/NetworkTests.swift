@@ -205,7 +205,10 @@ struct AddressBookTests {
             _ = book.answer(question.id, .success([address(1)]), at: now)
         }
         #expect(book.searchAt == Samples.at(1000))
-        book.search(for: ["db2:7377", "db3:7377", "10.0.0.4:7377"], at: Samples.at(1000))
+        book.refreshUnreachable(
+            for: ["db2:7377", "db3:7377", "10.0.0.4:7377"],
+            at: Samples.at(1000)
+        )
         #expect(book.queries(at: Samples.at(1000)).map(\.host) == ["db2"])
         #expect(book.searchAt == Samples.at(2000))
     }
@@ -464,6 +467,6 @@ struct MissedHeartbeatsTests {
             }
         }
         #expect(times == [500, 600, 700])
-        #expect(missed.deadline == nil && missed.reminded == nil)
+        #expect(missed.deadline == nil && missed.probedLeader == nil)
     }
 }

@@ -33,7 +33,7 @@ struct PeerMeasurementsTests {
         var rounds: [Int64] = []
         while let due = soundings.deadline, rounds.count < 100 {
             guard let probe = soundings.dueProbe(at: due) else { break }
-            #expect(probe.prompts)
+            #expect(probe.requestsMeasurement)
             rounds.append(due.nanoseconds / 1_000_000)
         }
         #expect(rounds == [1000, 1250, 1500, 1750, 2000, 2250])
@@ -65,10 +65,10 @@ struct PeerMeasurementsTests {
     func prompted() {
         var soundings = PeerMeasurements()
         #expect(soundings.begin(own: false, at: at(0)) == at(600))
-        #expect(soundings.dueProbe(at: at(0))?.prompts == false)
+        #expect(soundings.dueProbe(at: at(0))?.requestsMeasurement == false)
         #expect(soundings.begin(own: false, at: at(250)) == at(850), "each prompt makes it longer")
         #expect(soundings.begin(own: true, at: at(300)) == at(1800))
-        #expect(soundings.dueProbe(at: at(300))?.prompts == true)
+        #expect(soundings.dueProbe(at: at(300))?.requestsMeasurement == true)
     }
 
     @Test("two hosts that measure at the same time both come to an end")
@@ -81,7 +81,9 @@ struct PeerMeasurementsTests {
             for host in hosts.indices {
                 guard let probe = hosts[host].dueProbe(at: at(moment)) else { continue }
                 last = moment
-                if probe.prompts { _ = hosts[1 - host].begin(own: false, at: at(moment)) }
+                if probe.requestsMeasurement {
+                    _ = hosts[1 - host].begin(own: false, at: at(moment))
+                }
             }
         }
         #expect(hosts.allSatisfy { $0.deadline == nil })
@@ -119,7 +121,7 @@ struct PeerMeasurementsTests {
     @Test("replies are kept only during a measurement, and only of as many nodes as a cluster has")
     func strangers() {
         var soundings = PeerMeasurements()
-        let probe = Probe(sentAt: at(0), prompts: false)
+        let probe = Probe(sentAt: at(0), requestsMeasurement: false)
         soundings.heard(reply(sent: 0, clock: at(0)), from: Samples.db2, at: at(1))
         #expect(soundings.reply(to: probe, at: at(1)).trips.isEmpty)
         _ = soundings.begin(own: true, at: at(0))
@@ -147,7 +149,10 @@ struct PeerMeasurementsTests {
         #expect(hosts[0].ways == [Way(to: "db2", roundTrip: 2_000_000)])
         #expect(hosts[1].ways == [Way(to: "db1", roundTrip: 3_000_000)])
         #expect(hosts[1].release == "0.2.0")
-        let told = soundings.reply(to: Probe(sentAt: at(7), prompts: false), at: at(1003))
+        let told = soundings.reply(
+            to: Probe(sentAt: at(7), requestsMeasurement: false),
+            at: at(1003)
+        )
         #expect(told.sentAt == at(7) && told.clock == at(1003))
         #expect(told.trips == [ProbeReply.Trip(node: Samples.db2, span: .milliseconds(2))])
     }

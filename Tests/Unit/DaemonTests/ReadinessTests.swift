@@ -85,7 +85,10 @@ import Testing
         let host = try Host("Program=app\nLink=eth1", leads: true)
         host.state("other", false)
         #expect(host.reasons.isEmpty)
-        #expect(["app", "Link=eth1", "electd:switch"].filter(host.readiness.isOpen) == ["app"])
+        #expect(
+            ["app", "Link=eth1", "electd:switch"].filter(host.readiness.allowsUnprivilegedReport)
+                == ["app"]
+        )
     }
 
     @Test("each relapse doubles the wait, until ten quiet minutes have passed")

@@ -31,7 +31,7 @@ struct StatusReportTests {
             reachable: reachable,
             members: decree.map { decree in
                 decree.state.members.map { member in
-                    View.Seen(
+                    View.MemberReachability(
                         id: member.id,
                         isReachable: member.id != Samples.db3,
                         heardAt: member.id == Samples.db2 ? Samples.at(900) : nil,

@@ -18,7 +18,7 @@ struct ChangingTests {
     private func run(_ arguments: String) throws -> (asked: ChangeRequest?, said: String) {
         let directory = try TemporaryDirectory()
         let reply = ChangeReply(decree: 422, epoch: 418).reply()
-        var status = Survey.healthy.status
+        var status = MaintenanceCheck.healthy.status
         status.members[1].labels = Labels([
             .init(key: "rack", value: "4"), .init(key: "url", value: "old"),
         ])
@@ -26,7 +26,9 @@ struct ChangingTests {
         let daemon = try FakeDaemon(in: directory.path) { _, call in
             if case .getStatus = call.request { return [.send(present)] }
             if case .measure = call.request {
-                return [.send(MeasureReply(hosts: Survey.healthy.probes, setup: nil).reply())]
+                return [
+                    .send(MeasureReply(hosts: MaintenanceCheck.healthy.probes, setup: nil).reply())
+                ]
             }
             if case .getTiming = call.request {
                 let timing = TimingReply(

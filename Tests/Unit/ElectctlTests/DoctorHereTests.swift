@@ -172,7 +172,7 @@ struct DoctorHereTests {
             text: "missing one-job.service failed exit-code\nrunning backup.timer\nnewer kind\n\n"
         )
         #expect(
-            report.page(Paint(isOn: false)) == [
+            report.page(TerminalColours(isOn: false)) == [
                 "Units    backup.timer",
                 "Job      one-job.service is failed: exit-code; see 'journalctl -u one-job.service'",
             ]
@@ -316,7 +316,7 @@ struct DoctorHereTests {
             ),
         ])
         #expect(
-            report.page(Paint(isOn: false)) == [
+            report.page(TerminalColours(isOn: false)) == [
                 "fault: db3 does not answer this host",
                 "  run 'electctl doctor' on db3; if electd runs there, check that the firewalls in between "
                     + "allow UDP, and search 'journalctl -u electd' for another cluster key",

@@ -24,7 +24,7 @@ struct JobTests {
     }
 
     private func line(_ job: JobState?, _ change: (inout Status) -> Void = { _ in }) -> String {
-        status(job, change).page(at: UInt64(now), Paint(isOn: false))[0]
+        status(job, change).page(at: UInt64(now), TerminalColours(isOn: false))[0]
     }
 
     private func problems(_ status: Status, after time: Span = .zero) -> [Problem] {
@@ -61,7 +61,7 @@ struct JobTests {
     @Test("a cluster without a job reads as healthy, but only while it is")
     func withoutJob() {
         var status = status(JobState(.none))
-        let paint = Paint(isOn: true)
+        let paint = TerminalColours(isOn: true)
         let healthy = "the leader is db2, and all 3 voters are reachable (electd runs no job)"
         #expect(status.page(at: UInt64(now), paint)[0] == paint.good(healthy))
         #expect(!status.page(at: status.answer.validUntil, paint)[0].contains("the leader is"))
@@ -69,7 +69,7 @@ struct JobTests {
         #expect(status.page(at: UInt64(now), paint)[0].contains(", but db3 is down"))
     }
 
-    @Test("the doctor's faults are a job that is down unasked, and a silent companion")
+    @Test("the doctor's faults are a job that is down unasked, and a silent electd-switch")
     func findings() {
         func faults(_ job: JobState?, after time: Span = .zero) -> [Bool]? {
             problems(status(job), after: time).map(\.isFault)

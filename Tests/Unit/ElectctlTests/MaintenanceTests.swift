@@ -8,9 +8,9 @@ import Testing
 
 @testable import electctl
 
-extension Survey {
+extension MaintenanceCheck {
     /// As db1 sees two healthy servers and the witness db3. The job runs on db2.
-    static var healthy: Survey {
+    static var healthy: MaintenanceCheck {
         var status = Samples.status()
         status.members[2].up = true
         status.members[2].reachable = true
@@ -20,7 +20,7 @@ extension Survey {
             let ways = names.filter { $0 != name }.map { Way(to: $0, roundTrip: 1) }
             return MeasuredHost(name: name, answered: true, ways: ways)
         }
-        return Survey(status: status, probes: probes)
+        return MaintenanceCheck(status: status, probes: probes)
     }
 
     fileprivate mutating func setJob(_ kind: JobState.Kind) {
@@ -30,8 +30,8 @@ extension Survey {
 
 @Suite("whether a host may be stopped, and whether it is back")
 struct MaintenanceTests {
-    private func survey(_ change: (inout Survey) -> Void) -> Survey {
-        var survey = Survey.healthy
+    private func survey(_ change: (inout MaintenanceCheck) -> Void) -> MaintenanceCheck {
+        var survey = MaintenanceCheck.healthy
         change(&survey)
         return survey
     }
@@ -39,7 +39,7 @@ struct MaintenanceTests {
     private func isYes(_ verdict: Verdict) -> Bool { verdict == .yes(verdict.reason) }
 
     @Test("any one host of a healthy cluster may be stopped", arguments: ["db1", "db2", "db3"])
-    func healthy(name: String) { #expect(isYes(Survey.healthy.mayStop(name))) }
+    func healthy(name: String) { #expect(isYes(MaintenanceCheck.healthy.mayStop(name))) }
 
     @Test("a voter counts only if it answers now and stores decrees", arguments: ["db1", "db2"])
     func quorum(name: String) {
@@ -65,7 +65,7 @@ struct MaintenanceTests {
     @Test("the leader needs a standby that can take the whole job")
     func standby() {
         let address = MissingUnit(unit: "vip.service", hosts: ["db1"])
-        let cases: [(String, (inout Survey) -> Void)] = [
+        let cases: [(String, (inout MaintenanceCheck) -> Void)] = [
             ("is down", { $0.status.members[0].up = false }),
             ("is drained", { $0.status.members[0].drained = true }),
             ("has priority 0", { $0.status.members[0].priority = 0 }),
@@ -115,7 +115,7 @@ struct MaintenanceTests {
     }
 
     /// Runs electctl against an electd that shows one survey on each connection, and then stays at the last.
-    private func run(_ arguments: String, _ surveys: Survey...) throws -> String {
+    private func run(_ arguments: String, _ surveys: MaintenanceCheck...) throws -> String {
         let directory = try TemporaryDirectory()
         let daemon = try FakeDaemon(in: directory.path) { connection, call in
             let survey = surveys[min(connection, surveys.count - 1)]
@@ -144,7 +144,7 @@ struct MaintenanceTests {
 
     @Test("a built-in default is remarked only if it is in force, and the file does not ask for it")
     func defaults() throws {
-        var status = Survey.healthy.status
+        var status = MaintenanceCheck.healthy.status
         status.settings = ClusterSettings()
         status.settings?.values = [.lease: 500, .maxVoters: 7]
         func remarks(_ lines: String = "") throws -> [DefaultFinding] {

@@ -12,7 +12,7 @@ struct StatusPageTests {
     private let second: UInt64 = 1_000_000_000
 
     private func page(_ status: Status, at now: UInt64, isColoured: Bool = false) -> String {
-        status.page(at: now, Paint(isOn: isColoured)).joined(separator: "\n")
+        status.page(at: now, TerminalColours(isOn: isColoured)).joined(separator: "\n")
     }
 
     /// db2 has led for 3 minutes, its lease has 412 ms left, db3 was lost 3 minutes and 1 second
@@ -107,7 +107,9 @@ struct StatusPageTests {
         entry.cause = cause
         entry.change = change
         entry.reason = reason.isEmpty ? nil : reason
-        func line() -> String { status.page(at: now, Paint(isOn: false), newest: entry)[4] }
+        func line() -> String {
+            status.page(at: now, TerminalColours(isOn: false), newest: entry)[4]
+        }
         entry.time = "2026-11-20T09:00:00Z"
         #expect(line().hasSuffix("\(sentence) (at 2026-11-20T09:00:00Z)"))
         entry.time = status.since
@@ -138,14 +140,14 @@ struct StatusPageTests {
         var (status, now) = status()
         status.pausedUntil = now + 61 * second
         status.members[0].drained = true
-        let lines = status.page(at: now, Paint(isOn: false))
+        let lines = status.page(at: now, TerminalColours(isOn: false))
         #expect(
             lines[5]
                 == "Paused   for another 1min 1s: no other member becomes leader automatically; see 'electctl resume --help'"
         )
         #expect(lines[8] == "")
         #expect(lines[10].hasPrefix("  db1     voter    up, drained, this host "))
-        let later = status.page(at: now + 61 * second, Paint(isOn: false))
+        let later = status.page(at: now + 61 * second, TerminalColours(isOn: false))
         #expect(!later.contains { $0.hasPrefix("Paused") })
     }
 
@@ -154,7 +156,7 @@ struct StatusPageTests {
         var (status, now) = status()
         status.answer = Samples.answer(.leader, leader: "db1")
         now = status.answer.validUntil
-        let lines = status.page(at: now, Paint(isOn: false))
+        let lines = status.page(at: now, TerminalColours(isOn: false))
         #expect(lines[1] == "Host     db1, unsure")
         #expect(
             lines[2]
@@ -188,7 +190,7 @@ struct StatusPageTests {
     func narrow() throws {
         var (status, now) = status()
         status.text = "db3 silent for 41 s; next: start it, or mend the network to it"
-        let lines = status.page(at: now, Paint(isOn: false))
+        let lines = status.page(at: now, TerminalColours(isOn: false))
         let folds = lines.flatMap { folded($0, width: 50) }
         #expect(folds.allSatisfy { $0.count <= 50 })
         #expect(
@@ -202,7 +204,9 @@ struct StatusPageTests {
         let told = { (text: String) in text.split(separator: " ").joined(separator: " ") }
         #expect(told(folds.joined(separator: " ")) == told(lines.joined(separator: " ")))
         // Colour takes no column, and a label has to leave room for a text.
-        let coloured = status.page(at: now, Paint(isOn: true)).flatMap { folded($0, width: 50) }
+        let coloured = status.page(at: now, TerminalColours(isOn: true)).flatMap {
+            folded($0, width: 50)
+        }
         #expect(coloured.map { $0.replacing(#/\u{1B}\[[0-9]*m/#, with: "") } == folds)
         #expect(folded(lines[4], width: 20) == [lines[4]])
         #expect(

@@ -233,7 +233,7 @@ final class GateTests {
     }
 
     @Test(
-        "the companion writes only missing gates, falls back to the second directory, and removes them"
+        "electd-switch writes only missing gates, falls back to the second directory, and removes them"
     )
     func files() throws {
         _ = try generated(["/run/keep": ""])
@@ -258,7 +258,7 @@ final class GateTests {
         let closed = "[Unit]\nConditionPathExists=\(Instance.default.path(of: .permitted))\n"
         _ = try generated(["b.service.d/zz-electd.conf": "\(closed)[Service]\nExecCondition=+x\n"])
         let directory = "\(root)/etc/systemd/system"
-        GateFiles(instance: .default, directories: [directory]).keep(
+        GateFiles(instance: .default, directories: [directory]).persistBeforeRemoval(
             UnitSet([target: facts(needs: ["a.service"])])
         )
         for unit in ["a.service", "b.service"] {

@@ -86,7 +86,7 @@ private struct Replay {
         switch line[1] {
         case "gate": seen.files.gates[.leader] = OpenGate(epoch: 1, since: time)
         case "connect":
-            seen.listensSince = time
+            seen.receivesEventsSince = time
             systemd.tracker.recordConnection(stops: [])
         case "call": recordedStarts.insert(UnitName(line[3]))
         case "end": break

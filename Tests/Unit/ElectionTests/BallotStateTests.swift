@@ -21,7 +21,7 @@ import Testing
         #expect(candidate.nextBallot(of: n1, after: Ballot(round: 4, owner: n2))?.round == 5)
         candidate.raiseHighestRound(Ballot(round: 9, owner: n3))
         #expect(candidate.nextBallot(of: n1, after: Ballot(round: 4, owner: n2))?.round == 10)
-        candidate.raiseHighestRound(Ballot(round: Ballot.heardLimit - 1, owner: n3))
+        candidate.raiseHighestRound(Ballot(round: Ballot.receivedNumberLimit - 1, owner: n3))
         #expect(candidate.nextBallot(of: n1, after: .zero) == nil)
     }
 

@@ -72,7 +72,7 @@ import Testing
     func lastRound() {
         var candidate = ThreeVoters.candidate { node, body in
             guard case .canvass = body else { return nil }
-            let promised = Ballot(round: Ballot.heardLimit - 1, owner: node)
+            let promised = Ballot(round: Ballot.receivedNumberLimit - 1, owner: node)
             return .canvassReply(
                 CanvassReply(durableSlot: 5, promised: promised, freeIn: .zero, serves: true)
             )

@@ -13,7 +13,7 @@ import Testing
     /// Starts the hosts with room for the members and nothing else.
     private func fill() {
         stage.run("ask n1 set n1 label=\(String(repeating: "v", count: 200))", "advance 100ms")
-        stage.limits.room = stage.newest?.encoded.count ?? 0
+        stage.limits.decreeSizeBudget = stage.newest?.encoded.count ?? 0
         stage.run("restart", "advance 2s")
     }
 
@@ -63,9 +63,9 @@ import Testing
 
     @Test("rebuilt hosts get their places although they are many, and keep no new one out")
     func manyRebuilt() {
-        stage.limits.strangers = 2
-        stage.limits.newNames = 2
-        stage.limits.placeKept = .milliseconds(10_000)
+        stage.limits.nonMemberPeersMax = 2
+        stage.limits.pendingJoinsMax = 2
+        stage.limits.nameReservationTime = .milliseconds(10_000)
         let rebuilt = ["n4", "n5", "n6", "n7"]
         stage.run("founded n1 n2 n3 " + rebuilt.map { "\($0):observer" }.joined(separator: " "))
         stage.run("wipe n4 n5 n6 n7", "start n4 n5 n6 n7", "advance 6s")
@@ -77,7 +77,7 @@ import Testing
 
     @Test("a new leader does not restart the time for which a place is kept")
     func placeKept() {
-        stage.limits.placeKept = .milliseconds(10_000)
+        stage.limits.nameReservationTime = .milliseconds(10_000)
         stage.run("founded n1 n2 n3", "wipe n3", "start n3", "advance 10s")
         #expect(stage.member("n3")?.id != stage["n3"].member.id)
         stage.run("ask n1 transfer n2", "advance 5s")

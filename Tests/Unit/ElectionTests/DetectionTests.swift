@@ -86,11 +86,11 @@ struct DetectionTests {
             _ = isGranted(.greeting(run: run), begun: begun)
         }
         for turn in 0..<30 {
-            let isCounted = isGranted(
+            let mayStillBeListed = isGranted(
                 .heartbeat(heartbeat()),
                 begun: turn.isMultiple(of: 2) ? 190 : 290
             )
-            #expect(!isCounted, "turn \(turn)")
+            #expect(!mayStillBeListed, "turn \(turn)")
         }
         // One of the two copies has ended.
         let counted = (0..<12).map { _ in isGranted(.heartbeat(heartbeat()), begun: 290) }

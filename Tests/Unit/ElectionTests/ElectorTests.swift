@@ -98,7 +98,7 @@ struct ElectorTests {
         candidate.pass(.milliseconds(500))
         counter.toOther = 0
         counter.toGreeter = 0
-        let heard = [HeardNumber(node: ThreeVoters.n2, number: 9)]
+        let heard = [KnownWriteNumber(node: ThreeVoters.n2, number: 9)]
         // One heartbeat interval passes.
         for _ in 0..<100 {
             candidate.hear(.greeting(heard: heard), slot: 5, from: ThreeVoters.n3)

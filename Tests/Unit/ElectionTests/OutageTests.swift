@@ -85,7 +85,7 @@ import Testing
         #expect(host.events.contains(.leads(epoch: 4)))
         isDeaf = true
         host.pass(Settings().lease * 4)
-        #expect(!host.replica.heartbeats)
+        #expect(!host.replica.sendsHeartbeats)
     }
 
     @Test("nor a leader that goes deaf before its decree is on disk")
@@ -96,7 +96,7 @@ import Testing
         var stored = 0
         for _ in 0..<1000 where !isDeaf {
             host.pass(.milliseconds(1))
-            isDeaf = host.replica.heartbeats
+            isDeaf = host.replica.sendsHeartbeats
             while stored < host.records.count {
                 stored += 1
                 host.store()
@@ -104,6 +104,6 @@ import Testing
         }
         #expect(isDeaf && host.events.contains(.leads(epoch: 4)))
         host.pass(Settings().lease * 4)
-        #expect(!host.replica.heartbeats)
+        #expect(!host.replica.sendsHeartbeats)
     }
 }

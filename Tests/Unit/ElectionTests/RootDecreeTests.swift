@@ -103,14 +103,14 @@ struct RootDecreeTests {
 
     @Test("only members can be kept, and only a member can recover")
     func refused() {
-        #expect(throws: RootError.noMember("n9", members: ["n1", "n2", "n3"])) {
+        #expect(throws: RecoveryDecreeError.noMember("n9", members: ["n1", "n2", "n3"])) {
             try root(["n9"])
         }
         #expect(
-            "\(RootError.isNoMember("n4"))"
+            "\(RecoveryDecreeError.isNoMember("n4"))"
                 == "n4 is not a member by the newest decree that it knows; recover on a host that is one"
         )
-        #expect(throws: RootError.isNoMember("n4")) {
+        #expect(throws: RecoveryDecreeError.isNoMember("n4")) {
             try record(ThreeVoters.nodes[3]).root(keeping: [], after: decided, wallClock: 0)
         }
     }
@@ -118,11 +118,11 @@ struct RootDecreeTests {
     @Test("a release that does not speak the cluster's version recovers nothing")
     func speaksOther() throws {
         #expect(
-            "\(RootError.speaksOther("n1", version: 1))"
+            "\(RecoveryDecreeError.speaksOther("n1", version: 1))"
                 == "the cluster speaks protocol version 1, and the release of electd on n1 does not; "
                 + "install one that does"
         )
-        #expect(throws: RootError.speaksOther("n1", version: 1)) {
+        #expect(throws: RecoveryDecreeError.speaksOther("n1", version: 1)) {
             try record().root(keeping: [], after: decided, wallClock: 0, speaking: 2...3)
         }
     }

@@ -31,11 +31,11 @@ import Testing
         var waits: [Span] = []
         for _ in 0..<8 {
             waits.append(trip.timeout)
-            trip.doubled()
+            trip.doubleTimeout()
         }
         let expected: [Int64] = [10, 20, 40, 80, 160, 320, 500, 500]
         #expect(waits == expected.map { .milliseconds($0) })
-        trip.heard()
+        trip.resetTimeoutBackoff()
         #expect(trip.timeout == .milliseconds(10))
     }
 
@@ -44,7 +44,7 @@ import Testing
         var trip = RoundTrip()
         trip.sample(.milliseconds(100 * 86_400_000))
         #expect(trip.smoothed == .milliseconds(60_000))
-        for _ in 0..<20 { trip.doubled() }
+        for _ in 0..<20 { trip.doubleTimeout() }
         #expect(trip.timeout == RoundTrip.longest)
     }
 

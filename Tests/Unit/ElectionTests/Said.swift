@@ -10,7 +10,7 @@ extension Message.Body {
     static func greeting(
         run: UInt64 = 1,
         writeNumber: UInt64 = 1,
-        heard: [HeardNumber] = []
+        heard: [KnownWriteNumber] = []
     ) -> Message.Body {
         .hello(Hello(run: run, writeNumber: writeNumber, heard: heard, versions: 1...1))
     }

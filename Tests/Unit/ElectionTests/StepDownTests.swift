@@ -13,7 +13,7 @@ import Testing
         stage.step(stage["n1"], .asked(.job(.stepDown("why"))))
     }
 
-    private var leadsAgain: Bool { stage["n1"].replica?.heartbeats == true }
+    private var leadsAgain: Bool { stage["n1"].replica?.sendsHeartbeats == true }
 
     @Test(
         "the only candidate leads again as soon as its lease has run out",

@@ -61,7 +61,9 @@ import Testing
         arguments: [12, 999]
     )
     func restart(noted: Int) {
-        let run = FormerRun(addresses: .init(endsBy: host.now + .seconds(noted), digest: digest))
+        let run = PreviousProcess(
+            addresses: .init(endsBy: host.now + .seconds(noted), digest: digest)
+        )
         host.jobs.resume(run, longestLease: .seconds(8), at: host.now)
         expectHandoverAtExpiry()
     }
@@ -72,14 +74,14 @@ import Testing
     )
     func reconnected(noted: [String], waits: Bool) {
         let note = AddressNote(endsBy: .never, digest: AddressNote.digest(of: noted))
-        host.jobs.resume(FormerRun(addresses: note), longestLease: .seconds(8), at: host.now)
+        host.jobs.resume(PreviousProcess(addresses: note), longestLease: .seconds(8), at: host.now)
         for address in ["::1", nil] { host.change { $0.jobs.holdAddress(address, on: 7) } }
         #expect(host.jobs.local.isHeld == waits)
     }
 
     @Test("an address that is added during that wait is not forgotten in a second restart")
     func addedMeanwhile() {
-        let run = FormerRun(addresses: AddressNote(endsBy: .never, digest: digest))
+        let run = PreviousProcess(addresses: AddressNote(endsBy: .never, digest: digest))
         host.jobs.resume(run, longestLease: .seconds(8), at: host.now)
         let note = AddressNote(endsBy: host.now + .seconds(12), digest: AddressNote.unknown)
         #expect(host.change { $0.jobs.holdAddress("::2", on: 8) }.contains(.noteAddresses(note)))

@@ -13,7 +13,8 @@ struct FollowerUnitTests {
     private var following: Observation {
         var seen = Observation()
         seen.set = UnitSet([target: UnitFacts(needs: ["a.service"]), "a.service": UnitFacts()])
-        seen.units = seen.set.facts.mapValues { _ in UnitState(active: .active, triedAt: 2) }
+        seen.units = seen.set.facts.mapValues { _ in UnitState(active: .active, startAttemptedAt: 2)
+        }
         seen.files.gates[.follower] = OpenGate(epoch: 0, since: 1)
         seen.environments = [.follower: "db1"]
         seen.files.environments = [.follower: "db1"]

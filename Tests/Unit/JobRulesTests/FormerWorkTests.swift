@@ -8,14 +8,14 @@ import Testing
 @Suite struct FormerWorkTests {
     private let host = JobHost()
 
-    private func stop(after run: FormerRun) {
+    private func stop(after run: PreviousProcess) {
         host.jobs.resume(run, longestLease: .seconds(3), at: host.now)
         host.change { $0.jobs.stop() }
     }
 
     @Test("a stop waits for the work of the last run only until another host leads")
     func endsWithTheNextLeader() {
-        stop(after: FormerRun(promisedUntil: .never))
+        stop(after: PreviousProcess(promisedUntil: .never))
         #expect(host.requests == [])
         host.change { $0.facts.leadership = .elsewhere }
         #expect(host.requests == ["stop"])
@@ -30,7 +30,7 @@ import Testing
     )
     func length(lease: Int?, promised: Int, wait: Int) {
         let end = lease.map { host.now + .seconds($0) }
-        stop(after: FormerRun(leaseEnd: end, promisedUntil: host.now + .seconds(promised)))
+        stop(after: PreviousProcess(leaseEnd: end, promisedUntil: host.now + .seconds(promised)))
         expectStop(after: wait)
     }
 
@@ -40,7 +40,9 @@ import Testing
     )
     func lostPage(end: Int) {
         host.jobs = JobControl(holdLimit: .seconds(1))
-        stop(after: FormerRun(promisedUntil: .never, lostPageEndsBy: host.now + .seconds(end)))
+        stop(
+            after: PreviousProcess(promisedUntil: .never, lostPageEndsBy: host.now + .seconds(end))
+        )
         expectStop(after: min(max(1, end), 3))
     }
 
@@ -54,7 +56,7 @@ import Testing
     @Test("nothing is awaited if the last run had already ended a forbidden job")
     func blocked() {
         host.jobs = JobControl(holdLimit: .seconds(20), block: .stopped)
-        stop(after: FormerRun(promisedUntil: .never))
+        stop(after: PreviousProcess(promisedUntil: .never))
         #expect(host.requests == ["stop"])
     }
 }

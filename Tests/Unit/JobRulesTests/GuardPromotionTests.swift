@@ -7,7 +7,7 @@ import Testing
 
 @Suite struct GuardPromotionTests {
     @Test(
-        "without a companion, the guard waits for a promotion as long as the companion would",
+        "without electd-switch, the guard waits for a promotion as long as electd-switch would",
         arguments: [(99, 10), (4, 4)]
     )
     func waits(stopAt: Int, interruptsAt: Int) {
@@ -25,7 +25,7 @@ import Testing
         #expect(first == interruptsAt)
     }
 
-    @Test("a guard that may be late closes the gate after its stop, so the companion starts again")
+    @Test("a guard that may be late closes the gate after its stop, so electd-switch starts again")
     func late() {
         var rules = GuardRules()
         #expect(rules.end(SwitchState(listed: ["a"])).suffix(2) == [.stop(["a"]), .close])

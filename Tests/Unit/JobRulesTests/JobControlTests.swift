@@ -105,7 +105,7 @@ import Testing
                 $0.facts.election.jobExists = true
             } == .absent
         )
-        let run = FormerRun(leaseEnd: .never)
+        let run = PreviousProcess(leaseEnd: .never)
         #expect(kind { $0.jobs.resume(run, longestLease: .zero, at: $0.now) } == .unknown)
         host.pass(1000)
         var strict = ReadySettings()

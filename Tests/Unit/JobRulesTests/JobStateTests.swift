@@ -129,7 +129,7 @@ import Testing
         #expect(state("target t") { $0.block = "no link" }.kind == .failed)
     }
 
-    @Test("the report of a silent companion proves nothing")
+    @Test("the report of a silent electd-switch proves nothing")
     func silent() {
         #expect(state(open("running a")) { $0.silence = "silent" }.kind == .unknown)
         #expect(

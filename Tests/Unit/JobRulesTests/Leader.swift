@@ -38,7 +38,7 @@ struct Leader {
         started: UInt64 = 11,
         at left: UInt64 = 20
     ) {
-        var state = UnitState(active: active, triedAt: started * 1_000_000)
+        var state = UnitState(active: active, startAttemptedAt: started * 1_000_000)
         state.result = result
         state.leftAt = left * 1_000_000
         state.downAt = state.leftAt

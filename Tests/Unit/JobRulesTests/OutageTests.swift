@@ -55,7 +55,7 @@ struct OutageTests {
         #expect(host.seen.failure == nil && host.detail == "no-process")
         host.seen.units[job]?.hadProcesses = true
         #expect(host.starts() == [], "a reload looks like this")
-        host.seen.units[job]?.triedAt = 11_000_000
+        host.seen.units[job]?.startAttemptedAt = 11_000_000
         #expect(host.starts() == [.restart(job)])
 
         // Once it was seen to run, a start that leaves no process has failed too.
@@ -100,7 +100,7 @@ struct OutageTests {
         host.seen.units["on.service"] = UnitState()
         host.restartSwitch()
         #expect(actions(.listening, on: ["a"]) == [.restart(socket)], "a reload has closed it")
-        host.seen.units[socket]?.triedAt = 11_000_000
+        host.seen.units[socket]?.startAttemptedAt = 11_000_000
         #expect(actions(.listening, on: ["c"]) == [])
         #expect(!host.seen.states.contains(report))
         _ = actions(.running, on: [])
@@ -121,7 +121,7 @@ struct OutageTests {
         #expect(host.seen.states.contains(.init(unit, is: unit.isService ? .running : .masked)))
     }
 
-    @Test("a stop counts even if the unit fails in it, also for the next companion")
+    @Test("a stop counts even if the unit fails in it, also for the next electd-switch")
     func failedStop() {
         var host = Leader()
         host.end(result: .timeout)
@@ -213,7 +213,7 @@ struct OutageTests {
         var host = Leader()
         host.end()
         host.seen.units[job]?.hasEndedItself = isProved
-        host.seen.listensSince = 21_000_000
+        host.seen.receivesEventsSince = 21_000_000
         #expect(host.starts() == (isProved ? [.start(job)] : []))
         #expect(host.detail == (isProved ? "failed signal" : "inactive unobserved"))
         #expect((host.seen.failure != nil) == isProved)

@@ -30,7 +30,9 @@ import Testing
         seen.files.listed = [target, a, b]
         seen.files.gates = [.leader: gate]
         seen.files.environments = seen.environments
-        for unit in [target, a, b] { seen.units[unit] = UnitState(active: .active, triedAt: 2) }
+        for unit in [target, a, b] {
+            seen.units[unit] = UnitState(active: .active, startAttemptedAt: 2)
+        }
     }
 
     private mutating func expect(
@@ -64,7 +66,7 @@ import Testing
     @Test("after an aborted hand-over only the units that ran start again")
     mutating func abort() {
         runAll()
-        seen.units[b] = UnitState(triedAt: 2)
+        seen.units[b] = UnitState(startAttemptedAt: 2)
         seen.hold = .letGo
         seen.units[b]?.stops.wasStopped = true
         let why = "this host is about to hand over leadership: stopping \(target) and its units"
@@ -107,7 +109,7 @@ import Testing
     @Test("electd-switch exits without removing the list if a unit cannot be killed")
     mutating func unkillable() {
         seen.files.listed = [a]
-        seen.isEnding = true
+        seen.isSwitchTerminating = true
         seen.units[a] = UnitState(active: .deactivating, job: .stop)
         expect()
         expect(.kill([a]), .warn("cannot end \(a): exiting anyway"), .exit, second: 16)
@@ -132,7 +134,7 @@ import Testing
     @Test("without listed units, electd-switch lets go and exits at once")
     mutating func down() {
         seen.hold = .letGo
-        seen.isEnding = true
+        seen.isSwitchTerminating = true
         expect(.letGo, .exit)
     }
 

@@ -39,7 +39,7 @@ struct RestartTests {
             host.end(as: .inactive, result: result)
             host[job].hasEndedItself = true
             #expect(host.isRestarted)
-            host.seen.listensSince = 21_000_000
+            host.seen.receivesEventsSince = 21_000_000
             #expect(host.reason == .unobserved)
         }
     }
@@ -78,7 +78,7 @@ struct RestartTests {
         }
         let unobserved = host.with {
             $0.end(db, at: 12)
-            $0.seen.listensSince = 15_000_000
+            $0.seen.receivesEventsSince = 15_000_000
         }
         let exitedLeaderUnit = Leader(requiring: db) { $0[target]?.needs.append(db) }.with {
             $0.end()
@@ -164,7 +164,7 @@ struct RestartTests {
         var host = Leader(members: [
             socket: UnitFacts(dependents: [job]), job: UnitFacts(triggeredBy: [socket]),
         ])
-        host[socket].triedAt = 11_000_000
+        host[socket].startAttemptedAt = 11_000_000
         host[socket].listenAddresses = ["a"]
         host.saveNotes()
         host[socket].listenAddresses = ["a", "b"]

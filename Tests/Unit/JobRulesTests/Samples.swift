@@ -47,14 +47,14 @@ extension UnitState {
         sub: SubState = .dead,
         hasProcesses: Bool = false,
         hasAddress: Bool = false,
-        triedAt: UInt64 = 0,
+        startAttemptedAt: UInt64 = 0,
         restarts: UInt64 = 0,
         lastStart: LastStart = LastStart()
     ) {
         self.init(active: active, sub: sub, job: nil)
         self.hasProcesses = hasProcesses
         self.hasAddress = hasAddress
-        self.triedAt = triedAt
+        self.startAttemptedAt = startAttemptedAt
         self.restarts = restarts
         self.lastStart = lastStart
     }

@@ -53,13 +53,13 @@ struct StopCauseTests {
         func isBlamed(_ host: Leader, down: ClosedRange<Double>) -> Bool {
             var host = host
             host[db].leftAt = UInt64(down.lowerBound * 1e6)
-            host[db].triedAt = UInt64(down.upperBound * 1e6)
+            host[db].startAttemptedAt = UInt64(down.upperBound * 1e6)
             return host.seen.dueNotes[job]?.cause == db
         }
         #expect(isBlamed(host, down: 15...25))
         #expect(isBlamed(host, down: 19.5...19.9), "systemd takes a moment to pass the stop on")
         #expect(!isBlamed(host, down: 15...16))
-        #expect(!isBlamed(host.with { $0[job].triedAt = 19_800_000 }, down: 19.5...19.7))
+        #expect(!isBlamed(host.with { $0[job].startAttemptedAt = 19_800_000 }, down: 19.5...19.7))
         #expect(
             !isBlamed(host.with { $0[job] = UnitState(active: .active, job: .stop) }, down: 5...6)
         )
@@ -73,7 +73,7 @@ struct StopCauseTests {
     func unrelatedCrash() {
         var host = Leader(requiring: db, isBound: true).with { $0.end() }
         #expect(host.with { $0.end(db) }.reason == .failed)
-        host.seen.listensSince = 21_000_000
+        host.seen.receivesEventsSince = 21_000_000
         #expect(host.with { $0.end(db) }.reason == .awaits(dependency: db))
         host.saveNotes()
         #expect(host.with { $0.end(db, at: 30) }.reason == .unobserved)
@@ -96,7 +96,7 @@ struct StopCauseTests {
     func missedStop() {
         func isBlamed(downAt time: UInt64, wasQueuedUnseen: Bool = true) -> Bool {
             var host = Leader(requiring: db)
-            host.seen.listensSince = 18_000_000
+            host.seen.receivesEventsSince = 18_000_000
             host.stop(db, at: time)
             host.stop(after: [db])
             host[job].stops.wasQueuedUnseen = wasQueuedUnseen

@@ -18,7 +18,8 @@ struct SupervisorTests {
         seen.set = UnitSet(
             members.merging([target: UnitFacts(needs: members.keys.sorted())]) { $1 }
         )
-        seen.units = seen.set.facts.mapValues { _ in UnitState(active: .active, triedAt: 2) }
+        seen.units = seen.set.facts.mapValues { _ in UnitState(active: .active, startAttemptedAt: 2)
+        }
         seen.files.gates[.leader] = OpenGate(epoch: 7, since: 1)
         seen.files.listed = seen.names(.leader)
         seen.isCurrent = true
@@ -51,7 +52,7 @@ struct SupervisorTests {
         seen.units[Observation.shutdown] = UnitState(job: .start)
         #expect(step(seen).first == .close(.leader))
         seen.files.gates = [:]
-        seen.isEnding = true
+        seen.isSwitchTerminating = true
         seen.units["a.service"] = UnitState(active: .deactivating, job: .stop)
         var supervisor = Supervisor(holdLimit: .seconds(3))
         let actions = (0..<20).flatMap { supervisor.step(seen, at: second($0)) }
@@ -93,8 +94,8 @@ struct SupervisorTests {
         seen.set = UnitSet(
             seen.set.facts.merging(["a@.service": UnitFacts(triggeredBy: ["a.timer"])]) { $1 }
         )
-        seen.units["a@new.service"] = UnitState(active: .failed, triedAt: 2)
-        seen.units["a@old.service"] = UnitState(active: .failed, triedAt: 0)
+        seen.units["a@new.service"] = UnitState(active: .failed, startAttemptedAt: 2)
+        seen.units["a@old.service"] = UnitState(active: .failed, startAttemptedAt: 0)
         seen.units["b.service"]?.active = .deactivating
         #expect(seen.states.map(\.kind) == [.running, .starting, .failedRun, .idle])
         seen.units["b.service"]?.result = .signal
@@ -104,8 +105,8 @@ struct SupervisorTests {
         #expect(seen.states.map(\.kind) == [.idle, .undemoted])
     }
 
-    @Test("a companion that starts during a hand-over kills when electd would have told it to")
-    func lateCompanionKills() {
+    @Test("an electd-switch that starts during a hand-over kills when electd would have told it to")
+    func lateSwitchKills() {
         var seen = leading(["a.service": UnitFacts()])
         seen.hold = .none
         seen.stopRequest = .revocable
@@ -134,8 +135,8 @@ struct SupervisorTests {
         #expect(seen.states.map(\.detail) == ["stops after another unit", "is deactivating"])
     }
 
-    @Test("a companion that starts during a hand-over stops the units without being asked")
-    func lateCompanion() {
+    @Test("an electd-switch that starts during a hand-over stops the units without being asked")
+    func lateSwitch() {
         var seen = leading(["a.service": UnitFacts()])
         seen.hold = .none
         seen.stopRequest = .revocable
@@ -180,7 +181,7 @@ struct SupervisorTests {
     )
     func shutdown() {
         var seen = leading(["a.service": UnitFacts(), "b.mount": UnitFacts(before: ["a.service"])])
-        seen.isEnding = true
+        seen.isSwitchTerminating = true
         seen.files.gates = [:]
         seen.units[Observation.shutdown] = UnitState(job: .start)
         var supervisor = Supervisor(holdLimit: .seconds(90))

@@ -20,7 +20,7 @@ import Testing
         #expect(host.isReady)
     }
 
-    @Test("a companion that crashes at each start proves nothing")
+    @Test("an electd-switch that crashes at each start proves nothing")
     func crashes() {
         let host = JobHost()
         for connection in 1...UInt64(4) {
@@ -39,7 +39,7 @@ import Testing
         host.facts.moveAfter = .seconds(30)
         host.report()
         host.fails(after: 34_000)
-        // A companion that was restarted after a change of the file has the newer value.
+        // An electd-switch that was restarted after a change of the file has the newer value.
         host.report(for: .seconds(10))
         host.fails(after: 14_000)
     }
@@ -86,7 +86,7 @@ import Testing
         host.fails(after: 300)
     }
 
-    @Test("without a companion, a leader steps down when the guard has stopped the units")
+    @Test("without electd-switch, a leader steps down when the guard has stopped the units")
     func guardStops() {
         let host = JobHost(leads: true, runsUnits: true)
         host.facts.election.handsOver = true
@@ -99,7 +99,7 @@ import Testing
         #expect(host.effects.first == .warn(UnitWait.explainStepDown(on: "this host")))
     }
 
-    @Test("in a pause, a transfer without a companion is aborted before the guard acts")
+    @Test("in a pause, a transfer without electd-switch is aborted before the guard acts")
     func pause() {
         let host = JobHost(leads: true, runsUnits: true)
         host.pass(4000)

@@ -167,7 +167,7 @@ struct UnitSetTests {
         #expect(!findings(on: "a.timer", facts).contains(.dropsRun))
         facts.hasRandomDelay = true
         #expect(findings(on: "a.timer", facts).contains(.dropsRun))
-        facts.missedRuns = .madeUp
+        facts.missedRuns = .caughtUp
         #expect(!findings(on: "a.timer", facts).contains(.dropsRun))
     }
 }

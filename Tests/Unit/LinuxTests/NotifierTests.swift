@@ -13,7 +13,7 @@ struct NotifierTests {
         #expect(!notifier.isSupervised)
         #expect(notifier.watchdogInterval == nil)
         #expect(notifier.notify("READY=1") == false)
-        #expect(!notifier.finishTurn() && notifier.due == .never)
+        #expect(!notifier.sendDueNotifications() && notifier.due == .never)
     }
 
     @Test("a service manager that hangs does not block, and later messages arrive")
@@ -48,17 +48,17 @@ struct NotifierTests {
         func at(_ milliseconds: Int) -> Instant { .zero + .milliseconds(milliseconds) }
         let notifier = Notifier(path: name, watchdog: .seconds(2))
         while notifier.notify("X=1") {}
-        #expect(!notifier.finishTurn(at: at(0)) && notifier.due == at(100))
+        #expect(!notifier.sendDueNotifications(at: at(0)) && notifier.due == at(100))
         #expect(Set(received()) == ["X=1"])
-        #expect(notifier.finishTurn(at: at(100)) && notifier.due == at(600))
+        #expect(notifier.sendDueNotifications(at: at(100)) && notifier.due == at(600))
         #expect(received() == ["READY=1\nWATCHDOG=1"])
 
-        notifier.finishTurn(at: at(599))
-        notifier.finishTurn(at: at(600), isHealthy: false)
+        notifier.sendDueNotifications(at: at(599))
+        notifier.sendDueNotifications(at: at(600), isHealthy: false)
         #expect(received() == [])
-        notifier.finishTurn(at: at(600), extraTime: .seconds(6))
+        notifier.sendDueNotifications(at: at(600), extraTime: .seconds(6))
         #expect(received() == ["WATCHDOG=1\nWATCHDOG_USEC=8000000"] && notifier.due == at(2600))
-        notifier.finishTurn(at: at(2600))
+        notifier.sendDueNotifications(at: at(2600))
         #expect(received() == ["WATCHDOG=1\nWATCHDOG_USEC=2000000"])
     }
 

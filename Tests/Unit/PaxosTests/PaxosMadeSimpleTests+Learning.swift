@@ -21,8 +21,8 @@ extension PaxosMadeSimpleTests {
         let told = proposer.chosen(by: three)
         #expect(told == "1:v")
         for index in learners.indices {
-            let isNews = told.map { learners[index].learn($0) }
-            #expect(isNews == true)
+            let isWorthAnEvent = told.map { learners[index].learn($0) }
+            #expect(isWorthAnEvent == true)
             #expect(learners[index].decided == "1:v")
         }
     }
@@ -62,8 +62,8 @@ extension PaxosMadeSimpleTests {
                 Issue.record("nothing is chosen")
                 continue
             }
-            let isNews = learner.learn(chosen)
-            #expect(isNews)
+            let isWorthAnEvent = learner.learn(chosen)
+            #expect(isWorthAnEvent)
             #expect(learner.decided == "1:v", "accepted by \(hearers)")
         }
     }

@@ -125,11 +125,11 @@ import Testing
     @Test("a record with the highest number that is read can be renewed")
     func highestNumber() throws {
         var record = voter
-        record.id = RecordID(Ballot.heardLimit - 1)
+        record.id = RecordID(Ballot.receivedNumberLimit - 1)
         var slots = try Areas(record, record).recovered().slots
         record = slots.renew(record).record
-        #expect(record.id.number == Ballot.heardLimit)
-        let reason = "its write number is \(Ballot.heardLimit)"
+        #expect(record.id.number == Ballot.receivedNumberLimit)
+        let reason = "its write number is \(Ballot.receivedNumberLimit)"
         let unreadable = Unreadable(file: "record", reason: reason)
         #expect(Areas(record, record).recovery() == .unreadable(unreadable))
     }

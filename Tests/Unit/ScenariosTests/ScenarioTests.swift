@@ -18,7 +18,7 @@ struct ScenarioTests {
         #expect(!performance.acts.isEmpty)
         for act in performance.acts {
             #expect(!act.claims.isEmpty, "an act without a claim")
-            for claim in act.claims { #expect(claim.holds, "\(claim.sentence)") }
+            for claim in act.claims { #expect(claim.holds, "\(claim.summary)") }
         }
         #expect(performance.holds)
     }
@@ -56,7 +56,7 @@ struct ScenarioTests {
         stage.claim("n1's value is chosen", stage.roles[0].chosen == "A")
         stage.claim("1 < 0 & 0 > 1", holds)
         let act = stage.act()
-        return Performance(scenario: "test", sentence: "A test.", source: "here", acts: [act])
+        return Performance(scenario: "test", summary: "A test.", source: "here", acts: [act])
     }
 
     @Test("names are unique and short, and sentences are sentences")
@@ -64,7 +64,7 @@ struct ScenarioTests {
         #expect(Set(Self.names).count == Self.names.count)
         for scenario in Scenario.all {
             #expect(scenario.name.allSatisfy { $0.isLetter || $0.isNumber || $0 == "-" })
-            #expect(scenario.sentence.hasSuffix(".") && scenario.sentence.count < 100)
+            #expect(scenario.summary.hasSuffix(".") && scenario.summary.count < 100)
             #expect(!scenario.source.isEmpty)
         }
         #expect(Scenario.named("no-such-story") == nil)

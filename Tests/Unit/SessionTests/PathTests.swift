@@ -157,15 +157,18 @@ struct PathTests {
         town.begin(1, at: [town.hosts[0].endpoint], expecting: nil)
         town.deliver()
         #expect(town.hosts[0].sessions.outgoingHandshakes.isEmpty)
-        #expect(town.hosts[0].sessions.peers[0].found == [town.hosts[1].endpoint])
-        #expect(town.hosts[1].sessions.peers[0].found == [town.hosts[0].endpoint])
+        #expect(town.hosts[0].sessions.peers[0].discoveryAddresses == [town.hosts[1].endpoint])
+        #expect(town.hosts[1].sessions.peers[0].discoveryAddresses == [town.hosts[0].endpoint])
     }
 
     @Test("an abandoned address is not tried again")
     func abandoned() {
         var (town, home) = found()
         town.hosts[0].sessions.abandon([second])
-        #expect(town.hosts[0].sessions.peers[0].found == [home], "no peer was found there")
+        #expect(
+            town.hosts[0].sessions.peers[0].discoveryAddresses == [home],
+            "no peer was found there"
+        )
         town.hosts[0].sessions.abandon([home])
         #expect(town.suspect(1, by: 0).map(\.endpoint) == [second])
     }

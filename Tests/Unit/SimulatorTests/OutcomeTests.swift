@@ -80,7 +80,7 @@ import Testing
         #expect(world.violation == nil)
         guard let host = world.hosts.indices.first(where: world.runsJob) else { return "down" }
         guard host == leader else { return "moves" }
-        return world.hosts[host].machine[JobSetup.service].triedAt > since
+        return world.hosts[host].machine[JobSetup.service].startAttemptedAt > since
             ? "restarts" : "continues"
     }
 }

@@ -93,8 +93,8 @@ struct MessageSample: CustomTestStringConvertible {
                     run: 0xFEED_FACE_CAFE_BEEF,
                     writeNumber: 17,
                     heard: [
-                        HeardNumber(node: Sample.db2, number: 12),
-                        HeardNumber(node: Sample.db3, number: 3),
+                        KnownWriteNumber(node: Sample.db2, number: 12),
+                        KnownWriteNumber(node: Sample.db3, number: 3),
                     ],
                     versions: 1...2
                 )
@@ -107,7 +107,7 @@ struct MessageSample: CustomTestStringConvertible {
                 Hello(
                     run: 0xFEED_FACE_CAFE_BEEF,
                     writeNumber: 17,
-                    heard: [HeardNumber(node: Sample.db2, number: 12)],
+                    heard: [KnownWriteNumber(node: Sample.db2, number: 12)],
                     versions: 1...1,
                     writeRun: 0xD15E_A5ED_0DDB_A115
                 )
@@ -132,7 +132,7 @@ struct MessageSample: CustomTestStringConvertible {
                 {
                     var hello = Hello(run: 7, writeNumber: 17, heard: [], versions: 1...1)
                     hello.generation = 9
-                    hello.apart = .milliseconds(90_000)
+                    hello.timeSinceRecovery = .milliseconds(90_000)
                     return hello
                 }()
             )

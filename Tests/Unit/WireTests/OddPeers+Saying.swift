@@ -195,8 +195,8 @@ extension OddPeers {
         case 0:
             let other = anybody()
             let heard = [
-                HeardNumber(node: other, number: bounded()),
-                HeardNumber(node: me, number: heard(of: me)),
+                KnownWriteNumber(node: other, number: bounded()),
+                KnownWriteNumber(node: me, number: heard(of: me)),
             ]
             let versions = 1...UInt8(1 + chance.below(255))
             return .hello(

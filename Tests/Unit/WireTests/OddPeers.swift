@@ -174,7 +174,7 @@ struct OddPeers {
     }
 
     private mutating func greet(_ node: NodeID) {
-        let heard = [HeardNumber(node: me, number: 1)]
+        let heard = [KnownWriteNumber(node: me, number: 1)]
         say(
             .hello(Hello(run: 2, writeNumber: 1, heard: heard, versions: 1...1)),
             from: node,

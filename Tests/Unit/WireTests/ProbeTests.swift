@@ -7,7 +7,7 @@ import Testing
 import Wire
 
 @Suite struct ProbeTests {
-    private let probe = Probe(sentAt: Instant(nanoseconds: 0x0102), prompts: true)
+    private let probe = Probe(sentAt: Instant(nanoseconds: 0x0102), requestsMeasurement: true)
 
     private func decode(_ bytes: [UInt8]) throws(WireError) -> Arrival {
         try Message.decode(bytes, digest: ToyDigest.self)

@@ -181,7 +181,8 @@ public struct ClusterState: Hashable, Sendable {
     /// Why this state is invalid and must never be proposed or learned; nil if it is valid.
     public var objection: String? {
         guard slot >= 1 else { return "slot 0 holds no decree" }
-        guard slot < Ballot.heardLimit, epoch < Ballot.heardLimit, epoch >= 1 else {
+        guard slot < Ballot.receivedNumberLimit, epoch < Ballot.receivedNumberLimit, epoch >= 1
+        else {
             return "slot \(slot) or epoch \(epoch) is out of range"
         }
         guard members.count <= Self.memberLimit else {

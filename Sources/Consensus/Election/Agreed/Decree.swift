@@ -25,7 +25,7 @@ public final class Decree: Chained {
     /// The size limit for the first decree, and for adding members, labels, addresses or
     /// announcements. The space above it is reserved for changes that must always be possible, such
     /// as a hand-over or a pause.
-    public static let roomLimit = 64_000
+    public static let membershipLengthLimit = 64_000
 
     /// The size in bytes from which a decree counts as long: it needs more datagrams than some
     /// links can queue, so its retransmissions are paced.

@@ -13,7 +13,7 @@
 import Paxos
 
 /// Why `electctl recover` cannot create a new cluster from this host's record.
-public enum RootError: Error, Hashable, Sendable, CustomStringConvertible {
+public enum RecoveryDecreeError: Error, Hashable, Sendable, CustomStringConvertible {
     case noMember(String, members: [String])
     case isNoMember(String)
     /// This host's release does not support the cluster's protocol version, so it could not vote.
@@ -54,7 +54,7 @@ extension Record {
         above: UInt64 = 0,
         wallClock: UInt64,
         speaking versions: ClosedRange<UInt8> = ProtocolVersion.supported
-    ) throws(RootError) -> ClusterState {
+    ) throws(RecoveryDecreeError) -> ClusterState {
         let old = decided.state
         guard var survivor = old.member(node) else { throw .isNoMember(node.name) }
         let version = old.settings.protocolVersion
@@ -65,9 +65,9 @@ extension Record {
             throw .noMember(name, members: old.members.map(\.id.name))
         }
         let highest = max(old.epoch, accepted?.value.epoch ?? 0, above)
-        guard highest < Ballot.heardLimit else { throw .noEpochLeft }
+        guard highest < Ballot.receivedNumberLimit else { throw .noEpochLeft }
         let epoch = Self.firstEpoch(above: highest, wallClock: wallClock)
-        guard epoch < Ballot.heardLimit else { throw .noEpochLeft }
+        guard epoch < Ballot.receivedNumberLimit else { throw .noEpochLeft }
         survivor.role = .voter
         survivor.asked = nil
         survivor.isUp = true

@@ -30,10 +30,10 @@ struct Candidate: Hashable, Sendable {
     }
 
     /// A ballot higher than any that this host has seen. Nil if its round would reach
-    /// `Ballot.heardLimit`, because other hosts would reject it.
+    /// `Ballot.receivedNumberLimit`, because other hosts would reject it.
     func nextBallot(of me: NodeID, after promised: Ballot) -> Ballot? {
         let round = max(highestRound, promised.round) + 1
-        return round < Ballot.heardLimit ? Ballot(round: round, owner: me) : nil
+        return round < Ballot.receivedNumberLimit ? Ballot(round: round, owner: me) : nil
     }
 
     mutating func answered(after time: Span) { slowestAnswer = max(slowestAnswer, time) }

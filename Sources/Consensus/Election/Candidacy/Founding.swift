@@ -40,7 +40,7 @@ struct Founding: Hashable, Sendable {
         digest.map { Blank(member: own, list: $0, names: names) }
     }
 
-    var question: Canvass { Canvass(list: digest, names: names) }
+    var canvassRequest: Canvass { Canvass(list: digest, names: names) }
 
     var request: PrepareRequest.Genesis? {
         digest.map { PrepareRequest.Genesis(ids: ids, list: $0) }
@@ -107,7 +107,7 @@ extension Replica {
         guard let list = founding.list else { return [] }
         var known = [me]
         for index in peers.indices
-        where peers[index].copies.run != nil && peers[index].id.name != me.name {
+        where peers[index].copyDetector.run != nil && peers[index].id.name != me.name {
             let node = peers[index].id
             if list.entries.contains(where: { $0.name == node.name }) { known.append(node) }
         }
@@ -126,14 +126,14 @@ extension Replica {
             let index = members.filter(\.mayLead).firstIndex(where: { $0.id == me })
         else { return nil }
         let rank = index + rankPenalty
-        let step = foundingStep
+        let step = bootstrapStagger
         let wait = rank == 0 ? .zero : max(settings.lease, step) + step * (rank - 1)
         return max(complete + wait, candidate.backoffUntil)
     }
 
     /// Whether the sender of this Prepare may create the cluster together with this host. The
     /// sender gets a refusal if its initial list differs, or if its request omits either host.
-    mutating func isFoundedBy(_ request: PrepareRequest) -> Bool {
+    mutating func validateBootstrapPrepare(_ request: PrepareRequest) -> Bool {
         let ballot = request.prepare.ballot
         let node = request.prepare.ballot.owner
         guard isFounder, request.prepare.slot == 1, let genesis = request.genesis else {
@@ -163,7 +163,7 @@ extension Replica {
             members: founding.members,
             cause: .elected
         )
-        return Decree(ifAny: state, within: Decree.roomLimit, digest: Hash.self)
+        return Decree(ifAny: state, within: Decree.membershipLengthLimit, digest: Hash.self)
     }
 
     /// The lowest protocol version that all of these nodes speak. A host that does not speak the
@@ -171,7 +171,9 @@ extension Replica {
     private func commonVersion(of nodes: [NodeID]) -> UInt8? {
         var common = own.versions
         for node in nodes {
-            guard let spoken = spoken(by: node), spoken.overlaps(common) else { return nil }
+            guard let spoken = supportedVersions(by: node), spoken.overlaps(common) else {
+                return nil
+            }
             common = common.clamped(to: spoken)
         }
         return common.lowerBound
@@ -192,9 +194,11 @@ extension Replica {
     /// Reports a founder that shares no protocol version with another one. Comparing pairs is
     /// enough, because ranges that overlap pairwise all have a version in common.
     private mutating func checkVersions(of node: NodeID) {
-        guard let spoken = spoken(by: node) else { return }
+        guard let spoken = supportedVersions(by: node) else { return }
         for other in knownFounders {
-            guard let others = self.spoken(by: other), !others.overlaps(spoken) else { continue }
+            guard let others = self.supportedVersions(by: other), !others.overlaps(spoken) else {
+                continue
+            }
             let older = others.upperBound < spoken.lowerBound ? other : node
             let reason =
                 "\(node) supports protocol versions \(spoken.lowerBound) to \(spoken.upperBound) and "
@@ -212,7 +216,7 @@ extension Replica {
     /// The event that explains why this host joins a cluster although `electctl init` prepared it
     /// to create one: other hosts have already done so. Nil if this host is a member, or if the
     /// members' names match its initial list.
-    func foundedBefore(_ decree: Decree, by node: NodeID) -> Event? {
+    func existingClusterEvent(_ decree: Decree, by node: NodeID) -> Event? {
         guard let ours = founding.list?.names,
             !decree.state.members.contains(where: { $0.id == me })
         else { return nil }

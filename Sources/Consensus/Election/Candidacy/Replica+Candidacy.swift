@@ -8,12 +8,16 @@ extension Replica {
     /// How long this host waits for each candidate ahead of it. A follower takes no round-trip
     /// samples, so its estimate may still be inflated by an old outage. The estimate is therefore
     /// capped at the slowest reply in this election.
-    private var turnStep: Span { stagger(roundTrip: min(longestTrip, candidate.slowestAnswer)) }
+    private var candidateStagger: Span {
+        stagger(roundTrip: min(longestTrip, candidate.slowestAnswer))
+    }
 
     /// How long this host waits for each candidate ahead of it when a cluster is created. The first
     /// ballot needs every host's promise, so a single rival defeats it. After failed ballots the
     /// wait may exceed a lease, because a slow disk can take that long to store a ballot.
-    var foundingStep: Span { stagger(roundTrip: longestTrip, leases: 1 << candidate.failedBallots) }
+    var bootstrapStagger: Span {
+        stagger(roundTrip: longestTrip, leases: 1 << candidate.failedBallots)
+    }
 
     private func stagger(roundTrip: Span, leases: Int = 1) -> Span {
         let limit = settings.lease * leases
@@ -108,7 +112,7 @@ extension Replica {
         phase = .canvassing(Canvassing(slot: voter.slot, since: now))
         candidate.contactRetry.asked(next: now + settings.contactInterval)
         for node in electorate where node != me {
-            ask(node, .canvass, .canvass(founding.question), at: now)
+            ask(node, .canvass, .canvass(founding.canvassRequest), at: now)
         }
     }
 
@@ -144,7 +148,7 @@ extension Replica {
 
     /// When this host should take a ballot: once a majority of the voters is free, plus a delay for
     /// each candidate that ranks before it. Nil while replies are missing or a write is under way.
-    func standDue(_ canvassing: Canvassing) -> Instant? {
+    func nextBallotDue(_ canvassing: Canvassing) -> Instant? {
         // A new ballot could not be used yet, because a write is under way. If the disk hangs, the
         // ballot would only hinder other hosts.
         if recordState.writing != nil { return nil }
@@ -163,14 +167,14 @@ extension Replica {
         let placement = jobExists || !isReady ? placement() : Placement()
         let rank = candidate.rank(of: me, by: decided, canvassing, placement.handicap) + rankPenalty
         let wait =
-            turnStep * rank
-            + waitForBetterHosts(rank: placement.electionRank, by: decided, step: turnStep)
+            candidateStagger * rank
+            + waitForBetterHosts(rank: placement.electionRank, by: decided, step: candidateStagger)
         return max(free + wait, candidate.backoffUntil, silentVotersDue, yieldsUntil ?? .zero)
     }
 
     /// Takes a ballot if a majority is free now. Otherwise the voters are asked again: the leader
     /// may have renewed its lease meanwhile, and each failed ballot forces it to take a new one.
-    mutating func standIfFree(_ canvassing: Canvassing, at now: Instant) {
+    mutating func startBallotIfVotersFree(_ canvassing: Canvassing, at now: Instant) {
         let isServed = learner.decided.map { canvassing.isServed(by: $0.quorum, me: me) } ?? true
         if isServed { startBallot(at: now) } else { canvass(at: now) }
     }
@@ -346,7 +350,7 @@ extension Replica {
     mutating func retryContact(at now: Instant) {
         candidate.contactRetry.asked(next: now + settings.contactInterval)
         for node in contactTargets where node != me && !isAsking(node, .canvass) {
-            ask(node, .canvass, .canvass(founding.question), at: now)
+            ask(node, .canvass, .canvass(founding.canvassRequest), at: now)
         }
         canvassNextObserver()
     }
@@ -360,14 +364,14 @@ extension Replica {
         let others = Array(observers.split { $0.id == me }.reversed().joined())
         guard phase != .departing, !others.isEmpty else { return }
         let other = candidate.contactRetry.next(of: others)
-        if !isAsking(other, .canvass) { send(to: other, .canvass(founding.question)) }
+        if !isAsking(other, .canvass) { send(to: other, .canvass(founding.canvassRequest)) }
     }
 
     /// The nodes that `retryContact` canvasses, normally the voters. A departing host asks all
     /// members, because the voters may have changed since.
     private var contactTargets: [NodeID] {
         guard let decided = learner.decided else {
-            return isFounder ? electorate : peers.filter { $0.copies.run != nil }.map(\.id)
+            return isFounder ? electorate : peers.filter { $0.copyDetector.run != nil }.map(\.id)
         }
         return phase == .departing ? decided.state.members.map(\.id) : electorate
     }

@@ -58,7 +58,7 @@ extension Replica {
 
     private func isDue(_ topic: Inventory.Topic, toPeerAt index: Int, at now: Instant) -> Bool {
         let node = peers[index].id
-        guard peers[index].abilities.contains(.inventories), peers[index].copies.run != nil,
+        guard peers[index].abilities.contains(.inventories), peers[index].copyDetector.run != nil,
             topic.isForObservers ? isMember(node) : learner.decided?.quorum.contains(node) == true
         else { return false }
         if peers[index].inventory.sent[topic] < job.inventory.versions[topic] { return true }
@@ -70,7 +70,8 @@ extension Replica {
     }
 
     mutating func handleInventory(_ update: InventoryUpdate, from node: NodeID) {
-        guard isMember(node), let index = index(of: node), peers[index].copies.run == update.run
+        guard isMember(node), let index = index(of: node),
+            peers[index].copyDetector.run == update.run
         else {
             return
         }
@@ -85,7 +86,7 @@ extension Replica {
     }
 
     mutating func handleInventoryAck(_ ack: InventoryUpdate, from node: NodeID) {
-        guard let index = index(of: node), peers[index].copies.run == ack.run,
+        guard let index = index(of: node), peers[index].copyDetector.run == ack.run,
             peers[index].inventory.sent[ack.topic] == ack.version
         else { return }
         peers[index].inventory.acknowledged[ack.topic] = ack.version

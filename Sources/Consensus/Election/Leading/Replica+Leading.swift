@@ -8,20 +8,20 @@ extension Replica {
     /// Whether this host sends heartbeats (R15, heartbeats and grants). The voters are then bound
     /// to it, even while its own disk has not stored the decree and it may not answer `leader`
     /// (R5, learned decrees).
-    public var heartbeats: Bool { learner.decided?.leader == me && isPrepared }
+    public var sendsHeartbeats: Bool { learner.decided?.leader == me && isPrepared }
 
     private var isPrepared: Bool { leader.isPrepared(for: voter.slot, by: phaseOneQuorum) }
 
     var ballotDue: Instant {
         let giveUp = leader.giveUpDue(learner.decided?.quorum)
-        guard heartbeats else { return giveUp }
+        guard sendsHeartbeats else { return giveUp }
         let heartbeat = min(leader.nextHeartbeat, leader.renewal.retryAt)
-        return min(heartbeat, giveUp, isProposing ? .never : maintenance.due, storeDue)
+        return min(heartbeat, giveUp, isProposing ? .never : maintenance.due, decreeSyncDeadline)
     }
 
     /// When this host releases its leadership because its disk has not stored the decree by which
     /// it leads (R17, a leader that hears nothing).
-    private var storeDue: Instant {
+    private var decreeSyncDeadline: Instant {
         guard let decided = learner.decided, recordState.decided?.epoch != decided.epoch else {
             return .never
         }
@@ -42,7 +42,7 @@ extension Replica {
     /// The original deadline may be many leases away if an outage was measured as a round trip, and
     /// a leader that no longer hears the voters would block them for that long.
     mutating func shortenBallotDeadline(roundTrip: Span, at now: Instant) {
-        guard leaseEnd(at: now) != nil, storeDue == .never else { return }
+        guard leaseEnd(at: now) != nil, decreeSyncDeadline == .never else { return }
         leader.shortenBallotDeadline(to: now + max(settings.lease, roundTrip) * 4)
     }
 
@@ -54,7 +54,9 @@ extension Replica {
             return backOff(at: now)
         }
         guard isPrepared else { return fetchPromises(at: now) }
-        if heartbeats, storeDue <= now { return release(to: nil, isUnfit: true, at: now) }
+        if sendsHeartbeats, decreeSyncDeadline <= now {
+            return release(to: nil, isUnfit: true, at: now)
+        }
         if let next = leader.transition?.decree.quorum,
             !leader.isPrepared(for: voter.slot, by: next)
         {
@@ -64,8 +66,8 @@ extension Replica {
         }
         if !isProposing, let next = nextDecree(at: now) { propose(next, at: now) }
         if leader.restarting != nil { leader.announceGrace(leaseEnd: leaseEnd(at: now), at: now) }
-        if heartbeats, leader.nextHeartbeat <= now { sendHeartbeats(at: now) }
-        if heartbeats, leader.renewal.retryAt <= now { retryRenewal(at: now) }
+        if sendsHeartbeats, leader.nextHeartbeat <= now { sendHeartbeats(at: now) }
+        if sendsHeartbeats, leader.renewal.retryAt <= now { retryRenewal(at: now) }
     }
 
     // Decrees.
@@ -119,14 +121,14 @@ extension Replica {
         guard let request = leader.proposal else { return }
         if learner.decided?.leader == me, request.accept.value.leader != me { handover.propose() }
         if leader.markGrantsRequested() { resetBallotDeadline(at: now) }
-        for node in choosers(of: request.accept.value).voters {
+        for node in acceptQuorum(of: request.accept.value).voters {
             ask(node, .accept, .accept(request), at: now)
         }
     }
 
     /// The voters that choose this decree: those of the previous decree, or in slot 1 its own
     /// (R12, chosen).
-    private func choosers(of decree: Decree) -> Quorum {
+    private func acceptQuorum(of decree: Decree) -> Quorum {
         learner.decided?.quorum ?? decree.quorum
     }
 
@@ -139,7 +141,7 @@ extension Replica {
             accept.ballot == ballot
         else { return }
         stopResending(.accept, to: node)
-        let quorum = choosers(of: accept.value)
+        let quorum = acceptQuorum(of: accept.value)
         if let decree = leader.receive(reply.accepted, from: node, of: quorum) {
             conclude(decree, at: now)
         }
@@ -215,7 +217,8 @@ extension Replica {
     }
 
     mutating func sendHeartbeat(to node: NodeID, isRetry: Bool = false, at now: Instant) {
-        guard heartbeats, let decided = learner.decided, let newest = leader.ballots.last else {
+        guard sendsHeartbeats, let decided = learner.decided, let newest = leader.ballots.last
+        else {
             return
         }
         var heartbeat = heartbeat(under: newest.ballot, by: decided, at: now)
@@ -253,7 +256,8 @@ extension Replica {
                 let peer = peer(node)
                 let isHeard = peer?.liveness.isAnswering(within: window, at: now) ?? false
                 return Heartbeat.TableEntry(
-                    writeNumber: node == me ? recordState.written : peer?.copies.writeNumber ?? 0,
+                    writeNumber: node == me
+                        ? recordState.written : peer?.copyDetector.writeNumber ?? 0,
                     isHeard: node == me || isHeard,
                     isReady: node == me ? isReady : peer?.isReady ?? true,
                     hasJob: jobExists ? hasJob(node) : nil

@@ -16,7 +16,7 @@ extension Replica {
 
     mutating func recordAck(_ ack: Ack, of node: NodeID, at now: Instant) {
         // The node's versions are unknown if it was evicted from `peers` before it became a member.
-        if spoken(by: node) == nil, !isAsking(node, .hello) { greet(node, at: now) }
+        if supportedVersions(by: node) == nil, !isAsking(node, .hello) { greet(node, at: now) }
         guard let beat = maintenance.number(sentAt: ack.sentAt) else {
             if now - ack.sentAt <= settings.livenessWindow {
                 withPeer(node) { $0.heartbeatHistory.heard(at: now) }
@@ -44,13 +44,14 @@ extension Replica {
             return nil
         }
         dropJoiners(at: now)
-        guard let state = maintained(decided, at: now) else { return nil }
+        guard let state = stateAfterMaintenance(decided, at: now) else { return nil }
         return Decree(ifAny: state, within: Decree.changeLimit, digest: Hash.self)
     }
 
     /// The state after the most urgent automatic change; nil if none is due. A change that is not
     /// possible now is skipped, so that it does not block the others.
-    private mutating func maintained(_ decided: Decree, at now: Instant) -> ClusterState? {
+    private mutating func stateAfterMaintenance(_ decided: Decree, at now: Instant) -> ClusterState?
+    {
         var state = nextState(after: decided)
         if updateLiveness(&state, at: now) { return state }
         if let state = newMembers(state, after: decided, at: now) { return state }

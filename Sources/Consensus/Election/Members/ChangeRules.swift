@@ -151,7 +151,7 @@ struct ChangeRules {
             successor = next
         }
         let rivals = ([leader] + Succession.successors(of: decided)).filter(canTakeOver)
-        if !force, placement.wouldHandOn(successor, toOneOf: rivals) {
+        if !force, placement.wouldHandOverAgain(successor, toOneOf: rivals) {
             if placement[successor].isRecovering {
                 throw Refused(
                     "\(successor) has just recovered from a failure; try again in a minute",

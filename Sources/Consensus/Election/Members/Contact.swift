@@ -32,13 +32,13 @@ package struct Contact: Hashable, Sendable {
 
     /// - Parameters:
     ///   - isLed: whether this host knows a leader or leads.
-    ///   - isDisplaced: whether this host has reached itself at the address of a contact.
+    ///   - hasReachedItself: whether this host has reached itself at the address of a contact.
     ///   - needsAll: whether this host needs a handshake with every member, as it does to find out
     ///     which of them have a new cluster key.
     package static func all(
         decree: Decree?,
         isLed: Bool,
-        isDisplaced: Bool = false,
+        hasReachedItself: Bool = false,
         needsAll: Bool = false,
         origin: Origin,
         join: [String],
@@ -63,7 +63,7 @@ package struct Contact: Hashable, Sendable {
             // The decree may be old. Skip addresses of Join= that it already has.
             let listed = decree.state.members.flatMap(\.allAddresses)
             var elsewhere = join.filter { !listed.contains($0) }
-            if isDisplaced, let own { elsewhere += own.allAddresses }
+            if hasReachedItself, let own { elsewhere += own.allAddresses }
             return known + elsewhere.map { Contact(node: nil, addresses: [$0]) }
         }
         switch origin {

@@ -23,7 +23,7 @@ struct CopyDetector: Hashable, Sendable {
     private var runSince = Instant.zero
     private var replacedRuns: [UInt64] = []
     /// The end of the quarantine that begins when two hosts are found to use this identity.
-    private(set) var copiedUntil = Instant.zero
+    private(set) var quarantinedUntil = Instant.zero
     /// The start time of the session in which the peer was last heard.
     private var session = Instant.zero
 
@@ -44,7 +44,7 @@ struct CopyDetector: Hashable, Sendable {
     /// alternate between their sessions. Each change of session therefore extends the quarantine. A
     /// single host that reconnects extends it only once.
     mutating func heard(over new: Instant, quarantine: Span, at now: Instant) {
-        if session != new, copiedUntil > now { copiedUntil = now + quarantine }
+        if session != new, quarantinedUntil > now { quarantinedUntil = now + quarantine }
         session = new
     }
 
@@ -72,7 +72,7 @@ struct CopyDetector: Hashable, Sendable {
         // this identity at once (R23b, copies and old images).
         let isBack = replacedRuns.contains(hello.run)
         if isBack {
-            copiedUntil = now + quarantine
+            quarantinedUntil = now + quarantine
             replacedRuns.removeAll { $0 == hello.run }
         }
         replacedRuns.append(last)
@@ -87,7 +87,7 @@ struct CopyDetector: Hashable, Sendable {
     /// reached before, which means that its disk was rolled back. The node itself finds out from
     /// this host's Hello. A write that was reported after the handshake began proves nothing,
     /// because it may be newer than the Hello.
-    func olderImage(shownBy hello: Hello, of node: NodeID, session: Instant) -> Event? {
+    func diskRollbackEvent(shownBy hello: Hello, of node: NodeID, session: Instant) -> Event? {
         guard run != hello.run, writeHeardAt < session, hello.writeNumber < writeNumber
         else { return nil }
         return .olderImageOf(node, told: writeNumber, own: hello.writeNumber)

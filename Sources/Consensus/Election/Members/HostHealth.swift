@@ -14,11 +14,11 @@ struct HostHealth: Hashable, Sendable {
     var streak = 0
     var versions: ClosedRange<UInt8>?
     /// Whether the host is known to run a release that lacks the setting `jobs=off`.
-    var isOlder = false
+    var predatesJobsSetting = false
 
     /// Whether the host's release knows these settings, which it must in order to lead (R11,
     /// Accept).
-    func understands(_ settings: Settings) -> Bool { settings.runsJobs || !isOlder }
+    func understands(_ settings: Settings) -> Bool { settings.runsJobs || !predatesJobsSetting }
 
     func canTakeOver(_ settings: Settings) -> Bool { isLive && understands(settings) }
 
@@ -40,7 +40,7 @@ extension Replica {
     var ownHealth: HostHealth {
         var host = HostHealth(id: me, isHeard: true, isUpToDate: true, isReportFresh: true)
         host.versions = own.versions
-        host.isOlder = job.local.hasJob == nil
+        host.predatesJobsSetting = job.local.hasJob == nil
         return host
     }
 
@@ -52,7 +52,7 @@ extension Replica {
             isReportFresh: peer.liveness.isReporting(within: settings.freshnessWindow, at: now),
             streak: peer.heartbeatHistory.streak,
             versions: peer.versions,
-            isOlder: peer.versions != nil && peer.hasJob == nil
+            predatesJobsSetting: peer.versions != nil && peer.hasJob == nil
         )
     }
 }

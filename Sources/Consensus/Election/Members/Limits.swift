@@ -4,14 +4,14 @@ import Paxos
 
 /// The limits on members. A simulator makes them small, so that a few hosts reach them.
 package struct Limits: Hashable, Sendable {
-    /// The size in bytes up to which members and labels may fill a decree; see `Decree.roomLimit`.
-    package var room = Decree.roomLimit
+    /// The size in bytes up to which members and labels may fill a decree; see `Decree.membershipLengthLimit`.
+    package var decreeSizeBudget = Decree.membershipLengthLimit
     /// How many hosts with new names may wait to be admitted.
-    package var newNames = 32
+    package var pendingJoinsMax = 32
     /// How many peers are remembered that are neither members nor waiting to join.
-    package var strangers = 64
+    package var nonMemberPeersMax = 64
     /// How long the name of a member that is down stays reserved when a new identity asks for it.
-    package var placeKept = Span.milliseconds(300_000)
+    package var nameReservationTime = Span.milliseconds(300_000)
 
     package init() {}
 
@@ -19,7 +19,7 @@ package struct Limits: Hashable, Sendable {
     /// not enlarge the members and announcements, because a full decree must not prevent a
     /// hand-over or marking a member as down.
     func hasRoom(for state: ClusterState, after old: ClusterState) -> Bool {
-        state.encoded.count <= room || state.membershipSize <= old.membershipSize
+        state.encoded.count <= decreeSizeBudget || state.membershipSize <= old.membershipSize
     }
 }
 

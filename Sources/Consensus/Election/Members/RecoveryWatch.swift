@@ -35,14 +35,16 @@ struct RecoveryWatch: Hashable, Sendable {
     /// the heartbeats that it reads may be old.
     private(set) var distrustsUntil = Instant.zero
     /// When this process started, if its cluster was created by `electctl recover`.
-    private var apartSince: Instant?
+    private var recoveredClusterStartedAt: Instant?
 
     init(outlived: [NodeID] = []) { self.outlived = outlived }
 
-    mutating func startedInRecoveredCluster(at now: Instant) { apartSince = now }
+    mutating func startedInRecoveredCluster(at now: Instant) { recoveredClusterStartedAt = now }
 
     /// How long this process has been running in a recovered cluster, as sent in `Hello.apart`.
-    func timeApart(at now: Instant) -> Span { apartSince.map { now - $0 } ?? .zero }
+    func timeInRecoveredCluster(at now: Instant) -> Span {
+        recoveredClusterStartedAt.map { now - $0 } ?? .zero
+    }
 
     /// When this host gives way to the survivor and halts, unless it hears a leader first.
     var deadline: Instant { survivor == nil ? .never : max(haltsFrom, longOutageAt) }
@@ -62,7 +64,7 @@ struct RecoveryWatch: Hashable, Sendable {
         distrustsUntil = max(distrustsUntil, end)
     }
 
-    mutating func led(until end: Instant, lease: Span, at now: Instant) {
+    mutating func recordLiveLeader(until end: Instant, lease: Span, at now: Instant) {
         guard distrustsUntil <= now else { return }
         longOutageAt = max(longOutageAt, end + Self.longOutage(lease: lease))
         waitUntil = .zero
@@ -77,7 +79,7 @@ struct RecoveryWatch: Hashable, Sendable {
         waitUntil = now + min(lease * 3 / 4, .milliseconds(1000))
     }
 
-    mutating func met(_ node: NodeID, lease: Span, at now: Instant) {
+    mutating func recordSurvivor(_ node: NodeID, lease: Span, at now: Instant) {
         guard survivor == nil, !outlived.contains(node) else { return }
         survivor = node
         metAt = now
@@ -124,7 +126,7 @@ extension Replica {
             // started in the recovered cluster.
             return
         }
-        recovery.met(node, lease: settings.lease, at: now)
+        recovery.recordSurvivor(node, lease: settings.lease, at: now)
         guard recovery.abstains else { return }
         if leaseEnd(at: now) != nil { publishing.setCeaseReason(.released) }
         leader.dropInheritedLease()
@@ -153,7 +155,7 @@ extension Replica {
     private mutating func checkOwnClock(by hello: Hello, of node: NodeID, at now: Instant) {
         guard recovery.survivor == nil, !recovery.outlived.contains(node),
             !recovery.isInLongOutage(at: now), let seen = peer(node)?.seenInClusterAt,
-            hello.apart > (now - seen) * 5 / 4 + settings.lease
+            hello.timeSinceRecovery > (now - seen) * 5 / 4 + settings.lease
         else { return }
         // If the node sends from an unknown address, assume that a clone of its disk was recovered
         // on another host, as in a drill. That is no sign that this host was frozen.

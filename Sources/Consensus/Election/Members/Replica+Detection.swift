@@ -20,8 +20,12 @@ extension Replica {
             recovery.outlive(survivor)
         }
         let quarantine = settings.copyQuarantine
-        let older = peer(node)?.copies.olderImage(shownBy: hello, of: node, session: session)
-        if peer(node)?.copies.run != hello.run { sentTable.startOver(for: node) }
+        let older = peer(node)?.copyDetector.diskRollbackEvent(
+            shownBy: hello,
+            of: node,
+            session: session
+        )
+        if peer(node)?.copyDetector.run != hello.run { sentTable.startOver(for: node) }
         let isCopy = withPeer(node) {
             $0.greeted(hello, session: session, quarantine: quarantine, at: now)
         }
@@ -50,7 +54,7 @@ extension Replica {
             knownFounders.contains(node), canvassing.reply(of: node) == nil,
             !isAsking(node, .canvass)
         {
-            ask(node, .canvass, .canvass(founding.question), at: now)
+            ask(node, .canvass, .canvass(founding.canvassRequest), at: now)
         }
         // A host that has just connected hears the leader now, and not at the next heartbeat.
         if phase == .holdingBallot, isMember(node) { sendHeartbeat(to: node, at: now) }
@@ -59,7 +63,7 @@ extension Replica {
     /// Whether two running hosts share the node's identity, in which case its votes and requests
     /// are ignored.
     func isCopied(_ node: NodeID, at now: Instant) -> Bool {
-        peer(node).map { $0.copies.copiedUntil > now } ?? false
+        peer(node).map { $0.copyDetector.quarantinedUntil > now } ?? false
     }
 
     /// Halts if a peer's report shows that this host's disk was rolled back (R23a, copies and old

@@ -266,7 +266,7 @@ extension Replica {
         let others = maintenance.joiners.count {
             $0.oldIdentity == nil && $0.member.id.name != name
         }
-        guard others < own.limits.newNames else {
+        guard others < own.limits.pendingJoinsMax else {
             return
                 "\(others) hosts want to join already; wait until \(name) asks again, or stop the "
                 + "hosts that should not join"
@@ -333,7 +333,7 @@ extension Replica {
                 guard let old = joiner.oldIdentity.flatMap(next.member) else { return false }
                 let isDue =
                     !isReserved(old, from: joiner.member, in: next)
-                    || now - joiner.since >= own.limits.placeKept
+                    || now - joiner.since >= own.limits.nameReservationTime
                 return isDue && isAbsent(old, at: now)
             }
             if let state { return state }

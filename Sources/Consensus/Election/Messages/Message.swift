@@ -90,7 +90,7 @@ public struct Hello: Hashable, Sendable {
     public var writeNumber: UInt64
     /// The highest write number that the sender knows of the receiver. Release 0.3.0 and older also
     /// list all other nodes, which no receiver reads.
-    public var heard: [HeardNumber]
+    public var heard: [KnownWriteNumber]
     public var versions: ClosedRange<UInt8>
     /// Which run of the receiver reported the write number in `heard`. It lets the receiver notice
     /// that two of its runs have used the same number. Nil if the sender does not know the run, or
@@ -113,12 +113,12 @@ public struct Hello: Hashable, Sendable {
     public var generation: UInt32 = 0
     /// For how long the sender has run in a recovered cluster (R25, recovery); zero from older
     /// releases.
-    public var apart = Span.zero
+    public var timeSinceRecovery = Span.zero
 
     public init(
         run: UInt64,
         writeNumber: UInt64,
-        heard: [HeardNumber],
+        heard: [KnownWriteNumber],
         versions: ClosedRange<UInt8>,
         writeRun: UInt64? = nil
     ) {
@@ -141,7 +141,7 @@ public enum Resignation: UInt8, Hashable, Sendable {
 }
 
 /// The highest write number that the sender knows of a node. It reveals a rolled-back disk.
-public struct HeardNumber: Hashable, Sendable {
+public struct KnownWriteNumber: Hashable, Sendable {
     public var node: NodeID
     public var number: UInt64
 

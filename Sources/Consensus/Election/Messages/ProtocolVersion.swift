@@ -7,7 +7,7 @@ public enum ProtocolVersion {
     /// The version of messages to a peer: the one that the cluster has agreed on, or the nearest
     /// that both hosts speak. If they have none in common, it is one of this host's own. Then the
     /// peer cannot read the message, but learns who this host is.
-    public static func spoken(
+    public static func negotiatedVersion(
         agreed: UInt8,
         by own: ClosedRange<UInt8>,
         and other: ClosedRange<UInt8>

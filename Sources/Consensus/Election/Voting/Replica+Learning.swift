@@ -35,7 +35,7 @@ extension Replica {
             || (isFounder && voter.promised > .zero && decree.slot > 1
                 && decree.state.member(named: me.name) == nil)
         joining.restart(isMember: isExpected)
-        if !isExpected, let event = foundedBefore(decree, by: node) { emit(event) }
+        if !isExpected, let event = existingClusterEvent(decree, by: node) { emit(event) }
         decide(decree, at: now)
         if case .canvassing = phase { abandonBallots() }
         if isMember(me) || !joining.wasMember {

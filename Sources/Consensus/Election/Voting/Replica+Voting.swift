@@ -19,7 +19,7 @@ extension Replica {
             return founding.list?.entries.count == 1 || knownFounders.count > 1
         }
         if decided.quorum.isAlone(me) { return true }
-        for index in peers.indices where peers[index].copies.run != nil {
+        for index in peers.indices where peers[index].copyDetector.run != nil {
             if decided.quorum.contains(peers[index].id) { return true }
         }
         return false
@@ -37,7 +37,7 @@ extension Replica {
         let slot = request.prepare.slot
         guard ballot.owner == node, mayRespond else { return }
         if learner.decided == nil {
-            guard isFoundedBy(request) else { return }
+            guard validateBootstrapPrepare(request) else { return }
         } else {
             // If the sender knows a higher slot, `receive` asks it for its decree.
             guard slot == voter.slot, isVoter || request.isForFutureVoter else { return }
@@ -101,7 +101,11 @@ extension Replica {
             handleDecided(accepted, from: node, at: now)
         }
         if heartbeat.leaseLeft > .zero, isMember(node) {
-            recovery.led(until: now + heartbeat.leaseLeft, lease: settings.lease, at: now)
+            recovery.recordLiveLeader(
+                until: now + heartbeat.leaseLeft,
+                lease: settings.lease,
+                at: now
+            )
         }
         guard heartbeat.ballot.owner == node, mayRespond, heartbeat.slot == learner.slot,
             let decided = learner.decided
@@ -132,7 +136,7 @@ extension Replica {
             lease: grants ? heartbeat.lease : .zero,
             durableSlot: recordState.decided?.slot ?? 0,
             writeNumber: recordState.number(after),
-            alsoHears: heardDown(of: decided, at: now),
+            alsoHears: downMembersStillHeard(of: decided, at: now),
             leaderAddress: newAddress(of: node, by: decided),
             isReady: isReady,
             hasJob: job.local.hasJob
@@ -142,7 +146,7 @@ extension Replica {
         send(to: node, .ack(ack), after: after)
     }
 
-    private func heardDown(of decree: Decree, at now: Instant) -> [NodeID] {
+    private func downMembersStillHeard(of decree: Decree, at now: Instant) -> [NodeID] {
         decree.state.members.filter { !$0.isUp && $0.id != me && isHeard($0.id, at: now) }.map(\.id)
     }
 

@@ -117,7 +117,7 @@ extension Observation {
             return .notListening
         }
         guard let end = note.end else { return nil }
-        if state.isDown, state.triedAt < gate.since, !note.hasRun { return .notStarted }
+        if state.isDown, state.startAttemptedAt < gate.since, !note.hasRun { return .notStarted }
         return switch end.kind {
         case .exited: note.isDaemon ? .noProcess : nil
         case .failed: .failed

@@ -37,7 +37,7 @@ package struct UnitFailures {
 
     private struct Attempt: Equatable {
         let unit: UnitName
-        let triedAt: UInt64
+        let startAttemptedAt: UInt64
         let restarts: UInt64
     }
 
@@ -105,7 +105,7 @@ package struct UnitFailures {
             guard moveAfter > .zero, now - since >= moveAfter else { return }
             let attempt = Attempt(
                 unit: unit,
-                triedAt: seen[unit].triedAt,
+                startAttemptedAt: seen[unit].startAttemptedAt,
                 restarts: seen[unit].restarts
             )
             guard attempt != blamedAttempt else { return }

@@ -28,7 +28,7 @@ package struct UnitNote: Equatable {
             case exited
         }
 
-        /// Identifies the run that has ended, by its `UnitState.triedAt`.
+        /// Identifies the run that has ended, by its `UnitState.startAttemptedAt`.
         package var start: UInt64
         package var kind: Kind
     }
@@ -36,7 +36,7 @@ package struct UnitNote: Equatable {
     /// The addresses that a socket unit has open. A reload of systemd closes those that are no longer
     /// in the unit's definition, but only a start opens new ones.
     package struct Listeners: Equatable {
-        /// Identifies the start that has opened them, by its `UnitState.triedAt`.
+        /// Identifies the start that has opened them, by its `UnitState.startAttemptedAt`.
         package var start: UInt64
         package var addresses: Set<String>
     }
@@ -85,7 +85,7 @@ extension Observation {
         let state = self[unit]
         var note = UnitNote(gate: gate.since)
         if let old = files.notes[unit], old.gate == gate.since { note = old }
-        if let end = note.end, end.start != state.triedAt, state.job != .start {
+        if let end = note.end, end.start != state.startAttemptedAt, state.job != .start {
             note.end = nil
             note.cause = nil
         }
@@ -101,7 +101,7 @@ extension Observation {
             // Check `hadProcesses` only once for each start, because a later reload of the unit
             // looks as if a process had exited.
             if note.end == nil, state.hadProcesses { note.isDaemon = true }
-            note.end = .init(start: state.triedAt, kind: .exited)
+            note.end = .init(start: state.startAttemptedAt, kind: .exited)
             note.cause = nil
         } else if !state.isDown {
             note.end = nil
@@ -110,7 +110,10 @@ extension Observation {
             let kind = kindOfEnd(of: unit, side, note)
             let hasCause = kind == .stopped || (kind == .unobserved && note.end == nil)
             note.cause = hasCause ? note.cause ?? cause(ofStopOf: unit, side) : nil
-            note.end = .init(start: state.triedAt, kind: note.cause == nil ? kind : .stopped)
+            note.end = .init(
+                start: state.startAttemptedAt,
+                kind: note.cause == nil ? kind : .stopped
+            )
         } else if state.stops.wasStoppedWhileDown
             || isStoppedWithTarget(unit, side)
         {
@@ -121,7 +124,7 @@ extension Observation {
 
     private func listeners(of unit: UnitName, after old: UnitNote.Listeners?) -> UnitNote.Listeners?
     {
-        let start = self[unit].triedAt
+        let start = self[unit].startAttemptedAt
         let wanted = self[unit].listenAddresses
         guard self[unit].active == .active else { return nil }
         if let old, old.start == start {
@@ -160,7 +163,7 @@ extension Observation {
         // Keep an earlier conclusion, because `systemctl reset-failed` erases the evidence for it.
         if let known = note.end?.kind, known != .exited { return known }
         let isProved = state.hasEndedItself && !isRestartAbandoned(unit)
-        return isProved || state.downAt >= listensSince ? ownEnd : .unobserved
+        return isProved || state.downAt >= receivesEventsSince ? ownEnd : .unobserved
     }
 
     /// Whether the unit has finished its work normally, and its `Restart=` does not ask for a
@@ -218,12 +221,12 @@ extension Observation {
             let other = self[name]
             if hasCausedOwnStop(name, side) { return true }
             guard name != unit, set[side].observed.contains(name), other.job != .stop,
-                !other.stops.wasStopped, state.job == .stop || state.triedAt < state.leftAt
+                !other.stops.wasStopped, state.job == .stop || state.startAttemptedAt < state.leftAt
             else { return false }
             let isJustBack =
-                state.triedAt < min(state.leftAt, other.leftAt)
+                state.startAttemptedAt < min(state.leftAt, other.leftAt)
                 && state.leftAt < other.leftAt + Self.propagation
-            let wasDown = other.leftAt < state.leftAt && state.leftAt < other.triedAt
+            let wasDown = other.leftAt < state.leftAt && state.leftAt < other.startAttemptedAt
             return other.isOutOfService || isJustBack || wasDown
         }
         // Never blame a oneshot task or a skipped unit. Its start job can look like a stop job, and
@@ -232,7 +235,7 @@ extension Observation {
         // If the original stop finished before electd-switch connected, `earlierStops` lacks it,
         // and would blame the wrong unit.
         let hasMissedStop = lasting.contains {
-            state.triedAt < self[$0].downAt && self[$0].downAt < listensSince
+            state.startAttemptedAt < self[$0].downAt && self[$0].downAt < receivesEventsSince
         }
         if state.stops.wasQueuedUnseen, hasMissedStop { return ended }
         let stopped = state.stops.earlierStops.first(where: lasting.contains)

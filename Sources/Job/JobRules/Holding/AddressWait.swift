@@ -30,7 +30,7 @@ struct AddressWait {
     private(set) var note = AddressNote()
     private var awaited: AddressNote?
 
-    var delays: Bool { awaited != nil }
+    var delaysHandover: Bool { awaited != nil }
     var deadline: Instant { awaited?.endsBy ?? .never }
 
     /// Starts waiting for the addresses that were held before the daemon restarted, until their
@@ -55,7 +55,7 @@ struct AddressWait {
     ) -> [JobControl.Effect] {
         let old = note
         var effects: [JobControl.Effect] = []
-        let holders = claims.filter { $0.method == .holdAddress && $0.delays }
+        let holders = claims.filter { $0.method == .holdAddress && $0.delaysHandover }
         let digest = AddressNote.digest(of: holders.compactMap(\.address))
         if !holders.isEmpty {
             note.endsBy = max(note.endsBy, Self.expiry(leaseEnd: leaseEnd, at: now))

@@ -92,7 +92,7 @@ struct Claim {
     var isLost: Bool { phase == .lost }
     var until: Instant? { if case .lettingGo(let until) = phase { until } else { nil } }
     /// Whether a hand-over waits for this program.
-    var delays: Bool { phase == .held || until != nil }
+    var delaysHandover: Bool { phase == .held || until != nil }
 
     mutating func callAgain(at now: Instant) {
         awaitsReply = true
@@ -148,7 +148,7 @@ struct Claim {
             guard now < end.stopAt else { return false }
             reply.workFor = max(end.stopAt, start) - start
         }
-        if delays {
+        if delaysHandover {
             let last = min(end.killAt, until ?? .never)
             reply.endWithin = max(last, start) - start
             effects.append(.promise(until: last))

@@ -7,7 +7,7 @@
 //      transfer ──▶ let_go ──▶ they stop, and close ──▶ withdrawn ──▶ released ──▶ next host leads
 //
 // Four things can hold the leadership: a connected program (`Claim`), the units that electd-switch
-// has listed (`UnitWait`), the programs of the daemon's last run (`FormerRun`), and a virtual IP
+// has listed (`UnitWait`), the programs of the daemon's last run (`PreviousProcess`), and a virtual IP
 // that has lost its holder (`AddressWait`). A hand-over waits for a program for HoldLimit= at most,
 // because anyone who can open the socket may call Hold. For an address, it waits until the expiry.
 
@@ -92,7 +92,7 @@ package struct JobControl {
     /// - Parameter longestLease: An upper bound for the length of any lease that may still be
     ///   valid.
     package mutating func resume(
-        _ run: FormerRun,
+        _ run: PreviousProcess,
         longestLease: Span,
         reconnectTimeout: Span = JobTimeout.reconnect,
         at now: Instant
@@ -290,7 +290,10 @@ package struct JobControl {
                 )
             }
             claims[index].update(terms, at: now, &effects)
-            invariant(local.isHeld || !claims[index].delays, "the replica does not know of a hold")
+            invariant(
+                local.isHeld || !claims[index].delaysHandover,
+                "the replica does not know of a hold"
+            )
         }
         if let lease = facts.lease {
             effects += addresses.update(claims, leaseEnd: lease.validUntil, at: now)
@@ -330,12 +333,12 @@ package struct JobControl {
         job.handsOver = wantsHandover(facts)
         job.slowHolders = slowHolders.names
         job.abortedHandover = abortedHandover
-        let holders = claims.filter { $0.delays && $0.connection != facts.switchConnection }
+        let holders = claims.filter { $0.delaysHandover && $0.connection != facts.switchConnection }
         job.hasHolder = !holders.isEmpty
         job.areHoldersOneOff =
             job.hasHolder && holders.allSatisfy { oneOff.contains($0.connection) }
         job.awaitsHolders = former.reconnectBy != nil
-        job.silence = readiness.switchLiveness.trouble
+        job.silence = readiness.switchLiveness.unavailableReason
         job.block = readiness.isBlocked ? readiness.reasons.first : nil
         hasSeenHolder = hasSeenHolder || job.hasHolder
         job.mayWorkUnseen = readiness.mayProgramsWork ?? !(hasSeenHolder || job.jobExists)
@@ -365,7 +368,7 @@ package struct JobControl {
     // Questions that several rules ask.
 
     private var awaitsPrograms: Bool {
-        former.mayWork || addresses.delays || claims.contains(where: \.delays)
+        former.mayWork || addresses.delaysHandover || claims.contains(where: \.delaysHandover)
     }
 
     private func wantsHandover(_ facts: Facts) -> Bool { facts.election.handsOver || isStopping }
@@ -388,7 +391,8 @@ package struct JobControl {
         // On a host without a job, electd-switch need not report, so silence alone proves nothing.
         // However, it keeps a call of Hold open while it runs, so it is gone if no claim is left.
         let isAway = liveness.isSilent && (isStopping || claims.isEmpty)
-        return liveness.trouble != nil || isAway || (isStopping && liveness.hasLeft)
+        return liveness.unavailableReason != nil || isAway
+            || (isStopping && liveness.hasDisconnected)
     }
 
     /// Whether to kill units that do not stop in time. Otherwise the hand-over is aborted.

@@ -60,7 +60,7 @@ package struct Readiness {
     /// The link state of the virtual IP's interface. `debt` grows while the carrier is lost and
     /// shrinks while it is present, so a link that flaps can use up the tolerance too.
     private var carrier = (isLost: false, debt: Span.zero, seenAt: Instant.zero)
-    private var carrierCountsAt = Instant.never
+    private var carrierToleranceEndsAt = Instant.never
     package private(set) var switchLiveness = SwitchLiveness()
     /// Why this host is not ready; empty if it is ready.
     package private(set) var reasons: [String] = []
@@ -112,8 +112,9 @@ package struct Readiness {
 
     /// When `update` must be called even if nothing happens.
     var deadline: Instant {
-        let expiry = reports.reduce(min(switchLiveness.deadline, carrierCountsAt, recent.deadline))
-        {
+        let expiry = reports.reduce(
+            min(switchLiveness.deadline, carrierToleranceEndsAt, recent.deadline)
+        ) {
             min($0, $1.until)
         }
         if case .recovering(let until) = phase { return min(until, expiry) }
@@ -132,11 +133,11 @@ package struct Readiness {
         settings = new
         configuredAt = now
         let all = reports + unlisted
-        reports = all.filter { counts($0.name) }
-        unlisted = all.filter { !counts($0.name) && $0.isOfConnectedProgram }
+        reports = all.filter { affectsReadiness($0.name) }
+        unlisted = all.filter { !affectsReadiness($0.name) && $0.isOfConnectedProgram }
     }
 
-    package func counts(_ name: String) -> Bool {
+    package func affectsReadiness(_ name: String) -> Bool {
         name.hasPrefix(ReadySettings.ownPrefix) || settings.conditions.contains { $0.name == name }
     }
 
@@ -144,8 +145,8 @@ package struct Readiness {
     package var unlistedPrograms: [String] { Set(unlisted.map(\.name)).sorted() }
 
     /// Whether a program without administrator rights may report under this name.
-    package func isOpen(_ name: String) -> Bool {
-        !counts(name) || settings.values(of: .program).contains(name)
+    package func allowsUnprivilegedReport(_ name: String) -> Bool {
+        !affectsReadiness(name) || settings.values(of: .program).contains(name)
     }
 
     /// A call of SetReady.
@@ -172,7 +173,7 @@ package struct Readiness {
             report.connection = nil
             report.until = now + time
         }
-        if counts(name) { return reports.append(report) }
+        if affectsReadiness(name) { return reports.append(report) }
         unlisted.removeAll { $0.connection == connection && $0.name == name }
         let hasRoom =
             name.utf8.count <= Self.unlistedLimit.bytes
@@ -251,7 +252,7 @@ package struct Readiness {
         let isLost = reports.contains { $0.name == Self.addressName && $0.failure != nil }
         carrier = (isLost, min(max(debt, .zero), Self.carrierLimit), now)
         let left = tolerance - carrier.debt
-        carrierCountsAt = isLost && left > .zero ? now + left : .never
+        carrierToleranceEndsAt = isLost && left > .zero ? now + left : .never
         return left > .zero
     }
 

@@ -29,7 +29,7 @@ package struct SwitchLiveness {
     /// The problem that electd-switch has reported, for example that it cannot reach systemd.
     package private(set) var failure: String?
     /// Whether electd-switch has disconnected, and has not reported again since.
-    private(set) var hasLeft = false
+    private(set) var hasDisconnected = false
     /// Whether the last report has expired. Unlike `isMissing`, this also applies on a host without
     /// a job, because units may still be running after they were uninstalled.
     private(set) var isSilent = false
@@ -39,7 +39,9 @@ package struct SwitchLiveness {
     package var isMissing: Bool { missingSince != nil }
 
     /// Why electd-switch cannot be relied on now; nil if it can.
-    var trouble: String? { failure ?? (isMissing ? "electd-switch does not report" : nil) }
+    var unavailableReason: String? {
+        failure ?? (isMissing ? "electd-switch does not report" : nil)
+    }
 
     /// Records a report. The first one on a connection does not extend `validUntil`, because an
     /// electd-switch in a crash loop would otherwise look healthy.
@@ -48,14 +50,14 @@ package struct SwitchLiveness {
         if failure == nil, sender == connection { validUntil = now + JobTimeout.switchReport }
         connection = sender
         self.failure = failure
-        hasLeft = false
+        hasDisconnected = false
     }
 
     mutating func close(_ closed: UInt64) {
         if closed == connection {
             connection = nil
             failure = nil
-            hasLeft = true
+            hasDisconnected = true
         }
     }
 

@@ -147,7 +147,7 @@ extension Observation {
     /// Whether a timer's service has failed in a run that began after the gate opened.
     private func hasFailedRun(_ unit: UnitName, _ side: Side) -> Bool {
         self[unit].active == .failed && self.set[unit].triggeredBy.contains(where: \.isTimer)
-            && self[unit].triedAt >= files.gates[side]?.since ?? .max
+            && self[unit].startAttemptedAt >= files.gates[side]?.since ?? .max
     }
 
     private func failureReason(of unit: UnitName) -> String {

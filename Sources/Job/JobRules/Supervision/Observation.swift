@@ -21,7 +21,7 @@ package struct UnitState: Equatable {
     package struct Details: Equatable {
         /// When systemd last tried to start the unit, when the unit last left the active state, and
         /// when it finished stopping. All are in microseconds of `CLOCK_MONOTONIC`.
-        package var triedAt: UInt64 = 0
+        package var startAttemptedAt: UInt64 = 0
         package var leftAt: UInt64 = 0
         package var downAt: UInt64 = 0
         package var result = UnitResult.success
@@ -132,7 +132,7 @@ package struct Observation {
     /// False while `jobs=off` or `Strict=yes` forbids the job, even if this host leads.
     package var isJobAllowed = true
     /// Whether electd-switch has received SIGTERM.
-    package var isEnding = false
+    package var isSwitchTerminating = false
     package var files = SwitchState()
     package var set = UnitSet([:])
     /// The state of each unit. A unit without an entry counts as inactive.
@@ -142,7 +142,7 @@ package struct Observation {
     package var isCurrent = false
     /// Since when electd-switch has received systemd's events without a gap, in microseconds of
     /// `CLOCK_MONOTONIC`.
-    package var listensSince: UInt64 = 0
+    package var receivesEventsSince: UInt64 = 0
 
     package init() {}
 
@@ -175,7 +175,8 @@ package struct Observation {
         let former = Set(files.listed ?? []).subtracting(names).sorted()
         return names
             + former.filter { unit in
-                !set.isReleased(unit) && instances(of: [unit]).contains { !self[$0].hasEnded }
+                !set.mayOutliveLeadership(unit)
+                    && instances(of: [unit]).contains { !self[$0].hasEnded }
             }
     }
 

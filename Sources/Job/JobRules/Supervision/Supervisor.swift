@@ -77,7 +77,7 @@ package struct Supervisor {
     /// Since when each unit has been waiting for electd-switch to restart it.
     private var downSince: [UnitName: Instant] = [:]
     private var stoppingSince: Instant?
-    private var endingSince: Instant?
+    private var sigtermReceivedAt: Instant?
     private var leadingSince: Instant?
     /// The units that were running when the gate closed. They start again if the hand-over is
     /// aborted.
@@ -99,7 +99,7 @@ package struct Supervisor {
         isPolling = false
         attempts = attempts.filter { now < $1 + JobTimeout.unitRetry }
         terminatedAt = terminatedAt.filter { seen[$0.key].isDown && seen[$0.key].hasProcesses }
-        endingSince = seen.isEnding ? endingSince ?? now : nil
+        sigtermReceivedAt = seen.isSwitchTerminating ? sigtermReceivedAt ?? now : nil
         leadingSince = seen.lease == nil ? nil : leadingSince ?? now
         // After `jobs=on` all units start, including those that an administrator had stopped.
         if !seen.isJobAllowed { stoppedBefore = nil }
@@ -147,7 +147,7 @@ package struct Supervisor {
 
     private mutating func stepWhileDown(_ seen: Observation, at now: Instant) {
         if seen.hold == .letGo { actions.append(.letGo) }
-        if seen.isEnding { return actions.append(.exit) }
+        if seen.isSwitchTerminating { return actions.append(.exit) }
         guard seen.isCurrent else { return }
         guard seen.reasonToStop(at: now) == nil else { return stopStrays(seen, at: now) }
         // Adopt a target that is already active, even without a hold. Release 0.1.0 kept no files,
@@ -159,7 +159,9 @@ package struct Supervisor {
         guard let lease = seen.lease, let environment = seen.environments[.leader],
             seen.files.gates[.follower] == nil,
             seen.set.follower.units.isEmpty
-                || seen.all(.follower).allSatisfy({ !seen[$0].runs || isGivenUp($0, at: now) })
+                || seen.all(.follower).allSatisfy({
+                    !seen[$0].runs || hasUnmountTimedOut($0, at: now)
+                })
         else { return }
         // List and markers come first, so that the guard and a hand-over know every unit that starts.
         actions += [.list(seen.names(.leader)), .clearDemotion]
@@ -196,7 +198,7 @@ package struct Supervisor {
 
     /// Whether a new leader should stop waiting for this follower unit. A busy mount cannot be
     /// killed, and must not keep the job from starting.
-    private func isGivenUp(_ unit: UnitName, at now: Instant) -> Bool {
+    private func hasUnmountTimedOut(_ unit: UnitName, at now: Instant) -> Bool {
         unit.isMount && now >= (leadingSince ?? now) + JobTimeout.shortStop
     }
 
@@ -243,9 +245,9 @@ package struct Supervisor {
         {
             // While the host shuts down, keep resetting the timer for `HoldLimit=`, so that a
             // stopping service gets its whole `TimeoutStopSec=`.
-            endingSince = endingSince.map { _ in now }
+            sigtermReceivedAt = sigtermReceivedAt.map { _ in now }
         }
-        let overdue = endingSince.map { now - $0 - holdLimit } ?? .zero
+        let overdue = sigtermReceivedAt.map { now - $0 - holdLimit } ?? .zero
         // The daemon sends `lost` when it is time to kill the units. However, a call of Hold that
         // began during the hand-over gets no reply, so the same deadline is computed here.
         let isLate = holdLimit == .zero || (seen.stopRequest == .final && now - since >= holdLimit)
@@ -279,7 +281,10 @@ package struct Supervisor {
         let listed = left + promoted.filter { !left.contains($0) }
         if !listed.isEmpty, listed != seen.files.listed { return actions.append(.list(listed)) }
         if left.isEmpty, !mustFence {
-            finishStop(seen, mayAbortHandover: !mustKill && !seen.isEnding && !seen.isShuttingDown)
+            finishStop(
+                seen,
+                mayAbortHandover: !mustKill && !seen.isSwitchTerminating && !seen.isShuttingDown
+            )
         }
     }
 
@@ -338,7 +343,7 @@ package struct Supervisor {
 
     private mutating func stepFollower(_ seen: Observation, at now: Instant) {
         let target = seen.set.follower.target
-        let mayFollow = seen.lease == nil && seen.files.listed == nil && !seen.isEnding
+        let mayFollow = seen.lease == nil && seen.files.listed == nil && !seen.isSwitchTerminating
         let environment = seen.environments[.follower]
         if seen.files.gates[.follower] != nil {
             if mayFollow, environment == nil || environment == seen.files.environments[.follower] {
@@ -456,7 +461,7 @@ extension Observation {
     fileprivate func reasonToStop(at now: Instant) -> String? {
         if !isJobAllowed { return "jobs=off or Strict=yes forbids the job" }
         if hold == .letGo || handsOver { return "this host is about to hand over leadership" }
-        if isEnding { return "electd-switch stops" }
+        if isSwitchTerminating { return "electd-switch stops" }
         if isShuttingDown { return "this host is shutting down" }
         guard let lease, hold != .lost else { return "this host no longer leads" }
         return now < lease.stopAt ? nil : "the lease of this host was not renewed in time"

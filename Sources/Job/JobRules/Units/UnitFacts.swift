@@ -20,7 +20,7 @@ package enum Side: String, CaseIterable {
 /// so it reads a subset from the unit files.
 package struct UnitFacts: Equatable {
     /// What the timer's own `Persistent=` asks for.
-    package enum MissedRuns { case skipped, madeUp }
+    package enum MissedRuns { case skipped, caughtUp }
 
     package var load = LoadState.loaded
     /// The units that stop with this one, or that it triggers.
@@ -61,9 +61,9 @@ package struct UnitFacts: Equatable {
     /// `postgresql.service`.
     package var isPlaceholder = false
     /// The setting or command that moves processes out of the unit's control group, if any.
-    package var escape: String?
+    package var cgroupEscapeCause: String?
     /// The setting, such as `OnBootSec=`, that makes a timer fire again on each new leader, if any.
-    package var repetition: String?
+    package var refiringTimerSetting: String?
     /// Whether a timer only counts from its service's last run, as with `OnUnitActiveSec=` alone.
     package var awaitsFirstRun = false
 

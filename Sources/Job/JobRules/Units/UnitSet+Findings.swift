@@ -69,12 +69,14 @@ extension UnitSet {
 
     private func findings(onLeaderUnit unit: UnitName) -> [UnitReport.Line] {
         let facts = self[unit]
-        var lines = facts.needs.sorted().filter(isOutside).map {
+        var lines = facts.needs.sorted().filter(isUnmanagedDependency).map {
             UnitReport.Line(.outside, $0, unit.text)
         }
         if follower.units.contains(unit) { lines.append(.init(.bothTargets, unit)) }
-        if let escape = facts.escape { lines.append(.init(.escapes, unit, escape)) }
-        if let repetition = facts.repetition { lines.append(.init(.repeats, unit, repetition)) }
+        if let escape = facts.cgroupEscapeCause { lines.append(.init(.escapes, unit, escape)) }
+        if let repetition = facts.refiringTimerSetting {
+            lines.append(.init(.repeats, unit, repetition))
+        }
         if facts.awaitsFirstRun, leader.expected.contains(unit),
             !leader.expected.contains(where: { self[$0].triggeredBy.contains(unit) })
         {
@@ -111,7 +113,7 @@ extension UnitSet {
 
     /// Whether this dependency of the job deserves a warning because electd does not manage it, so
     /// that it can run on several hosts although the administrator may not expect that.
-    private func isOutside(_ unit: UnitName) -> Bool {
+    private func isUnmanagedDependency(_ unit: UnitName) -> Bool {
         guard leader.parents[unit] == nil, !unit.text.hasPrefix("systemd-") else { return false }
         if unit.isMount { return !Self.systemMounts.contains(unit.stem) }
         let facts = self[unit]

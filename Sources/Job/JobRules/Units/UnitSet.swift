@@ -107,7 +107,7 @@ package struct UnitSet {
     /// Whether a unit that has left the leader's group may keep running when this host stops
     /// leading, for example because it is now enabled for boot. A unit that was only disabled or
     /// deleted here may not, because the next leader may still start it.
-    func isReleased(_ unit: UnitName) -> Bool {
+    func mayOutliveLeadership(_ unit: UnitName) -> Bool {
         isVital(unit) || leader.parents[unit] != nil
             || (self[unit].load == .loaded && self[unit].bootTarget != nil)
     }

@@ -29,14 +29,15 @@ package struct VitalUnits {
     ]
 
     /// Services that bring up one interface or tunnel. They are vital unless `isChosen` is set.
-    private static let links: Set = [
+    private static let networkLinkServices: Set = [
         "ifup", "wg-quick", "openvpn", "openvpn-client", "openvpn-server", "strongswan",
         "strongswan-starter", "tailscaled", "tinc", "zerotier-one", "nebula",
     ]
 
-    private static let early = ["sysinit", "network-pre", "network", "network-online"].map {
-        UnitName("\($0).target")
-    }
+    private static let earlyBootTargets = ["sysinit", "network-pre", "network", "network-online"]
+        .map {
+            UnitName("\($0).target")
+        }
 
     let daemon: UnitName
     private let neededByDaemon: Set<UnitName>
@@ -62,6 +63,7 @@ package struct VitalUnits {
             return true
         }
         return !isChosen
-            && (Self.links.contains(name) || facts.before.contains(where: Self.early.contains))
+            && (Self.networkLinkServices.contains(name)
+                || facts.before.contains(where: Self.earlyBootTargets.contains))
     }
 }

@@ -21,7 +21,7 @@ struct History: ~Copyable {
 
     /// The entries added since the daemon started, which are the last ones of `lines`. Their boot
     /// clock times allow their timestamps to be corrected.
-    private var entriesOfThisRun: [(entry: HistoryEntry, at: Instant)] = []
+    private var entriesSinceStart: [(entry: HistoryEntry, at: Instant)] = []
     /// When the host booted, in Unix seconds. It changes if the wall clock is set.
     private var bootTime: Int?
     private var last: ClusterState?
@@ -71,18 +71,19 @@ struct History: ~Copyable {
         let new = seconds - uptime(now)
         bootTime = new
         // A difference of one second may come from rounding, and does not mean a clock step.
-        guard let old, abs(new - old) > 1, !entriesOfThisRun.isEmpty else { return }
-        for index in entriesOfThisRun.indices {
-            entriesOfThisRun[index].entry.time = timestamp(
-                unixSeconds: new + uptime(entriesOfThisRun[index].at)
+        guard let old, abs(new - old) > 1, !entriesSinceStart.isEmpty else { return }
+        for index in entriesSinceStart.indices {
+            entriesSinceStart[index].entry.time = timestamp(
+                unixSeconds: new + uptime(entriesSinceStart[index].at)
             )
-            lines[lines.count - entriesOfThisRun.count + index] = entriesOfThisRun[index].entry.json
+            lines[lines.count - entriesSinceStart.count + index] =
+                entriesSinceStart[index].entry.json
         }
         needsRewriting = true
     }
 
     /// Describes what the newest decree has changed; empty if there was none since the start.
-    var lastChange: String { entriesOfThisRun.last?.entry.changeWithReason ?? "" }
+    var lastChange: String { entriesSinceStart.last?.entry.changeWithReason ?? "" }
 
     /// Adds a decree, which must be on disk.
     mutating func record(
@@ -112,9 +113,9 @@ struct History: ~Copyable {
         newest = entry
         let json = entry.json
         lines.append(json)
-        entriesOfThisRun.append((entry, now))
+        entriesSinceStart.append((entry, now))
         if lines.count > Self.count { lines.removeFirst() }
-        if entriesOfThisRun.count > lines.count { entriesOfThisRun.removeFirst() }
+        if entriesSinceStart.count > lines.count { entriesSinceStart.removeFirst() }
         if needsRewriting || linesInFile >= Self.count * 2 { return rewrite() }
         linesInFile += 1
         let file = file

@@ -12,7 +12,9 @@ extension ControlServer {
     static let unlistedLimit = 32
 
     func setReady(_ call: SetReady, of connection: Connection) {
-        guard host.jobs.readiness.isOpen(call.name) || allows(connection) else { return }
+        guard host.jobs.readiness.allowsUnprivilegedReport(call.name) || allows(connection) else {
+            return
+        }
         if call == .oneOffHold { host.jobs.markOneOff(connection.token) }
         let reason = (call.reason ?? "not ready").utf8.prefix(Self.reasonLimit)
         host.jobs.readiness.record(
@@ -23,7 +25,7 @@ extension ControlServer {
             at: .now()
         )
         let reply = SetReadyReply(
-            counts: host.jobs.readiness.counts(call.name),
+            counts: host.jobs.readiness.affectsReadiness(call.name),
             configuredAt: ReadySettings.Condition.isCheck(named: call.name)
                 ? UInt64(host.jobs.readiness.configuredAt) : nil
         )

@@ -52,7 +52,8 @@ extension Node {
 
         // Emit no event merely because there is no job, or no leader. The former is normal, and the
         // election has its own events for the latter.
-        guard let state, state != old.state, state.isNews || old.state?.isNews == true,
+        guard let state, state != old.state,
+            state.isWorthAnEvent || old.state?.isWorthAnEvent == true,
             let text = status(at: now).job?.text
         else { return }
         emit(kind: "job", cause: nil, text: text)
@@ -75,7 +76,7 @@ extension Node {
 }
 
 extension JobState {
-    fileprivate var isNews: Bool { kind != .none && (kind != .unknown || !unit.isEmpty) }
+    fileprivate var isWorthAnEvent: Bool { kind != .none && (kind != .unknown || !unit.isEmpty) }
 
     /// Describes how an outage began, to complete the message "the job did not run, after …".
     fileprivate func beginning(on host: String) -> String {

@@ -95,7 +95,7 @@ struct SwitchFileReader: ~Copyable {
             report,
             isSwitchConnected: connection != nil,
             generatorFoundJob: hasGenerator
-                ? FileSystem.exists("/run/systemd/generator/\(instance.jobMark)") : nil
+                ? FileSystem.exists("/run/systemd/generator/\(instance.jobMarkerFile)") : nil
         )
     }
 

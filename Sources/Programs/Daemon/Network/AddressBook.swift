@@ -40,7 +40,7 @@ struct AddressBook {
     private var hasWriteFailed = false
     private var quietUntil = Instant.zero
     private var nextID: UInt64 = 1
-    /// When to call `search`; nil if all addresses so far have been numeric.
+    /// When to call `refreshUnreachable`; nil if all addresses so far have been numeric.
     private(set) var searchAt: Instant?
 
     /// The most addresses of a name that are used. More are probably a mistake.
@@ -137,7 +137,7 @@ struct AddressBook {
     }
 
     /// Schedules an immediate lookup of these names, whose hosts do not answer and may have moved.
-    mutating func search(for texts: [String], at now: Instant) {
+    mutating func refreshUnreachable(for texts: [String], at now: Instant) {
         searchAt = now + Self.searchInterval
         for index in entries.indices
         where entries[index].dueAt != nil && texts.contains(entries[index].text) {

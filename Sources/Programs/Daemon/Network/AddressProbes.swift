@@ -51,10 +51,11 @@ struct AddressProbes {
         targets.indices.filter { !targets[$0].isAnswered }.map { index in
             lastSentAt = max(now, lastSentAt) + Span(nanoseconds: 1)
             targets[index].sentAt = targets[index].sentAt.suffix(Self.probesMax - 1) + [lastSentAt]
-            let probe = Probe(sentAt: lastSentAt, prompts: false)
+            let probe = Probe(sentAt: lastSentAt, requestsMeasurement: false)
             let target = targets[index]
             let bytes =
-                target.isFullSize ? probe.encoded(length: Sessions.wholeBytesMax) : probe.encoded
+                target.isFullSize
+                ? probe.encoded(length: Sessions.unfragmentedBytesMax) : probe.encoded
             return (bytes, target.node, target.address)
         }
     }

@@ -13,12 +13,12 @@ internal import Wire
 struct MissedHeartbeats {
     private var leader: NodeID?
     /// The leader that was sent a datagram since its last heartbeat.
-    private(set) var reminded: NodeID?
+    private(set) var probedLeader: NodeID?
     private(set) var deadline: Instant?
 
     mutating func heard(_ node: NodeID, interval: Span, at now: Instant) {
         leader = node
-        reminded = nil
+        probedLeader = nil
         deadline = now + interval * 2
     }
 
@@ -27,9 +27,9 @@ struct MissedHeartbeats {
     /// - Parameter following: the leader that this host follows.
     mutating func due(following: NodeID?, interval: Span, at now: Instant) -> NodeID? {
         guard let due = deadline, due <= now else { return nil }
-        reminded = following == leader ? leader : nil
-        deadline = reminded == nil ? nil : now + interval
-        return reminded
+        probedLeader = following == leader ? leader : nil
+        deadline = probedLeader == nil ? nil : now + interval
+        return probedLeader
     }
 }
 
@@ -52,7 +52,11 @@ extension Node {
             at: now
         )
         if let leader {
-            network.send(Probe(sentAt: now, prompts: false).encoded, to: leader, at: now)
+            network.send(
+                Probe(sentAt: now, requestsMeasurement: false).encoded,
+                to: leader,
+                at: now
+            )
         }
     }
 }

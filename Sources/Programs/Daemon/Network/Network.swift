@@ -27,7 +27,7 @@ struct Network: ~Copyable {
     private(set) var sessions: Sessions
     private var sockets: Sockets
     private let resolver: Resolver
-    var book: AddressBook
+    var addressBook: AddressBook
     private var contacts: [Contact] = []
     /// The known nodes at each address, for matching ICMP errors quickly. Hundreds of dead members
     /// may each cause such an error at every heartbeat.
@@ -40,10 +40,10 @@ struct Network: ~Copyable {
     private var pending: [SessionEvent] = []
     private(set) var notices = DropNotices()
     private(set) var failedSends = FailedSends()
-    var own = OwnAddressProbes()
+    var ownAddressProbes = OwnAddressProbes()
     /// Whether this host has found itself at another host's address since it last knew a leader,
     /// which suggests that addresses have been reassigned.
-    var isDisplaced = false
+    var hasReachedItself = false
     private(set) var datagramsSent: UInt64 = 0
     private(set) var datagramsReceived: UInt64 = 0
 
@@ -52,14 +52,14 @@ struct Network: ~Copyable {
         listen: [SocketAddress],
         hosts: [String] = [],
         sessions: consuming Sessions,
-        book: AddressBook = AddressBook(),
+        addressBook: AddressBook = AddressBook(),
         lookUp: @escaping Resolver.LookUp
     ) throws(SystemError) {
         let sockets = try Sockets(listen: listen, hosts: hosts)
         let resolver = try Resolver(lookUp)
         self.sockets = sockets
         self.resolver = resolver
-        self.book = book
+        self.addressBook = addressBook
         firstNumber = random.next()
         self.sessions = sessions
     }
@@ -75,7 +75,7 @@ struct Network: ~Copyable {
     mutating func refreshInterfaces(at now: Instant) -> [String] {
         let warnings = sockets.refreshInterfaces(at: now)
         if !warnings.isEmpty {
-            book.refreshInterfaces(at: now)
+            addressBook.refreshInterfaces(at: now)
             lookUp(at: now)
         }
         return warnings
@@ -90,7 +90,7 @@ struct Network: ~Copyable {
         let source = arrival.source
         // A datagram that is too long is truncated here, and the session drops it.
         let datagram = Array(buffer[..<arrival.count])
-        if own.markIfAnswered(datagram) { return Received(events: [], at: now) }
+        if ownAddressProbes.markIfAnswered(datagram) { return Received(events: [], at: now) }
         let before = sessions.drops
         let effects = sessions.receive(
             datagram,
@@ -122,7 +122,7 @@ struct Network: ~Copyable {
         let change = observedAddresses.observe(source, of: node) {
             contacts.first { $0.node == node }.map { contact in
                 contact.addresses.filter { $0 != contact.learned }.map {
-                    book.addresses(of: $0)
+                    addressBook.addresses(of: $0)
                 }
             }
         }
@@ -156,10 +156,10 @@ struct Network: ~Copyable {
             at: now
         )
         send(sealed.outgoing, at: now)
-        if envelope.doubtsSession {
+        if envelope.needsNewHandshake {
             perform(sessions.suspect(key, at: now, using: &random), at: now)
         }
-        perform(sessions.demand(key, at: now, using: &random), at: now)
+        perform(sessions.connectOnDemand(key, at: now, using: &random), at: now)
     }
 
     /// Sends a probe, under a number that no message of the replica has.
@@ -173,7 +173,7 @@ struct Network: ~Copyable {
         let number = firstNumber &- probeCount
         let sealed = sessions.seal(bytes, number: number, to: node.key, only: address, at: now)
         send(sealed.outgoing, at: now)
-        perform(sessions.demand(node.key, at: now, using: &random), at: now)
+        perform(sessions.connectOnDemand(node.key, at: now, using: &random), at: now)
     }
 
     func connectsOnDemand(to node: NodeID) -> Bool {
@@ -191,7 +191,7 @@ struct Network: ~Copyable {
             sessions.abandon(endpoints(of: former))
         }
         contacts = wanted
-        let objections = book.setEndpoints(wanted.flatMap(\.addresses), at: now)
+        let objections = addressBook.setEndpoints(wanted.flatMap(\.addresses), at: now)
         refreshAddresses()
         for contact in wanted { begin(with: contact, at: now) }
         lookUp(at: now)
@@ -211,7 +211,7 @@ struct Network: ~Copyable {
     }
 
     private func endpoints(of contact: Contact) -> [SocketAddress] {
-        contact.addresses.flatMap { book.addresses(of: $0) }
+        contact.addresses.flatMap { addressBook.addresses(of: $0) }
     }
 
     private func lookUpNow(_ queries: [AddressBook.Query]) {
@@ -219,15 +219,15 @@ struct Network: ~Copyable {
     }
 
     private mutating func lookUp(at now: Instant) {
-        lookUpNow(book.queries(at: now))
+        lookUpNow(addressBook.queries(at: now))
     }
 
-    var searchAt: Instant? { book.searchAt }
+    var searchAt: Instant? { addressBook.searchAt }
 
     /// Looks up the names of these members, and of all contacts whose key is unknown.
     mutating func search(for silent: [NodeID], at now: Instant) {
         let missing = contacts.filter { $0.node.map(silent.contains) ?? true }
-        book.search(for: missing.flatMap(\.addresses), at: now)
+        addressBook.refreshUnreachable(for: missing.flatMap(\.addresses), at: now)
         lookUp(at: now)
     }
 
@@ -235,8 +235,8 @@ struct Network: ~Copyable {
         var failures: [String] = []
         for answer in resolver.answers() {
             let before = contacts.map { endpoints(of: $0) }
-            let hasMoved = book.answer(answer.id, answer.result, at: now)
-            if case .failure(let error) = answer.result, book.hasJustFailed(answer.id) {
+            let hasMoved = addressBook.answer(answer.id, answer.result, at: now)
+            if case .failure(let error) = answer.result, addressBook.hasJustFailed(answer.id) {
                 failures.append("\(error); trying again")
             }
             guard hasMoved else { continue }
@@ -252,14 +252,14 @@ struct Network: ~Copyable {
     var listening: [String] { sockets.listening.map(\.description) }
 
     var deadline: Instant? {
-        earlier(earlier(sessions.deadline, book.deadline), sockets.deadline)
+        earlier(earlier(sessions.deadline, addressBook.deadline), sockets.deadline)
     }
 
     mutating func wake(at now: Instant) {
         if let due = sessions.deadline, due <= now {
             perform(sessions.wake(at: now, using: &random), at: now)
         }
-        if let due = book.deadline, due <= now { lookUp(at: now) }
+        if let due = addressBook.deadline, due <= now { lookUp(at: now) }
     }
 
     mutating func takePendingEvents() -> [SessionEvent] {

@@ -88,7 +88,7 @@ struct PeerMeasurements {
         // Forget old replies. Other hosts may have kept this measurement going for so long that a
         // member which answered earlier is down by now.
         peers.removeAll { now - $0.last.middle > Self.ownSpan - Self.interval }
-        return Probe(sentAt: now, prompts: isAsked(at: now))
+        return Probe(sentAt: now, requestsMeasurement: isAsked(at: now))
     }
 
     mutating func heard(_ reply: ProbeReply, from node: NodeID, at now: Instant) {
@@ -189,13 +189,13 @@ extension Node {
 
     func sendProbes(at now: Instant) {
         guard let probe = measurements.dueProbe(at: now) else { return }
-        if probe.prompts { network.own.send() }
+        if probe.requestsMeasurement { network.ownAddressProbes.send() }
         for member in replica.view(at: now).decree?.state.members ?? [] where member.id != me {
             // Read the clock for each probe, as late as possible.
-            let probe = Probe(sentAt: .now(), prompts: probe.prompts)
+            let probe = Probe(sentAt: .now(), requestsMeasurement: probe.requestsMeasurement)
             network.send(probe.encoded, to: member.id, at: now)
         }
-        guard probe.prompts else { return }
+        guard probe.requestsMeasurement else { return }
         for (bytes, node, address) in measurements.addresses.probes(at: .now()) {
             network.send(bytes, to: node, only: address, at: now)
         }
@@ -208,7 +208,7 @@ extension Node {
         var reply = measurements.reply(to: probe, at: now)
         reply.durableSlot = decree.slot
         network.send(reply.encoded, to: node, at: now)
-        if probe.prompts { _ = measurements.begin(own: false, at: now) }
+        if probe.requestsMeasurement { _ = measurements.begin(own: false, at: now) }
     }
 
     func heard(_ reply: ProbeReply, of node: NodeID, at now: Instant) {
@@ -223,12 +223,12 @@ extension Node {
         // Do not reset the probes while an earlier request is still waiting for their results.
         if !measurements.isAsked(at: now) {
             let others = decree?.state.members.filter { $0.id != me } ?? []
-            let book = network.book
+            let book = network.addressBook
             measurements.addresses.begin(others, resolving: book.addresses)
         }
         defer { measurements.expect(decree?.slot ?? 0, at: now) }
         let addresses = decree?.state.member(me)?.allAddresses ?? []
-        network.own.begin(
+        network.ownAddressProbes.begin(
             addresses.compactMap { text in
                 guard let endpoint = try? Endpoint(text) else { return nil }
                 return SocketAddress(numericHost: endpoint.host, port: endpoint.port)
@@ -253,7 +253,7 @@ extension Node {
         }
         var setup = settings.setup
         setup?.listen = network.listening
-        setup?.own = network.own.results
+        setup?.own = network.ownAddressProbes.results
         if let obstacle = obstacle(at: now), obstacle.kind == .otherKey {
             setup?.otherKey = "\(obstacle.source)"
         }

@@ -54,7 +54,7 @@ struct WatchedFile: Sendable {
 }
 
 extension WatchedFile {
-    static func ofRun(state: String, runtime: String) -> [WatchedFile] {
+    static func daemonFiles(state: String, runtime: String) -> [WatchedFile] {
         let page = WatchedFile(
             RuntimeFile.lease.path(in: runtime),
             whenGone: "programs of this host cannot see who leads; restart electd"

@@ -100,7 +100,7 @@ struct JournalLines: ~Copyable {
 }
 
 extension Event {
-    func sentence(on me: NodeID) -> String {
+    func message(on me: NodeID) -> String {
         switch self {
         case .leads(let epoch): "leader elected: \(me.name) (this host), epoch=\(epoch)"
         case .follows(let leader, let epoch): "leader elected: \(leader.name), epoch=\(epoch)"

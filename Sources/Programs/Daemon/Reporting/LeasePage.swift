@@ -158,7 +158,7 @@ struct LeasePage: ~Copyable {
         }
     }
 
-    /// See `FormerRun.lostPageEndsBy`.
+    /// See `PreviousProcess.lostPageEndsBy`.
     var lostPageEndsBy: Instant {
         Instant(mapping.load64(at: LeasePageLayout.lostPageEndOffset, .relaxed))
     }

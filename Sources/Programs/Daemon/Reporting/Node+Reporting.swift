@@ -24,7 +24,7 @@ struct Reporter: ~Copyable {
     /// Whether the answer has changed or was renewed in this turn.
     var hasNewAnswer = false
     /// The expiry time of the last answer that named a leader.
-    var sureUntil = Instant.zero
+    var leaderKnownUntil = Instant.zero
     /// During a planned hand-over, when to log "leader lost" if no successor has appeared.
     var successorDue: Instant?
     private var cached: CachedReply?
@@ -81,7 +81,7 @@ extension Node {
     /// been suspended beyond the end of its lease.
     func withdrawIfExpired() {
         let now = Instant.now()
-        if reporter.publisher.isOver(at: now) { withdraw(because: nil, at: now) }
+        if reporter.publisher.hasExpired(at: now) { withdraw(because: nil, at: now) }
     }
 
     /// Replaces the published answer when this host stops leading or loses its leader.
@@ -101,7 +101,7 @@ extension Node {
         let answer = replica.answer(at: now)
         let renewedAt = replica.renewedAt
         if answer.standing != .unsure {
-            reporter.sureUntil = answer.validUntil
+            reporter.leaderKnownUntil = answer.validUntil
             reporter.successorDue = nil
         }
         reporter.renewals.observe(answer, renewedAt: renewedAt, at: now)
@@ -136,7 +136,7 @@ extension Node {
         for notice in network.dueNotices(at: now) { warn(notice) }
         if let due = reporter.successorDue, due <= now {
             reporter.successorDue = nil
-            log(Event.unsure.priority, Event.unsure.sentence(on: me), Event.unsure.fields)
+            log(Event.unsure.priority, Event.unsure.message(on: me), Event.unsure.fields)
         }
         if let notice = joinNotice(at: now) { warn(notice) }
         if lifetime.isRestarting, replica.mayRestart(at: now) { lifetime.end(with: .success) }
@@ -159,12 +159,12 @@ extension Node {
             writer.submit(.history, reporter.history.record(decree, at: WallClock.seconds))
             change = ": \(reporter.history.lastChange)"
         }
-        if case .unsure = event, Instant.now() < reporter.sureUntil {
+        if case .unsure = event, Instant.now() < reporter.leaderKnownUntil {
             // The leader has stepped down before its lease expired, so expect a successor.
             reporter.successorDue = .now() + max(lease, .seconds(2))
             log(.info, "\(me.name) waits for the next leader", event.fields)
         } else {
-            log(event.priority, event.sentence(on: me) + change, event.fields)
+            log(event.priority, event.message(on: me) + change, event.fields)
         }
         emit(kind: event.kind, cause: event.cause, text: event.description + change)
         switch event {

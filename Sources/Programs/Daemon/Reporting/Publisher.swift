@@ -16,7 +16,7 @@ struct Publisher: ~Copyable {
     private(set) var writtenAt = Instant.zero
     private var renewedAt = Instant.zero
     private var filesWrittenAt = Instant.zero
-    private(set) var trouble: SystemError?
+    private(set) var lastWriteError: SystemError?
     /// Whether the files could be neither written nor removed.
     private var hasOutdatedFiles = false
     /// The latest end of a lease that was withdrawn.
@@ -98,7 +98,7 @@ struct Publisher: ~Copyable {
     }
 
     /// Whether the published answer has expired, and so must be withdrawn before anything else.
-    func isOver(at now: Instant) -> Bool {
+    func hasExpired(at now: Instant) -> Bool {
         published.standing != .unsure && published.validUntil <= now
     }
 
@@ -139,7 +139,7 @@ struct Publisher: ~Copyable {
         filesWrittenAt = now
         do throws(SystemError) {
             try files.write(status, in: directory)
-            trouble = nil
+            lastWriteError = nil
             hasOutdatedFiles = false
             return nil
         } catch {
@@ -150,8 +150,8 @@ struct Publisher: ~Copyable {
                 do { try directory.removeIfPresent(name) } catch { hasOutdatedFiles = true }
             }
             try? files.write(status, in: directory)
-            defer { trouble = error }
-            return trouble == nil ? error : nil
+            defer { lastWriteError = error }
+            return lastWriteError == nil ? error : nil
         }
     }
 

@@ -13,8 +13,8 @@ internal import Systemd
 /// do not wait for the disk.
 final class ServiceManager {
     private let notifier = Notifier()
-    private var timerHasRung = true
-    private var refused = false
+    private var timerHasFired = true
+    private var wasReloadRefused = false
     private var isStopping = false
 
     var timer: Timer { Timer("the watchdog") { self.deadline } }
@@ -28,21 +28,21 @@ final class ServiceManager {
 
     func update(_ status: Status) {
         guard notifier.isSupervised, !isStopping else { return }
-        notifier.status = status.managerLine + (refused ? " configuration=refused" : "")
+        notifier.status = status.managerLine + (wasReloadRefused ? " configuration=refused" : "")
     }
 
-    func recordTimerExpiry() { timerHasRung = true }
+    func recordTimerExpiry() { timerHasFired = true }
 
     func finishTurn(canStore: Bool, at now: Instant) {
-        if notifier.finishTurn(at: now, isHealthy: timerHasRung && canStore) {
-            timerHasRung = false
+        if notifier.sendDueNotifications(at: now, isHealthy: timerHasFired && canStore) {
+            timerHasFired = false
         }
     }
 
     /// - Parameter reload: returns whether the configuration was accepted.
     func reload(_ reload: () -> Bool, status: () -> Status) {
         notifier.notifyReloading(at: monotonicMicroseconds())
-        refused = !reload()
+        wasReloadRefused = !reload()
         update(status())
     }
 

@@ -27,7 +27,7 @@ struct StatusReport {
         var sinceTime: Int
         var reply: LeaderReply
         /// Why this leader was elected; nil without a leader, because then the reason may change.
-        var reason: (code: String, sentence: String)?
+        var reason: (code: String, explanation: String)?
     }
 
     /// The parts of the status that depend only on the decree.
@@ -72,7 +72,8 @@ struct StatusReport {
         let cached = cachedAnswer(answer, at: now)
         let known = answer.decree.map { facts(of: $0) }
         let noLeader = cached.reason == nil ? NoLeader(on: name, view, obstacle) : nil
-        let reason = noLeader.map { (code: $0.cause.rawValue, sentence: $0.text) } ?? cached.reason
+        let reason =
+            noLeader.map { (code: $0.cause.rawValue, explanation: $0.text) } ?? cached.reason
         var reply = cached.reply
         reply.validUntil = UInt64(answer.validUntil)
         var status = Status(
@@ -92,7 +93,7 @@ struct StatusReport {
             members: known.map { members($0, view) } ?? [],
             pausedUntil: view.pauseLeft.map { UInt64(now + $0) } ?? 0,
             cause: reason?.code ?? "",
-            text: Instance.current.qualify((reason?.sentence ?? "") + Self.waiting(view))
+            text: Instance.current.qualify((reason?.explanation ?? "") + Self.waiting(view))
         )
         status.applicants = view.applicants
         status.diagnosis = noLeader.map { Diagnosis($0.problem) }
@@ -161,7 +162,7 @@ struct StatusReport {
         }.joined()
     }
 
-    private func reason(for answer: Answer) -> (code: String, sentence: String)? {
+    private func reason(for answer: Answer) -> (code: String, explanation: String)? {
         guard answer.standing != .unsure, let decree = answer.decree else { return nil }
         let verb = answer.standing == .leader ? "this host leads" : "\(decree.leader) leads"
         let state = decree.state
@@ -225,7 +226,7 @@ extension Election.Role {
 extension HistoryEntry {
     /// A clause for the status text that says why the current leader was elected. It is empty
     /// unless later decrees have followed, because the status already explains the newest decree.
-    func addition(to answer: LeaderReply) -> String {
+    func leaderReasonClause(to answer: LeaderReply) -> String {
         guard answer.role != .unsure, answer.epoch == epoch, answer.decree > decree,
             let known = Cause.allCases.first(where: { $0.description == cause })
         else { return "" }
@@ -238,15 +239,15 @@ extension Cause {
     /// The cause with its explanation, as in `expired (the lease of the previous leader expired)`.
     fileprivate func explained(askedBy: String, reason: String?) -> String {
         if let reason { return self == .transfer ? "\(self) (\(reason))" : reason }
-        guard !askedBy.isEmpty else { return "\(self) (\(sentence))" }
+        guard !askedBy.isEmpty else { return "\(self) (\(explanation))" }
         return switch self {
         case .transfer: "\(self) (an operator on \(askedBy) moved the leader)"
-        case .expired: "\(self) (\(sentence), and an operator on \(askedBy) ended the pause)"
-        default: "\(self) (\(sentence))"
+        case .expired: "\(self) (\(explanation), and an operator on \(askedBy) ended the pause)"
+        default: "\(self) (\(explanation))"
         }
     }
 
-    var sentence: String {
+    var explanation: String {
         switch self {
         case .elected: "the first leader"
         case .expired: "the lease of the previous leader expired"

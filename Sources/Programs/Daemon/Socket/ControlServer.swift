@@ -22,7 +22,7 @@ final class ControlServer {
     private var unfinished: [UInt64] = []
     private var unsent: [UInt64] = []
     /// The commands whose connection is closed, and when to give them up.
-    private var orphans: [(id: RequestID, until: Instant)] = []
+    private var commandsWithoutCaller: [(id: RequestID, until: Instant)] = []
     private var callsLeft = callsPerTurn.all
     private var turnEnds = Instant.never
     /// When to accept connections again after running out of descriptors; nil while they are being
@@ -79,7 +79,7 @@ final class ControlServer {
     var timer: Timer { Timer("the socket", deadline: { self.deadline }, fire: expire) }
 
     var deadline: Instant? {
-        let own = orphans.reduce(acceptAgainAt) { earlier($0, $1.until) }
+        let own = commandsWithoutCaller.reduce(acceptAgainAt) { earlier($0, $1.until) }
         return connections.reduce(own) { earlier($0, $1.deadline) }
     }
 
@@ -139,8 +139,8 @@ final class ControlServer {
 
     func expire(at now: Instant) {
         if let acceptAgainAt, acceptAgainAt <= now { resumeAccepting() }
-        while let index = orphans.firstIndex(where: { $0.until <= now }) {
-            host.ask(.abandon(orphans.remove(at: index).id))
+        while let index = commandsWithoutCaller.firstIndex(where: { $0.until <= now }) {
+            host.ask(.abandon(commandsWithoutCaller.remove(at: index).id))
         }
         for connection in connections {
             guard let deadline = connection.deadline, deadline <= now else { continue }
@@ -198,7 +198,7 @@ final class ControlServer {
         host.jobs.close(connection.token)
         if case .command(let command) = connection.waitsFor {
             let end = Instant.now() + (connection.isOneway ? Self.onewayTimeout : .zero)
-            orphans.append((command.id, min(end, command.until ?? .never)))
+            commandsWithoutCaller.append((command.id, min(end, command.until ?? .never)))
         }
         try? loop.remove(connection.stream.descriptor)
         connections.removeAll { $0 === connection }

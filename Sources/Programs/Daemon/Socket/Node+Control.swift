@@ -34,12 +34,12 @@ extension Node: ControlHost {
         }
         status.unready = replica.unreadyMembers.map(\.name)
         status.unreadyReasons = reporter.readiness.reasons
-        status.text += reporter.history.leaderChange?.addition(to: status.answer) ?? ""
+        status.text += reporter.history.leaderChange?.leaderReasonClause(to: status.answer) ?? ""
         status.withoutJob = replica.membersWithoutJob.map(\.name)
         status.missingUnits = missingUnits
         status.job = JobStatus(replica.jobState(at: now), in: status)
         status.lastOutage = jobReporter.lastOutage
-        if now < reporter.sureUntil, !jobs.isStopping,
+        if now < reporter.leaderKnownUntil, !jobs.isStopping,
             let handover = NoLeader.handover(in: status, at: now)
         {
             status.diagnosis = Diagnosis(handover)

@@ -9,11 +9,12 @@ extension Node {
     /// Warns about configuration lines that the cluster's agreed values override, once after each
     /// start and reload. It waits for a leader, because the decree on disk may be outdated.
     func reportIgnoredLines() {
-        guard let file = settings.uncheckedFile, reporter.publisher.published.standing != .unsure
+        guard let file = settings.configurationToCompare,
+            reporter.publisher.published.standing != .unsure
         else { return }
         let status = status(at: .now())
         guard let own = status.members.first(where: { $0.name == name }) else { return }
-        settings.uncheckedFile = nil
+        settings.configurationToCompare = nil
         var lines = file.ignoredLines(
             of: own.name,
             role: (own.waitsFor ?? own.role).rawValue,

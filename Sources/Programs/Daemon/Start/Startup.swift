@@ -208,8 +208,8 @@ struct Startup {
         )
         node.control = control
         node.configure(configuration.ready)
-        node.settings.uncheckedFile = configuration
-        let files = WatchedFile.ofRun(
+        node.settings.configurationToCompare = configuration
+        let files = WatchedFile.daemonFiles(
             state: configuration.stateDirectory,
             runtime: configuration.runtimeDirectory
         )
@@ -237,7 +237,7 @@ struct Startup {
     private func network(
         _ key: StaticKey,
         _ ring: KeyRing,
-        _ book: AddressBook,
+        _ addressBook: AddressBook,
         _ random: inout SystemRandomNumberGenerator
     ) throws(SystemError) -> Network {
         let spoken = WireVersion.supported
@@ -256,7 +256,7 @@ struct Startup {
             listen: try listening(),
             hosts: configuration.listen.map(\.host),
             sessions: sessions,
-            book: book,
+            addressBook: addressBook,
             lookUp: systemLookUp
         )
     }

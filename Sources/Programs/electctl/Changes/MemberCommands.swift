@@ -142,7 +142,7 @@ struct DrainCommand: ParsableCommand {
 
     private func reasonNotToStop() -> String? {
         do throws(ClientError) {
-            let survey = try Survey(socket: options.socket.path)
+            let survey = try MaintenanceCheck(socket: options.socket.path)
             let verdict = survey.mayStop(name ?? survey.status.selfName)
             if case .yes = verdict { return nil }
             return verdict.reason

@@ -33,7 +33,7 @@ extension Instance {
 
     /// The instances for which units are enabled, although this host is not in their cluster.
     static var missing: [Instance] {
-        let prefix = "\(Instance.default.jobMark)@"
+        let prefix = "\(Instance.default.jobMarkerFile)@"
         let marks = (try? FileSystem.entries(of: "/run/systemd/generator")) ?? []
         let wanted = marks.filter { $0.hasPrefix(prefix) }.map {
             Instance(name: String($0.dropFirst(prefix.count)))

@@ -148,7 +148,7 @@ func table(_ rows: [[String]], isNumber: Set<Int>) -> [String] {
 }
 
 /// Colours text for a terminal, or leaves it plain for a pipe.
-struct Paint {
+struct TerminalColours {
     var isOn: Bool
 
     func good(_ text: String) -> String { code("32", text) }

@@ -37,7 +37,7 @@ struct DoctorCommand: ParsableCommand {
         if json {
             standardOutput(report.json)
         } else {
-            standardOutput(page: report.page(Paint(isOn: wantsColour())))
+            standardOutput(page: report.page(TerminalColours(isOn: wantsColour())))
         }
         if let failure { throw Failure(failure.exitCode) }
         if report.faults > 0 { throw Failure(.failure) }
@@ -299,7 +299,7 @@ struct DoctorReport: JSONWritable {
     }
 
     /// The report as text: faults first, then remarks, and then what was checked.
-    func page(_ paint: Paint) -> [String] {
+    func page(_ paint: TerminalColours) -> [String] {
         let diagnosed: [any Finding] = diagnosis?.problems.map(DiagnosedProblem.init) ?? []
         let findings =
             diagnosed + examinations.flatMap(\.findings).filter { !($0 is DiagnosedProblem) }

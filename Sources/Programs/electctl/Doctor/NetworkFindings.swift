@@ -295,7 +295,7 @@ struct PathSnapshot {
     func examined() -> Examination {
         var findings: [PathFinding] = []
         let answering = hosts.filter(\.answered)
-        findings += explainSilence(hosts.filter { !$0.answered }.map(\.name))
+        findings += explainUnreachable(hosts.filter { !$0.answered }.map(\.name))
         for host in answering where host.name != selfName {
             for other in answering where other.name != host.name {
                 if !host.ways.contains(where: { $0.to == other.name }) {
@@ -338,7 +338,7 @@ struct PathSnapshot {
     }
 
     /// Explains why members do not answer. The cause may be on this host, such as its firewall.
-    private func explainSilence(_ silent: [String]) -> [PathFinding] {
+    private func explainUnreachable(_ silent: [String]) -> [PathFinding] {
         let firewall = Firewall(rules ?? "")
         let unheard = own.filter { !$0.heard }
         if !unheard.isEmpty {

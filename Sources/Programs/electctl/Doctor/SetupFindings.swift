@@ -168,7 +168,7 @@ struct KeySnapshot {
         self.path = path
         allowedOwners = [0, effectiveUser()]
         if let user = HostProbe.user(named: "electd") { allowedOwners.append(user) }
-        owner = file.isSecret ? nil : try? FileSystem.status(of: path).userID.rawValue
+        owner = file.isContainerCredential ? nil : try? FileSystem.status(of: path).userID.rawValue
         isHidden = false
         do {
             let key = try file.read()

@@ -213,7 +213,7 @@ extension UnitReport {
     }
 
     /// The lines about units that `electctl status` prints.
-    func page(_ paint: Paint) -> [String] {
+    func page(_ paint: TerminalColours) -> [String] {
         let running = all(.running).map(\.unit).joined(separator: " ")
         let others = all(
             .starting,
@@ -254,7 +254,7 @@ enum UnitFinding: Finding, Equatable {
     var message: String {
         switch self {
         case .switchInactive(let state):
-            "\(Instance.current.unit(.companion)) is \(state), so leader units cannot start on this host"
+            "\(Instance.current.unit(.electdSwitch)) is \(state), so leader units cannot start on this host"
         case .slowToStop(let unit, let timeout, let stopGuard):
             "\(Instance.current.unit(.guard)) does not run, so \(unit) may still run when another host leads: it may "
                 + "take \(timeout) to stop, but the lease ends \(stopGuard.exactText) after that begins"
@@ -306,7 +306,7 @@ struct UnitSnapshot {
     /// Reads this host's units; nil if there is no systemctl(1) or no leader target.
     static func here(runtime: String, stopGuard: Span) -> UnitSnapshot? {
         guard let members = show("ConsistsOf", of: Instance.current.target(.leader).text),
-            let switchState = show("ActiveState", of: Instance.current.unit(.companion))?.first
+            let switchState = show("ActiveState", of: Instance.current.unit(.electdSwitch))?.first
         else { return nil }
         let report = UnitReport(runtime: runtime)
         let running = report.all(.running).map(\.unit.text)

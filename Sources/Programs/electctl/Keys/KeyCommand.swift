@@ -122,7 +122,7 @@ extension KeyCommand {
                     )
                 }
                 FileSystem.removeFile(next.path)
-                if !reply.without.isEmpty { try demandOneChange(&electd) }
+                if !reply.without.isEmpty { try checkForConcurrentRotation(&electd) }
                 printResult(reply, written: file.path)
             } catch let error as SystemError {
                 throw Failure("\(error)", errno: error.errno.rawValue)
@@ -180,7 +180,7 @@ extension KeyCommand {
         private func demandReplaceable(_ file: KeyFile) throws(Failure) {
             var reason = "it is a credential"
             do throws(SystemError) {
-                if !file.isSecret { return try replace(file, byContentsOf: file.path) }
+                if !file.isContainerCredential { return try replace(file, byContentsOf: file.path) }
             } catch {
                 reason = "\(error.errno)"
             }
@@ -207,7 +207,7 @@ extension KeyCommand {
 
         /// Detects that another member has created a different key at the same time, as happens if
         /// a tool runs this command on all hosts. The next handshakes reveal the conflict.
-        private func demandOneChange(_ electd: inout Electd) throws(Failure) {
+        private func checkForConcurrentRotation(_ electd: inout Electd) throws(Failure) {
             sleep(for: .milliseconds(500))
             guard let status = try? electd.status(), status.withoutNewKey.contains(status.selfName)
             else { return }

@@ -11,7 +11,7 @@ struct KeyFile {
 
     let path: String
     /// Whether a container provides the file as a credential, and so decides its mode and owner.
-    private(set) var isSecret: Bool
+    private(set) var isContainerCredential: Bool
     /// The path of the credential, the copy of this file that systemd gave the running electd.
     let copy: String?
     /// The systemd unit that has received the credential.
@@ -27,7 +27,7 @@ struct KeyFile {
     init(_ path: String, copy: String? = nil) {
         self.path = path
         self.copy = copy
-        isSecret = path == Self.ownCredential
+        isContainerCredential = path == Self.ownCredential
     }
 
     /// - Parameter setup: the files of the running electd; nil if it does not run.
@@ -40,7 +40,7 @@ struct KeyFile {
         guard setup.key.contains("/credentials/"), setup.key.hasSuffix(".service/cluster.key")
         else {
             self.init(setup.key)
-            isSecret = setup.keyIsCredential ?? isSecret
+            isContainerCredential = setup.keyIsCredential ?? isContainerCredential
             return
         }
         let unit = String(setup.key.split(separator: "/").dropLast().last ?? "")
@@ -74,7 +74,7 @@ struct KeyFile {
     }
 
     func read() throws(ConfigurationError) -> ClusterKey {
-        let directory = isSecret ? String(path.dropLast("/cluster.key".count)) : nil
+        let directory = isContainerCredential ? String(path.dropLast("/cluster.key".count)) : nil
         return try ClusterKey(path: path, credentialsDirectory: directory)
     }
 

@@ -57,7 +57,7 @@ struct OkToStopCommand: ParsableCommand {
     }
 
     private func ask() throws(ClientError) -> Verdict {
-        let survey = try Survey(socket: socket.path)
+        let survey = try MaintenanceCheck(socket: socket.path)
         return survey.mayStop(survey.status.selfName)
     }
 
@@ -88,7 +88,7 @@ struct WaitReadyCommand: ParsableCommand {
     func run() throws {
         let goal = "this host is ready and the job runs"
         let verdict = try waitUntil(goal, timeout: timeout) { _ throws(ClientError) in
-            try Survey(socket: socket.path).isBack()
+            try MaintenanceCheck(socket: socket.path).isBack()
         }
         if !quiet { standardOutput(verdict.reason) }
     }

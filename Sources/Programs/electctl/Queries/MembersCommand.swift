@@ -52,7 +52,9 @@ struct MembersCommand: ParsableCommand {
         do { reply = try electd.members() } catch { throw Failure(error) }
         let isOld = reply.membersUntil.map { $0 <= UInt64(.now()) } ?? false
         guard isFiltered else {
-            standardOutput(lines: json ? [reply.line] : reply.page(Paint(isOn: wantsColour())))
+            standardOutput(
+                lines: json ? [reply.line] : reply.page(TerminalColours(isOn: wantsColour()))
+            )
             if isOld, !json, !reply.members.isEmpty { standardError("electctl: \(Self.oldList)") }
             return
         }
@@ -80,7 +82,7 @@ struct MembersCommand: ParsableCommand {
 extension MembersReply {
     fileprivate var line: String { String(decoding: json, as: UTF8.self) }
 
-    func page(_ paint: Paint) -> [String] {
+    func page(_ paint: TerminalColours) -> [String] {
         if members.isEmpty { return ["This host is not a member of a cluster yet."] }
         var rows = [
             ["  MEMBER", "ROLE", "STATE", "PRIORITY", "ROUND TRIP", "IDENTITY", "ADDRESSES"]

@@ -108,12 +108,12 @@ struct HistoryCommand: ParsableCommand {
         if json {
             standardOutput(lines: entries.map { String(decoding: $0.json, as: UTF8.self) })
         } else {
-            standardOutput(lines: page(of: entries, Paint(isOn: wantsColour())))
+            standardOutput(lines: page(of: entries, TerminalColours(isOn: wantsColour())))
         }
     }
 }
 
-func page(of entries: [HistoryEntry], _ paint: Paint) -> [String] {
+func page(of entries: [HistoryEntry], _ paint: TerminalColours) -> [String] {
     var rows = [["TIME", "DECREE", "EPOCH", "LEADER", "CAUSE", "ASKED BY", "CHANGE"]]
     for entry in entries {
         rows.append([
@@ -144,12 +144,12 @@ struct TimingCommand: ParsableCommand {
         let reply: TimingReply
         do { reply = try electd.timing() } catch { throw Failure(error) }
         if json { return standardOutput(reply.json) }
-        standardOutput(lines: reply.page(Paint(isOn: wantsColour())))
+        standardOutput(lines: reply.page(TerminalColours(isOn: wantsColour())))
     }
 }
 
 extension TimingReply {
-    func page(_ paint: Paint) -> [String] {
+    func page(_ paint: TerminalColours) -> [String] {
         var seen = [["MEASURED", "COUNT", "TYPICAL", "WORST"]]
         for one in measured {
             seen.append([

@@ -34,7 +34,7 @@ struct StatusCommand: ParsableCommand {
             standardOutput(status.json)
         } else {
             let units = UnitReport(besideSocket: socket.path)
-            let paint = Paint(isOn: wantsColour())
+            let paint = TerminalColours(isOn: wantsColour())
             standardOutput(page: status.page(at: now, paint, units: units, newest: newest))
         }
         if status.answer.role(at: now) == .unsure { throw Failure(.unknown) }
@@ -51,7 +51,7 @@ struct StatusCommand: ParsableCommand {
 extension Status {
     func page(
         at now: UInt64,
-        _ paint: Paint,
+        _ paint: TerminalColours,
         units: UnitReport = UnitReport([]),
         newest: HistoryEntry? = nil
     ) -> [String] {
@@ -97,7 +97,7 @@ extension Status {
         return ["Outage   \(last.ended) (\(brief(now, minus: last.endedBoottime))): \(last.text)"]
     }
 
-    private func standing(at now: UInt64, _ paint: Paint) -> String {
+    private func standing(at now: UInt64, _ paint: TerminalColours) -> String {
         switch answer.role(at: now) {
         case .leader: paint.good("leader")
         case .follower: "follower"
@@ -105,7 +105,7 @@ extension Status {
         }
     }
 
-    private func leadership(at now: UInt64, _ paint: Paint) -> String {
+    private func leadership(at now: UInt64, _ paint: TerminalColours) -> String {
         if answer.role(at: now) != .unsure, let leader = answer.leader {
             let left = brief(answer.validUntil, minus: now)
             return "\(paint.good(leader)), epoch \(answer.epoch), the lease has \(left) left"
@@ -118,13 +118,13 @@ extension Status {
 
     /// The line about a pause of failover. The reader may not know of the pause, although it can be
     /// the reason why there is no leader.
-    private func pause(at now: UInt64, _ paint: Paint) -> [String] {
+    private func pause(at now: UInt64, _ paint: TerminalColours) -> [String] {
         guard pausedUntil > now else { return [] }
         let left = brief(pausedUntil, minus: now)
         return ["Paused   \(paint.bad("for another \(left)")): \(Status.pauseEffect)"]
     }
 
-    private func keyChange(_ paint: Paint) -> [String] {
+    private func keyChange(_ paint: TerminalColours) -> [String] {
         guard !withoutNewKey.isEmpty else { return [] }
         let names = withoutNewKey.joined(separator: ", ")
         return [
@@ -132,7 +132,7 @@ extension Status {
         ]
     }
 
-    private func readiness(_ paint: Paint) -> [String] {
+    private func readiness(_ paint: TerminalColours) -> [String] {
         unreadyReasons.map { "Ready    \(paint.bad("no")): \($0)" }
     }
 
@@ -154,7 +154,7 @@ extension Status {
     static let pauseEffect =
         "no other member becomes leader automatically; see 'electctl resume --help'"
 
-    private func majority(_ paint: Paint) -> String {
+    private func majority(_ paint: TerminalColours) -> String {
         if quorum.voters == 0 { return paint.bad("none: no voter is known yet") }
         let count =
             "\(quorum.reachable) of \(quorum.voters) voters reachable, \(quorum.needed) needed"
@@ -162,7 +162,7 @@ extension Status {
         return "\(count); \(counted(spare, "host")) may fail"
     }
 
-    private func memberTable(at now: UInt64, _ paint: Paint) -> [String] {
+    private func memberTable(at now: UInt64, _ paint: TerminalColours) -> [String] {
         if members.isEmpty { return ["This host is not a member of a cluster yet."] }
         var rows = [["  MEMBER", "ROLE", "STATE", "PRIORITY", "ADDRESSES"]]
         for member in members {

@@ -126,7 +126,7 @@ struct JobWatch: ~Copyable {
             let electctl = CurrentProcess.id
             let guardPID = try Children.fork()
             if guardPID == 0 {
-                try standGuard(for: electctl)
+                try runGuard(for: electctl)
                 exit(0)
             }
             let failure = try supervise(guardPID)
@@ -155,7 +155,7 @@ struct JobWatch: ~Copyable {
         }
     }
 
-    private mutating func standGuard(for electctl: Int32) throws(SystemError) {
+    private mutating func runGuard(for electctl: Int32) throws(SystemError) {
         try Children.becomeGuard(name: AddressGuard.processName, signalAtParentEnd: SIGCHLD)
         try Children.adoptOrphans()
         lockMemory()

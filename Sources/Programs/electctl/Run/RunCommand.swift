@@ -60,7 +60,7 @@ struct RunCommand: ParsableCommand {
         // Ignored signals are inherited too, and an ignored SIGCHLD would discard exit statuses.
         Signals.restoreDefault(SIGCHLD)
         ignoreReloads()
-        guard Children.canBeFound else {
+        guard Children.areVisibleInProc else {
             throw Failure(
                 .failure,
                 "cannot watch the processes of a command: mount /proc for this PID namespace"

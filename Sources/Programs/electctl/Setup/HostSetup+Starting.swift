@@ -22,7 +22,7 @@ extension HostSetup {
             try service.systemctl("enable")
             // electd-switch reads `[Switch]` only when it starts.
             if state?.member == nil {
-                try service.systemctl("try-restart", Instance.current.unit(.companion))
+                try service.systemctl("try-restart", Instance.current.unit(.electdSwitch))
             }
             // Restart a daemon that is no member yet: it may have the key of an earlier attempt.
             try service.systemctl(state?.member == nil ? "restart" : "start")

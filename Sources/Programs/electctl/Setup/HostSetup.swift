@@ -41,7 +41,7 @@ struct HostSetup: ~Copyable {
     ///   cluster.
     init(_ cluster: String, _ options: SetupOptions, correcting: Bool = false) throws(Failure) {
         let files = try SetupFiles(path: options.file.path(), cluster: cluster, name: options.name)
-        if let objection = files.copyObjection { throw Failure(.refused, objection) }
+        if let objection = files.cloneError { throw Failure(.refused, objection) }
         let found = files.configuration
         let directory = try Self.acquireLock(beside: found.clusterKeyPath)
         let state = try found.hostState()
@@ -77,13 +77,13 @@ struct HostSetup: ~Copyable {
     /// Compares the host with the command, and notes what is missing.
     mutating func plan(for cluster: String) throws(Failure) {
         try checkState(for: cluster)
-        try want(.clusterName, cluster, has: configuration.clusterName)
+        try planSetting(.clusterName, cluster, has: configuration.clusterName)
         try applyOptions()
     }
 
     /// Handles existing files that contradict the command. It throws `message`, or only marks the
     /// files as outdated if the host may start over.
-    mutating func contradict(_ message: String) throws(Failure) {
+    mutating func handleConflict(_ message: String) throws(Failure) {
         guard mayStartOver else { throw Failure(.refused, message) }
         isOutdated = true
     }
@@ -99,19 +99,21 @@ struct HostSetup: ~Copyable {
 
     private mutating func checkState(for cluster: String) throws(Failure) {
         if let own = state?.cluster?.name, own != cluster {
-            try contradict(
+            try handleConflict(
                 "this host is in the cluster \(own); run 'electctl leave' first, or add --instance \(cluster) to be in both"
             )
         }
         if state?.cluster != nil, keys == nil {
-            try contradict(
+            try handleConflict(
                 "this host is in a cluster, but has no key: copy \(configuration.clusterKeyPath) "
                     + "from a member, or run 'electctl leave' first"
             )
         }
         let wanted = options.name ?? (mayStartOver ? configuration.nodeName : name)
         if wanted != name {
-            try contradict("this host is called \(name); to rename it, run 'electctl leave' first")
+            try handleConflict(
+                "this host is called \(name); to rename it, run 'electctl leave' first"
+            )
         }
         if state == nil, options.name == nil, !configuration.hasOwnName {
             throw Failure(.usage, "this host is called \(name), like any other: add --name")
@@ -119,12 +121,12 @@ struct HostSetup: ~Copyable {
     }
 
     private mutating func applyOptions() throws(Failure) {
-        if let name = options.name { try want(.nodeName, name, has: configuration.nodeName) }
+        if let name = options.name { try planSetting(.nodeName, name, has: configuration.nodeName) }
         if let time = options.forgetAfter { try wantEphemeral(after: time) }
         if let port = options.port, configuration.places[.listen] != nil || state?.member != nil,
             !configuration.listen.contains(where: { $0.port == port })
         {
-            try contradict(
+            try handleConflict(
                 "this host listens on \(configuration.listen.text); leave out --port, or change Listen="
             )
         }
@@ -140,7 +142,7 @@ struct HostSetup: ~Copyable {
         }
         // `join` plans twice, and warns only the second time.
         for address in addresses where !mayStartOver { try check(address) }
-        try want(.address, addresses.text, has: configuration.addresses.text)
+        try planSetting(.address, addresses.text, has: configuration.addresses.text)
         wantToListen(on: Set(addresses.map(\.port)).sorted())
     }
 
@@ -177,7 +179,7 @@ struct HostSetup: ~Copyable {
 
     /// Adds `MoveAfter=` on a new host, so that a failing job causes a failover. The built-in
     /// default stays off, because an upgrade must not begin to move databases.
-    mutating func wantToMove() {
+    mutating func planMoveAfter() {
         guard keys == nil, usesFiles, configuration.places[.moveAfter] == nil else { return }
         additions.append((.moveAfter, "30s"))
         standardError(
@@ -187,14 +189,15 @@ struct HostSetup: ~Copyable {
 
     /// Plans to add a setting if the configuration lacks it. If the configuration already `has` a
     /// different value, the command is refused.
-    mutating func want(_ key: ConfigurationKey, _ value: String, has: String) throws(Failure) {
+    mutating func planSetting(_ key: ConfigurationKey, _ value: String, has: String) throws(Failure)
+    {
         guard let place = configuration.places[key] else { return additions.append((key, value)) }
         if has == value { return }
         let difference = "\(place) has \(key.name)=\(has), not \(value)"
         guard files.isOwn(place.file) else {
             throw Failure(.refused, "\(difference); change or remove that first")
         }
-        try contradict("\(difference); run 'electctl leave' first")
+        try handleConflict("\(difference); run 'electctl leave' first")
     }
 
     /// The addresses of this host that an option or the configuration names.

@@ -66,7 +66,7 @@ struct JoinCommand: ParsableCommand {
         if let name = try giveUpIdentity(for: &token) { options.name = options.name ?? name }
         if try plan(token, correcting: true).isOutdated { try startOver(for: token) }
         var host = try plan(token, correcting: false)
-        host.wantToMove()
+        host.planMoveAfter()
         if host.state?.cluster == nil {
             do {
                 try WantedCluster.write(token.clusterID, at: host.configuration.stateDirectory)
@@ -106,7 +106,9 @@ struct JoinCommand: ParsableCommand {
         let known = host.configuration.join
         let new = token.addresses.filter { !known.contains(where: $0.isSame) }
         if !new.isEmpty { host.additions.append((.join, new.text)) }
-        if let role { try host.want(.role, "\(role)", has: host.configuration.role.rawValue) }
+        if let role {
+            try host.planSetting(.role, "\(role)", has: host.configuration.role.rawValue)
+        }
         // Set Address= if exactly one local address shares a subnet with a member. Otherwise the
         // members use the source address of this host's datagrams.
         let peers = token.addresses.compactMap { SocketAddress(numericHost: $0.host, port: 0) }
@@ -128,12 +130,12 @@ struct JoinCommand: ParsableCommand {
         let own = host.state?.clusterID
         let wanted = token.clusterID
         if own != nil, own == wanted, host.lacks(token.keys) {
-            try host.contradict(
+            try host.handleConflict(
                 "this host has another key than the token of its cluster; if the token is current, "
                     + "copy the key file of a member, and run 'electctl key rotate'"
             )
         } else if host.lacks(token.keys) || (own != nil && wanted != nil && own != wanted) {
-            try host.contradict(
+            try host.handleConflict(
                 "this host has another cluster key or id than the token; run 'electctl leave' here if "
                     + "the token is right, or on its host if that has created a cluster by mistake"
             )
@@ -170,7 +172,7 @@ struct JoinCommand: ParsableCommand {
                 )
             }
         }
-        guard files.copyObjection == nil, let reason = try reasonToFollow(token, files, state)
+        guard files.cloneError == nil, let reason = try reasonToFollow(token, files, state)
         else {
             return nil
         }

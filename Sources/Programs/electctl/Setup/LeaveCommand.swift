@@ -29,14 +29,14 @@ struct LeaveCommand: ParsableCommand {
     func run() throws {
         let files = try SetupFiles(path: file.path())
         // A cloned host must not remove its member, because that would remove the original host.
-        let isOut = files.tombstone != nil || files.copyObjection != nil
+        let isOut = files.tombstone != nil || files.cloneError != nil
         let state = isOut ? nil : try files.configuration.hostState()
         var isRemoved = state?.isRemoved ?? false
         // Whether the cluster may still list this host, as it can after `recover --keep`.
-        var isCounted = files.tombstone?.survivor != nil && files.copyObjection == nil
+        var mayStillBeListed = files.tombstone?.survivor != nil && files.cloneError == nil
         // A host that has lost its state is also still listed, under its old identity.
         if !isOut, !isRemoved, state?.member == nil, files.hasLostRecord(beside: state) {
-            isCounted = true
+            mayStillBeListed = true
         }
         let name =
             (try? files.configuration.hostState(evenIfRemoved: true))?.name
@@ -45,7 +45,7 @@ struct LeaveCommand: ParsableCommand {
         if let state, state.member != nil, let cluster = state.cluster {
             if cluster.members.count > 1 {
                 isRemoved = try remove(state, in: files.configuration)
-                isCounted = !isRemoved && !state.isOnlyVoter
+                mayStillBeListed = !isRemoved && !state.isOnlyVoter
             } else if service != nil, files.isInUse, !yes {
                 try ask(
                     "\(state.name) is the only member, so its cluster and its job end.",
@@ -54,14 +54,14 @@ struct LeaveCommand: ParsableCommand {
             }
         }
         var advice = ""
-        if isCounted {
+        if mayStillBeListed {
             advice = "; if the others still list it, run 'electctl remove \(name)' on a member"
         }
         if isRemoved { try waitForExit(files) }
         try files.stop(service)
         try service?.systemctl("disable")
         // Stop the helpers of a named instance. Those of the default instance run on every host.
-        for helper in [Instance.Service.companion, .guard] where Instance.current != .default {
+        for helper in [Instance.Service.electdSwitch, .guard] where Instance.current != .default {
             try service?.systemctl("stop", Instance.current.unit(helper))
         }
         // A removed host exits with a status that systemd lists as a failure.

@@ -83,7 +83,7 @@ struct CreateCommand: ParsableCommand {
         var host = try HostSetup(cluster, options)
         try host.plan(for: cluster)
         if host.state?.cluster == nil { try prepare(&host) }
-        host.wantToMove()
+        host.planMoveAfter()
         // Write the key last, so that an interrupted command never leaves a key without state.
         try host.write(keys: [.make()])
         let outcome = try host.startAndWait()
@@ -117,7 +117,7 @@ struct CreateCommand: ParsableCommand {
             return
         }
         let addresses = try host.statedAddresses ?? [onlyAddress(of: host)]
-        if founders == nil, !force { try refuseIfCalled(at: addresses, configuration) }
+        if founders == nil, !force { try refuseIfContacted(at: addresses, configuration) }
         do { try HostState.setAsideUnfinished(at: configuration.stateDirectory) } catch {
             throw Failure(error)
         }
@@ -135,7 +135,8 @@ struct CreateCommand: ParsableCommand {
 
     /// Refuses to go on if members of a cluster still send packets to this host. After a
     /// reinstallation, nothing else shows that the host belongs to a cluster.
-    private func refuseIfCalled(at own: [Endpoint], _ configuration: Configuration) throws(Failure)
+    private func refuseIfContacted(at own: [Endpoint], _ configuration: Configuration)
+        throws(Failure)
     {
         let wildcards = own.flatMap { ["0.0.0.0:\($0.port)", "[::]:\($0.port)"] }
         let listen =

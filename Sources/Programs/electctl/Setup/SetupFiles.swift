@@ -59,7 +59,7 @@ struct SetupFiles {
     }
 
     /// The advice if the state directory comes from another machine.
-    var copyObjection: String? {
+    var cloneError: String? {
         guard let directory = try? Directory.open(statePath) else { return nil }
         return MachineBinding.objection(to: directory)
     }
@@ -81,7 +81,7 @@ struct SetupFiles {
 
     /// Why a start of electd would not help; nil if it may.
     var reasonNotToStart: String? {
-        if let reason = tombstone?.message(at: statePath) ?? copyObjection { return reason }
+        if let reason = tombstone?.message(at: statePath) ?? cloneError { return reason }
         guard Configuration.variables.isEmpty, configuration.places[.clusterName] == nil,
             (try? FileIdentity("\(statePath)/record")) == nil
         else {

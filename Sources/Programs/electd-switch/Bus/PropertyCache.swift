@@ -9,14 +9,14 @@ enum PropertyQuery: Equatable {
     /// A property that is read with a D-Bus call of its own, by its name in systemd.
     enum Property: String {
         case restarts = "NRestarts"
-        case triedAt = "InactiveExitTimestampMonotonic"
+        case startAttemptedAt = "InactiveExitTimestampMonotonic"
         case leftAt = "ActiveExitTimestampMonotonic"
         case listenAddresses = "Listen"
 
         var interface: String {
             switch self {
             case .restarts: "Service"
-            case .triedAt, .leftAt: "Unit"
+            case .startAttemptedAt, .leftAt: "Unit"
             case .listenAddresses: "Socket"
             }
         }
@@ -90,12 +90,12 @@ struct PropertyCache {
         if hasEnded || (state.sub == .exited && set[unit].isForking) { return .endedRun }
         var properties: [PropertyQuery.Property] = unit.isService ? [.restarts] : []
         if set.facts.values.contains(where: { $0.boundTo.contains(unit) }) {
-            properties += [.triedAt, .leftAt]
+            properties += [.startAttemptedAt, .leftAt]
         }
         if unit.isSocket, state.active == .active, definitions.watched.contains(unit) {
             // Read the start time first. Otherwise a restart between the two calls would pair the
             // old addresses with the new start time.
-            properties += [.triedAt, .listenAddresses]
+            properties += [.startAttemptedAt, .listenAddresses]
         }
         return .currentRun(properties)
     }

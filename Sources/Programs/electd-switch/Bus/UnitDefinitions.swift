@@ -14,7 +14,7 @@ struct UnitDefinitions {
     /// The units that electd starts and stops, and `shutdown.target`.
     private(set) var watched: Set<UnitName> = []
     /// The units outside the set that can stop the job or delay its start.
-    private(set) var neighbours: Set<UnitName> = []
+    private(set) var relatedUnits: Set<UnitName> = []
     /// The units as written in `Fence=`, before aliases are resolved.
     let configuredFence: [UnitName]
 
@@ -22,26 +22,26 @@ struct UnitDefinitions {
     private var realNames: [UnitName: UnitName] = [:]
     /// Unknown units for which systemd has queued a job. It may have loaded them only now, so they
     /// can belong to the set although there was no reload.
-    private var newcomers: Set<UnitName> = []
+    private var newlyLoadedUnits: Set<UnitName> = []
 
     init(of instance: Instance, target: UnitName, fence: [UnitName]) {
         self.set = UnitSet([:], of: instance, target: target)
         configuredFence = fence
     }
 
-    var hasNewcomers: Bool { !newcomers.isEmpty }
+    var hasNewcomers: Bool { !newlyLoadedUnits.isEmpty }
 
     func contains(_ unit: UnitName) -> Bool { facts[unit] != nil }
 
     /// Whether the unit's events matter. Until the set is known, any unit may belong to it.
     func isRelevant(_ unit: UnitName) -> Bool {
         generation == 0 || watched.contains(unit) || watched.contains(unit.template)
-            || neighbours.contains(unit)
+            || relatedUnits.contains(unit)
     }
 
     mutating func invalidate() {
         facts = [:]
-        newcomers = []
+        newlyLoadedUnits = []
         isStale = true
     }
 
@@ -63,22 +63,22 @@ struct UnitDefinitions {
         generation += 1
         watched = Set([new.leader, new.follower].flatMap { [$0.target] + $0.units })
         watched.formUnion(listed + [Observation.shutdown])
-        neighbours = new.leader.dependencies.union(new.follower.dependencies)
+        relatedUnits = new.leader.dependencies.union(new.follower.dependencies)
             .union(new.predecessors).subtracting(watched)
         return []
     }
 
     mutating func addNewcomer(_ unit: UnitName) {
-        if !contains(unit) { newcomers.insert(unit) }
+        if !contains(unit) { newlyLoadedUnits.insert(unit) }
     }
 
-    mutating func ignoreNewcomers() { newcomers = [] }
+    mutating func ignoreNewcomers() { newlyLoadedUnits = [] }
 
     /// A newcomer whose definition has not been read yet.
     mutating func nextNewcomer() -> UnitName? {
-        while let unit = newcomers.min() {
+        while let unit = newlyLoadedUnits.min() {
             guard contains(unit) else { return unit }
-            newcomers.remove(unit)
+            newlyLoadedUnits.remove(unit)
         }
         return nil
     }
@@ -86,7 +86,7 @@ struct UnitDefinitions {
     /// Keeps the definition of a newly loaded unit only if that unit depends on a watched unit, and
     /// therefore stops with it.
     mutating func admitIfDependent(_ unit: UnitName, loaded: Set<UnitName>) {
-        newcomers.remove(unit)
+        newlyLoadedUnits.remove(unit)
         if watched.isDisjoint(with: facts[unit]?.dependsOn ?? []) {
             facts[unit] = nil
         } else {

@@ -77,25 +77,27 @@ extension UnitFacts {
             programs == ["true"] && (commands("ExecStartPre") + commands("ExecStartPost")).isEmpty
         // su and docker usually start work outside the unit's control group. A promotion is exempt,
         // because it may use them to talk to a service that runs on every host.
-        if !isPromotion { escape = programs.first(where: ["su", "docker"].contains) }
-        escape = commands("ExecStart").compactMap(EscapingCommand.container).first ?? escape
-        if value("PAMName").text != "" { escape = "PAMName=" }
-        if value("SourcePath").text.hasSuffix(".kube") { escape = "podman kube" }
+        if !isPromotion { cgroupEscapeCause = programs.first(where: ["su", "docker"].contains) }
+        cgroupEscapeCause =
+            commands("ExecStart").compactMap(EscapingCommand.container).first ?? cgroupEscapeCause
+        if value("PAMName").text != "" { cgroupEscapeCause = "PAMName=" }
+        if value("SourcePath").text.hasSuffix(".kube") { cgroupEscapeCause = "podman kube" }
 
         let intervals = value("TimersMonotonic").list.map {
             "\($0[0].text.dropLast("USec".count))Sec="
         }
-        repetition = intervals.first {
+        refiringTimerSetting = intervals.first {
             ["OnBootSec=", "OnStartupSec=", "OnActiveSec="].contains($0)
         }
         hasRandomDelay = value("RandomizedDelayUSec").number > 0
         awaitsFirstRun =
-            !intervals.isEmpty && repetition == nil && value("TimersCalendar").list.isEmpty
+            !intervals.isEmpty && refiringTimerSetting == nil
+            && value("TimersCalendar").list.isEmpty
         if !value("TimersCalendar").list.isEmpty {
-            missedRuns = own.isTrue("Persistent") ? .madeUp : .skipped
+            missedRuns = own.isTrue("Persistent") ? .caughtUp : .skipped
             // Without the Persistent= that our generator adds, systemd ignores the timer's stamp
             // file, so the timer may fire a second time after a failover.
-            if value("Persistent").number == 0 { repetition = "OnCalendar=" }
+            if value("Persistent").number == 0 { refiringTimerSetting = "OnCalendar=" }
         }
     }
 }

@@ -23,7 +23,7 @@ extension UnitState.Details {
 
         self.init()
         restarts = value(.restarts).number
-        triedAt = value(.triedAt).number
+        startAttemptedAt = value(.startAttemptedAt).number
         leftAt = value(.leftAt).number
         listenAddresses = Set(
             value(.listenAddresses).list.map { $0.texts.flatMap(\.words).joined(separator: ":") }
@@ -41,7 +41,7 @@ extension UnitState.Details {
         self.init()
         // The time of the condition check alone would miss some start attempts, because systemd 257
         // checks no conditions at an automatic restart.
-        triedAt = max(time("Condition"), time("InactiveExit"))
+        startAttemptedAt = max(time("Condition"), time("InactiveExit"))
         leftAt = time("ActiveExit")
         downAt = time("InactiveEnter")
         if time("Condition") > time("InactiveExit") {

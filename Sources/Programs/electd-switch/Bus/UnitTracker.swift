@@ -128,7 +128,7 @@ struct UnitTracker {
         case .definitions(let unread): return nextDefinition(of: unread, at: now)
         case .states:
             stage = .kernelState
-            return .states(of: definitions.watched.union(definitions.neighbours).sorted())
+            return .states(of: definitions.watched.union(definitions.relatedUnits).sorted())
         case .kernelState:
             stage = .laterEvents
             return kernelQuery
@@ -221,7 +221,7 @@ struct UnitTracker {
     }
 
     private var kernelQuery: Query {
-        let instances = Set(states.keys).subtracting(definitions.neighbours)
+        let instances = Set(states.keys).subtracting(definitions.relatedUnits)
         let units = definitions.watched.union(instances).sorted()
         return .kernelState(units: units, idle: units.filter(isIdle))
     }
@@ -325,7 +325,7 @@ struct UnitTracker {
         for unit in kernel.withProcesses.union(kernel.withAddress) where states[unit] == nil {
             states[unit] = UnitState()
         }
-        for unit in states.keys where isIdle(unit) && !definitions.neighbours.contains(unit) {
+        for unit in states.keys where isIdle(unit) && !definitions.relatedUnits.contains(unit) {
             states[unit]?.hasProcesses = kernel.withProcesses.contains(unit)
             states[unit]?.hasAddress = kernel.withAddress.contains(unit)
         }

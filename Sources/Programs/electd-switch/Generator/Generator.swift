@@ -118,7 +118,7 @@ struct Generator {
     func write(to directory: String) {
         // This file tells the daemon to expect electd-switch, even if that has never started.
         for instance in instancesWithJob {
-            _ = try? Directory.open(directory).create(instance.jobMark, mode: 0o644)
+            _ = try? Directory.open(directory).create(instance.jobMarkerFile, mode: 0o644)
         }
         for (unit, dropIns) in dropIns {
             for var dropIn in dropIns {

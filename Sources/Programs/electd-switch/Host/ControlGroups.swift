@@ -87,7 +87,7 @@ struct ControlGroups {
     }
 
     /// The threads in uninterruptible sleep (state D).
-    var waiting: [ProcessStatus] {
+    var uninterruptibleThreads: [ProcessStatus] {
         processes.flatMap { entries(of: "/proc/\($0)/task") }
             .compactMap { pid_t($0).flatMap { ProcessStatus(of: $0) } }.filter(
                 \.isInUninterruptibleSleep

@@ -68,7 +68,7 @@ struct EscapeWatch {
             }
         }
 
-        lines = findings(owners).filter { seen.set[$0.key].escape == nil }
+        lines = findings(owners).filter { seen.set[$0.key].cgroupEscapeCause == nil }
             .sorted { $0.key < $1.key }.map { .init(.escapes, $0, $1) }
         return escapedWork
     }

@@ -58,7 +58,7 @@ struct GateFiles {
 
     /// Copies all gates to /etc before the package is removed, so that their units do not start on
     /// every host afterwards, and prints how to unblock each unit.
-    func keep(_ set: UnitSet) {
+    func persistBeforeRemoval(_ set: UnitSet) {
         var gates = set.missingGates.filter { $0.key.virtualIP == nil }
         for unit in units(with: name, in: directories[0]) {
             gates[unit] = contents(of: "\(directories[0])/\(unit).d/\(name)")

@@ -29,7 +29,7 @@ struct StuckProcesses {
         waiting = []
         pollAt = now + Self.pollInterval
         for unit in ending {
-            let threads = ControlGroups(of: [unit]).waiting
+            let threads = ControlGroups(of: [unit]).uninterruptibleThreads
             waiting += threads
             if let stuck = threads.first(where: before.contains) {
                 lines.append(.init(.stuck, unit, stuck.stuckDescription))

@@ -10,7 +10,7 @@ package enum Excuse: String, CaseIterable, Sendable {
     case noAbleHost = "each host that may lead is broken, or lacks the job"
     case notInstalled = "the leader lacks the job, and an operator has chosen it"
     case busyMount = "a mount cannot be ended"
-    case noDemotion = "a mount or a promotion cannot be ended without systemd or the companion"
+    case noDemotion = "a mount or a promotion cannot be ended without systemd or electd-switch"
     case strictDemotion = "a demotion has failed without Fence=, and Strict=yes forbids the job"
     case cleanExit = "the service has exited cleanly, and no Restart= covers that"
     case missedStop = "a unit has ended while electd-switch was away, perhaps by a stop"
@@ -45,7 +45,7 @@ extension World {
         let isPromoted = setup.set.fence.isEmpty && !machine.files.promoted.isEmpty
         let hasMount = machine.files.listed?.contains(JobSetup.mount) == true
         if machine.defect == .silentSystemd { return hasMount || isPromoted ? .noDemotion : nil }
-        let lacksSwitch = machine.defect != nil && machine[.companion].isDead
+        let lacksSwitch = machine.defect != nil && machine[.electdSwitch].isDead
         if lacksSwitch, isPromoted, machine[JobSetup.promotion].active == .failed {
             return .noDemotion
         }
@@ -61,11 +61,11 @@ extension World {
         }
         let isUnseen = (setup.members + [JobSetup.dependency]).contains {
             machine[$0].isDown && machine.files.notes[$0]?.end?.kind == .unobserved
-                && machine[$0].downAt < machine.seen.listensSince
+                && machine[$0].downAt < machine.seen.receivesEventsSince
         }
         let note = machine.files.notes[JobSetup.service]
         let isCauseUnseen =
-            machine.runWithMissedStop == machine[JobSetup.service].triedAt
+            machine.runWithMissedStop == machine[JobSetup.service].startAttemptedAt
             && note?.end?.kind == .stopped && note?.cause == nil
         if isUnseen || isCauseUnseen, !lacksSwitch { return .missedStop }
         let canMove = setup.moveAfter > .zero && ableHosts.contains { $0.index != leader }
@@ -76,7 +76,7 @@ extension World {
     /// Whether a host that publishes this state reports the reason.
     func isReported(_ excuse: Excuse, by state: JobState?) -> Bool {
         guard let state else { return excuse == .noLeader }
-        let isUnknown = state.kind == .unknown && state.unit == Instance.default.unit(.companion)
+        let isUnknown = state.kind == .unknown && state.unit == Instance.default.unit(.electdSwitch)
         switch excuse {
         case .noLeader: return false
         case .noAbleHost where state.kind == .none:

@@ -45,7 +45,7 @@ extension World {
         grantsBind(host, state)
         if let decree = state.newest, decree.leader == node, !hosts[host].countsByDrift,
             !histories[own].votes(in: decree.slot + 1).isEmpty,
-            process.inspect({ $0.backed(by: decree) }) > local(host)
+            process.inspect({ $0.renewedLeaseEnd(by: decree) }) > local(host)
         {
             pageIsBacked(by: decree, process.inspect { $0.proposers }.map(\.ballot))
         }
@@ -65,7 +65,7 @@ extension World {
             }
         case .ack, .accepted:
             guard !hosts[host].countsByDrift, let index = self.host(of: voter) else { return }
-            for (ballot, until) in process.inspect({ $0.counted(voter) }) {
+            for (ballot, until) in process.inspect({ $0.countedGrants(voter) }) {
                 let grant = CountedGrant(
                     voter: voter,
                     ballot: ballot,

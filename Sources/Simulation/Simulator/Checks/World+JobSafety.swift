@@ -60,8 +60,8 @@ extension World {
         let machine = hosts[host].machine
         let isStopping = hosts[host].process?.isStopping == true
         let isAlone =
-            machine.stopRequest == .unattended || (isStopping && machine[.companion].isDead)
-        let reader: Part = isAlone ? .guardian : .companion
+            machine.stopRequest == .unattended || (isStopping && machine[.electdSwitch].isDead)
+        let reader: Part = isAlone ? .guardian : .electdSwitch
         let since = max(
             jobWatch.announcedAt,
             machine[reader].absentUntil,
@@ -103,7 +103,8 @@ extension World {
             let isPromoted = machine.files.markers[JobSetup.promotion]?.isFinishedStart == true
             // A failed demotion cannot abort a stop of electd-switch.
             let isPlanned =
-                machine.seen.hold == .letGo && machine.seen.lease != nil && !machine.seen.isEnding
+                machine.seen.hold == .letGo && machine.seen.lease != nil
+                && !machine.seen.isSwitchTerminating
             let isSameEpoch =
                 machine.seen.environments[.leader] == machine.files.environments[.leader]
             require(

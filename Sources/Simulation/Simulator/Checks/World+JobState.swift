@@ -70,7 +70,7 @@ extension World {
         let notice: Span =
             switch hosts[leader].machine.defect {
             case .silentSystemd: JobTimeout.systemd
-            case .noCompanion, .fullRun: JobTimeout.switchReport
+            case .noSwitch, .fullRun: JobTimeout.switchReport
             default: .zero
             }
         let limit = (notice + plan.settings.heartbeat).nanoseconds * 11 / 10 + Self.second

@@ -181,7 +181,7 @@ extension World {
     }
 
     func hasRoom(for bytes: Int) -> Bool {
-        (history.newest?.bytes.count ?? 0) + bytes <= plan.limits.room
+        (history.newest?.bytes.count ?? 0) + bytes <= plan.limits.decreeSizeBudget
     }
 }
 

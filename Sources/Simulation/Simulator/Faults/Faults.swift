@@ -61,7 +61,7 @@ package enum Fault: Int, CaseIterable, Sendable {
         .helper, .halfAction, .unit, .systemd, .fullRun, .check, .control,
     ]
 
-    var sentence: String {
+    var summary: String {
         switch self {
         case .loss: "packets are lost"
         case .duplication: "packets are duplicated"
@@ -97,8 +97,8 @@ package enum Fault: Int, CaseIterable, Sendable {
         case .turnover: "hosts leave for good, and new ones come"
         case .upkeep: "operators drain, remove, pause, and fill the decree"
         case .readiness: "hosts become unready, and ready again"
-        case .helper: "companions, guards, checkers and programs die or stall"
-        case .halfAction: "companions and guards die or stall between two actions"
+        case .helper: "switches, guards, checkers and programs die or stall"
+        case .halfAction: "switches and guards die or stall between two actions"
         case .unit: "units are late, fail, hang or exit"
         case .systemd: "systemd falls silent"
         case .fullRun: "/run fills up"

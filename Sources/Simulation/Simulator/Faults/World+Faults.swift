@@ -38,7 +38,7 @@ extension World {
         let injected = faultFilter.next(fault)
         faultDice = Dice(injected, of: plan.seed)
         planFault(fault)
-        guard strikes(injected, fault.sentence) else { return }
+        guard strikes(injected, fault.summary) else { return }
         let host = victim()
         switch fault {
         case .cut: cut()

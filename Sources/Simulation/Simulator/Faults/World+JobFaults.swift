@@ -15,9 +15,9 @@ extension World {
         case .helper:
             let parts = setup.parts.filter { $0 != .daemon && $0 != .systemd }
             guard let part = faultDice.choose(parts), mayFail(part, on: host) else { return }
-            if part == .companion, faultDice.one(in: 4) {
+            if part == .electdSwitch, faultDice.one(in: 4) {
                 // `systemctl stop electd-switch`.
-                machine.seen.isEnding = true
+                machine.seen.isSwitchTerminating = true
                 return schedule(part, on: host)
             }
             if part != .program, faultDice.one(in: 3) {
@@ -30,7 +30,7 @@ extension World {
         case .check: machine.isCheckFailing = !machine.isCheckFailing && faultDice.one(in: 2)
         case .systemd where setup.usesUnits && mayFail(.systemd, on: host):
             stall(.systemd, on: host, for: time)
-        case .fullRun where setup.usesUnits && mayFail(.companion, on: host):
+        case .fullRun where setup.usesUnits && mayFail(.electdSwitch, on: host):
             machine.fullUntil = now + time
         case .unit where setup.usesUnits && installation.isUneven && faultDice.one(in: 4):
             toggleInstallation(on: host)
@@ -72,9 +72,9 @@ extension World {
         }
         switch part {
         case .guardian:
-            return works(.companion) && works(.systemd) && machine.fullUntil < now
-                && !machine.seen.isEnding
-        case .companion, .systemd: return works(.guardian)
+            return works(.electdSwitch) && works(.systemd) && machine.fullUntil < now
+                && !machine.seen.isSwitchTerminating
+        case .electdSwitch, .systemd: return works(.guardian)
         default: return true
         }
     }
@@ -118,10 +118,10 @@ extension World {
         case .sidecar:
             hosts[host].process?.jobs.close(Self.sidecarConnection)
             schedule(.daemon, on: host)
-        case .companion:
+        case .electdSwitch:
             machine.supervisor = nil
             machine.pendingSwitchActions = []
-            machine.seen.isEnding = false
+            machine.seen.isSwitchTerminating = false
 
             hosts[host].process?.jobs.close(Self.reportConnection)
             letGo(host)
@@ -171,7 +171,7 @@ extension World {
                 )
             schedule(.daemon, on: host)
         default:
-            let parts = setup.parts.filter { [.companion, .guardian, .checker].contains($0) }
+            let parts = setup.parts.filter { [.electdSwitch, .guardian, .checker].contains($0) }
             if let part = faultDice.choose(parts) { end(part, on: host, for: Self.second / 5) }
         }
     }

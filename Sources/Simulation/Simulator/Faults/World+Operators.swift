@@ -218,7 +218,7 @@ extension World {
         let error = faultDice.one(in: 2) ? 0 : (faultDice.pick(1...1 << 16) - 1 << 15) << 21
         let wallClock = UInt64(1 << 40 + now / 1_000_000 + error)
         let state: ClusterState
-        do throws(RootError) {
+        do throws(RecoveryDecreeError) {
             state = try record.root(
                 keeping: kept,
                 after: decided,

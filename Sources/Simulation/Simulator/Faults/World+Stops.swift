@@ -10,7 +10,7 @@ extension World {
     mutating func stopByHand(on host: Int) {
         let machine = hosts[host].machine
         let units = [Side.leader.target, JobSetup.service]
-        guard isJobUp(host), systemdAnswers(host), !machine[.companion].isDead,
+        guard isJobUp(host), systemdAnswers(host), !machine[.electdSwitch].isDead,
             machine.pendingSwitchActions.isEmpty, machine.seen.isCurrent,
             machine.seen.files.gates == machine.files.gates,
             units.allSatisfy({ machine.seen[$0] == machine[$0] && machine[$0].job == nil }),

@@ -15,11 +15,11 @@ import Paxos
 extension Limits {
     init(hosts: Int, lease: Span, _ dice: inout Dice) {
         self.init()
-        placeKept = lease * (2 + dice.below(8))
+        nameReservationTime = lease * (2 + dice.below(8))
         guard dice.one(in: 2) else { return }
-        room = 300 + hosts * (70 + dice.below(60))
-        newNames = 1 + dice.below(2)
-        strangers = 1 + dice.below(3)
+        decreeSizeBudget = 300 + hosts * (70 + dice.below(60))
+        pendingJoinsMax = 1 + dice.below(2)
+        nonMemberPeersMax = 1 + dice.below(3)
     }
 }
 
@@ -118,7 +118,7 @@ extension World {
         var next = state
         next.initiator = .member(hosts[leader].node.name)
         next.lastRequest = RequestID(0)
-        var left = plan.limits.room - next.encoded.count - faultDice.below(4)
+        var left = plan.limits.decreeSizeBudget - next.encoded.count - faultDice.below(4)
         var labels: [Label] = []
         while left >= 8, left < 2000 {
             let key = "k\(member.labels.count + labels.count)"

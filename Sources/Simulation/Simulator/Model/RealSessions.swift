@@ -59,14 +59,14 @@ extension World {
             transfer: envelope.transfer,
             at: at
         )
-        let isWhole = bytes.count <= Sessions.wholeBytesMax
+        let isWhole = bytes.count <= Sessions.unfragmentedBytesMax
         if !isWhole { longMessages.insert(bytes) }
         for one in sealed?.outgoing ?? [] { post(host, one, isWhole ? bytes : nil) }
-        if envelope.doubtsSession {
+        if envelope.needsNewHandshake {
             let effects = process.sessionLayer?.sessions.suspect(key, at: at, using: &keyDice)
             if let effects { attend(host, effects, nil) }
         }
-        let demanded = process.sessionLayer?.sessions.demand(key, at: at, using: &keyDice)
+        let demanded = process.sessionLayer?.sessions.connectOnDemand(key, at: at, using: &keyDice)
         if let demanded { attend(host, demanded, nil) }
         setSessionTimer(host)
     }

@@ -120,7 +120,7 @@ extension World {
         else { return }
         // The message is for an earlier identity of this host.
         guard other != host else { return }
-        if envelope.doubtsSession { suspect(host, other) }
+        if envelope.needsNewHandshake { suspect(host, other) }
         hosts[host].process?.links[other].replyOn = nil
         guard let at = link.replyOn ?? link.session else { return beginHandshake(host, other) }
         // Another node has this name now.

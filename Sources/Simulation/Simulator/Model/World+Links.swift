@@ -54,7 +54,7 @@ struct NarrowLink: Sendable {
 
     private func time(for bytes: Int64) -> Int64 { bytes * 8_000_000_000 / bitsPerSecond }
 
-    var sentence: String {
+    var summary: String {
         "\(isUplink ? "from" : "to") n\(host + 1): \(bitsPerSecond / 1000) kbit/s, "
             + "a queue of \(queueBytes) bytes"
     }

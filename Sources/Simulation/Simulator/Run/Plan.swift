@@ -259,14 +259,14 @@ package struct Plan: Sendable {
             ("safety phase", "\(Span(nanoseconds: safety))"),
         ]
         rows += jobFeatures.map { ("job", "\($0)") }
-        rows += links.map { ("link", $0.sentence) }
+        rows += links.map { ("link", $0.summary) }
         if let only { rows.append(("only", "\(only)")) }
         for fault in faults where only?.has(fault) ?? true {
             switch fault {
-            case .loss: rows.append(("fault", "\(fault.sentence): \(lossPPM) in a million"))
+            case .loss: rows.append(("fault", "\(fault.summary): \(lossPPM) in a million"))
             case .duplication:
-                rows.append(("fault", "\(fault.sentence): \(duplicationPPM) in a million"))
-            default: rows.append(("fault", fault.sentence))
+                rows.append(("fault", "\(fault.summary): \(duplicationPPM) in a million"))
+            default: rows.append(("fault", fault.summary))
             }
         }
         return rows.map { row in

@@ -48,10 +48,10 @@ package struct PlanFile {
 
     func limits() throws(Mistake) -> Limits {
         var limits = Limits()
-        limits.room = try row("room-bytes").number(in: 1...limits.room)
-        limits.newNames = try row("new-names").number(in: 1...1000)
-        limits.strangers = try row("strangers").number(in: 1...1000)
-        limits.placeKept = .milliseconds(try row("place-kept-ms").number() as UInt32)
+        limits.decreeSizeBudget = try row("room-bytes").number(in: 1...limits.decreeSizeBudget)
+        limits.pendingJoinsMax = try row("new-names").number(in: 1...1000)
+        limits.nonMemberPeersMax = try row("strangers").number(in: 1...1000)
+        limits.nameReservationTime = .milliseconds(try row("place-kept-ms").number() as UInt32)
         return limits
     }
 
@@ -139,10 +139,10 @@ extension Plan {
             drift-ppm \(settings.driftPPM)
             down-after-ms \(settings.downAfterMilliseconds)
             max-voters \(settings.maxVoters)
-            room-bytes \(limits.room)
-            new-names \(limits.newNames)
-            strangers \(limits.strangers)
-            place-kept-ms \(limits.placeKept.millisecondsUp)
+            room-bytes \(limits.decreeSizeBudget)
+            new-names \(limits.pendingJoinsMax)
+            strangers \(limits.nonMemberPeersMax)
+            place-kept-ms \(limits.nameReservationTime.millisecondsUp)
             # role, priority, and the length of each label
 
             """

@@ -75,7 +75,7 @@ extension World {
     }
 
     private mutating func breakForGood(_ host: Int) {
-        guard !faultDice.one(in: 4), mayFail(.companion, on: host), !hosts[host].staysDown,
+        guard !faultDice.one(in: 4), mayFail(.electdSwitch, on: host), !hosts[host].staysDown,
             let defect = setup.usesUnits ? faultDice.choose(Machine.Defect.allCases) : .failingCheck
         else { return }
         let machine = hosts[host].machine
@@ -87,7 +87,7 @@ extension World {
         case .failingCheck: machine.isCheckFailing = true
         case .failingService: kill([JobSetup.service], on: host)
         case .busyMount: break
-        case .noCompanion: end(.companion, on: host, for: Self.second)
+        case .noSwitch: end(.electdSwitch, on: host, for: Self.second)
         case .fullRun: machine.fullUntil = 1 << 60
         case .silentSystemd: stall(.systemd, on: host, for: 1 << 60)
         }
@@ -197,7 +197,7 @@ extension World {
             case .failingCheck: setup.ready.interval + (setup.usesUnits ? .zero : setup.holdLimit)
             case .failingService: setup.moveAfter
             case .busyMount: .zero
-            case .noCompanion, .fullRun:
+            case .noSwitch, .fullRun:
                 JobTimeout.switchReport + max(setup.moveAfter, silence())
             case .silentSystemd: JobTimeout.systemd + setup.holdLimit
             }

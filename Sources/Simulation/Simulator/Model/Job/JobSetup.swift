@@ -115,7 +115,7 @@ struct JobSetup {
     }
 
     private mutating func define(hasFollower: Bool, hasFence: Bool) {
-        parts = [.daemon, .companion, .guardian, .systemd]
+        parts = [.daemon, .electdSwitch, .guardian, .systemd]
         var facts: [UnitName: UnitFacts] = [:]
         facts[Side.leader.target, default: .init()].needs = members
         facts[Side.follower.target, default: .init()].needs = hasFollower ? [Self.follower] : []
@@ -134,5 +134,5 @@ struct JobSetup {
     }
 
     var usesUnits: Bool { !members.isEmpty }
-    var holder: Part { usesUnits ? .companion : .program }
+    var holder: Part { usesUnits ? .electdSwitch : .program }
 }

@@ -15,7 +15,7 @@ import JobRules
 
 /// The processes of a host that take turns beside the replica.
 enum Part: Int, CaseIterable {
-    case daemon, program, companion, guardian, checker, systemd, sidecar
+    case daemon, program, electdSwitch, guardian, checker, systemd, sidecar
 }
 
 /// Everything of a host that concerns the job and outlasts the daemon, but not a power failure.
@@ -29,7 +29,7 @@ final class Machine {
 
     /// How a host stays broken after the faults have stopped.
     enum Defect: CaseIterable {
-        case failingCheck, failingService, busyMount, noCompanion, fullRun, silentSystemd
+        case failingCheck, failingService, busyMount, noSwitch, fullRun, silentSystemd
     }
 
     var turns = Array(repeating: Turns(), count: Part.allCases.count)
@@ -109,7 +109,7 @@ final class Machine {
     var isStoppedByHand = false
     /// The same even after the gate has closed: the stop may outlast a hand-over that is aborted.
     var awaitsStartByHand = false
-    /// The `triedAt` of the service if a stop of its dependency has both begun and ended while
+    /// The `startAttemptedAt` of the service if a stop of its dependency has both begun and ended while
     /// electd-switch was dead. systemd keeps no record of a finished job.
     var runWithMissedStop: UInt64?
 
@@ -163,7 +163,7 @@ extension World {
         switch part {
         case .daemon: stepJobControl(host)
         case .program: runProgram(host)
-        case .companion: runSwitch(host)
+        case .electdSwitch: runSwitch(host)
         case .guardian: runGuard(host)
         case .checker: runChecker(host)
         case .systemd: runSystemd(host)
@@ -173,9 +173,9 @@ extension World {
 
     private func mayStart(_ part: Part, on host: Int) -> Bool {
         guard systemdAnswers(host) else { return false }
-        guard part == .companion else { return true }
+        guard part == .electdSwitch else { return true }
         // It begins by writing a file, and `After=electd.service` puts a stop of electd first.
-        return hosts[host].machine.defect != .noCompanion && hosts[host].machine.fullUntil <= now
+        return hosts[host].machine.defect != .noSwitch && hosts[host].machine.fullUntil <= now
             && hosts[host].process?.isStopping != true
     }
 

@@ -22,7 +22,7 @@ extension World {
         if plan.hasJobs, let longest = record.longestOwnLease {
             // The worlds of the other profiles may last for less than the real limit.
             let limit = plan.profile == .jobs ? JobTimeout.reconnect : plan.settings.heartbeat
-            let run = FormerRun(
+            let run = PreviousProcess(
                 leaseEnd: process.inherited,
                 promisedUntil: machine.promisedUntil ?? .zero,
                 lostPageEndsBy: machine.lostPageEndsBy,

@@ -31,13 +31,13 @@ extension World {
             machine.report = ([], .zero)
             machine.obstacles = StartObstacles()
             machine.resetStopTracker()
-            machine.seen.listensSince = UInt64(now)
+            machine.seen.receivesEventsSince = UInt64(now)
         }
         for _ in 0..<20 {
             while !machine.pendingSwitchActions.isEmpty {
-                if isInterrupted(.halfAction, .companion, on: host) { return }
+                if isInterrupted(.halfAction, .electdSwitch, on: host) { return }
                 perform(machine.pendingSwitchActions.removeFirst(), on: host)
-                if machine[.companion].isDead { return }
+                if machine[.electdSwitch].isDead { return }
             }
             observe(machine, on: host)
             machine.pendingSwitchActions =
@@ -94,19 +94,21 @@ extension World {
         let machine = hosts[host].machine
         let clock = local(host)
         report(machine.failures.step(machine.seen, at: clock), on: host)
-        guard writeUnitReport(host) else { return end(.companion, on: host, for: Self.second / 5) }
+        guard writeUnitReport(host) else {
+            return end(.electdSwitch, on: host, for: Self.second / 5)
+        }
         var next = clock + .milliseconds(machine.supervisor?.isPolling == true ? 10 : 250)
         if let lease = machine.seen.lease {
             next = min(next, clock < lease.stopAt ? lease.stopAt : lease.killAt)
         }
-        rest(.companion, on: host, until: next)
+        rest(.electdSwitch, on: host, until: next)
     }
 
     private mutating func perform(_ action: Supervisor.Action, on host: Int) {
         let machine = hosts[host].machine
-        trace.record(now, host, .switchAction, 0, "companion: \(action.traceText)")
+        trace.record(now, host, .switchAction, 0, "electd-switch: \(action.traceText)")
         if now < machine.fullUntil, action.needsSpace {
-            return end(.companion, on: host, for: Self.second / 5)
+            return end(.electdSwitch, on: host, for: Self.second / 5)
         }
         unitsKeepTheirOrder(before: action, on: host)
         // The daemon watches the directory.
@@ -151,7 +153,7 @@ extension World {
         case .letGo:
             machine.seen.hold = .none
             letGo(host)
-        case .exit: end(.companion, on: host, for: calmSince == nil ? Self.second * 5 : 0)
+        case .exit: end(.electdSwitch, on: host, for: calmSince == nil ? Self.second * 5 : 0)
         case .thaw, .inherit, .log, .warn: break
         }
     }

@@ -73,7 +73,7 @@ extension World {
                 passOn(job, on: host)
                 let service = machine[JobSetup.service]
                 if job == .stop, service.job == .stop, machine.supervisor == nil {
-                    machine.runWithMissedStop = service.triedAt
+                    machine.runWithMissedStop = service.startAttemptedAt
                 }
             }
             let isBusy = state.active == .deactivating || (job == .start && !state.isDown)
@@ -89,7 +89,7 @@ extension World {
         let machine = hosts[host].machine
         for unit in units where machine[unit].hasProcesses {
             machine[unit].hasProcesses = false
-            schedule(.companion, on: host)
+            schedule(.electdSwitch, on: host)
             guard !machine[unit].isDown else { continue }
             trace.record(now, host, .unitDies, 0, "\(unit) has lost its processes")
             let isSuccess = death == .cleanExit || (death == .signal && !setup.set[unit].isOneshot)
@@ -129,7 +129,7 @@ extension World {
                 "\(unit) is \(state.active) \(state.sub) \(state.job?.rawValue ?? "")"
             )
             if machine.dueAt[unit] == nil, state.job != nil { machine.dueAt[unit] = now + 1 }
-            schedule(.companion, on: host)
+            schedule(.electdSwitch, on: host)
         }
         if let next = machine.dueAt.values.min() { schedule(.systemd, on: host, at: next) }
     }
@@ -171,7 +171,7 @@ extension World {
         let side: Side =
             unit == JobSetup.follower || unit == Side.follower.target ? .follower : .leader
         let isRestart = machine[unit].awaitsRestart
-        machine[unit].triedAt = UInt64(now)
+        machine[unit].startAttemptedAt = UInt64(now)
         machine[unit].sub = .dead
         machine[unit].job = nil
         guard machine.files.gates[side] != nil || unit == JobSetup.dependency else {

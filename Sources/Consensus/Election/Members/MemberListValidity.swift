@@ -7,7 +7,7 @@ import Paxos
 /// A heartbeat of a leader with a lease says that its slot is the newest one. The list is current
 /// for the rest of the lease, but only once this host has the slot on disk: a follower with a slow
 /// disk still knows the leader, but publishes an old list.
-struct CurrentList: Hashable, Sendable {
+struct MemberListValidity: Hashable, Sendable {
     private(set) var until = Instant.zero
     private var announcedSlot: Slot = 0
     private var announcedUntil = Instant.zero
@@ -27,7 +27,7 @@ extension Replica {
     /// Until when the member list in `answer(at:)` counts as current, meaning that it was the
     /// newest list at most one lease ago, plus network delay. Zero until this process has heard a
     /// leader.
-    public var membersUntil: Instant { currentList.until }
+    public var membersUntil: Instant { memberListValidity.until }
 
     /// Extends `membersUntil` after a heartbeat of the leader, which also receives its own
     /// heartbeats. The list counts as current for one ordinary lease at most, even if the leader
@@ -35,6 +35,6 @@ extension Replica {
     mutating func extendMemberListValidity(by heartbeat: Heartbeat, at now: Instant) {
         guard heartbeat.leaseLeft > .zero else { return }
         let end = now + min(heartbeat.leaseLeft, settings.lease)
-        currentList.announced(heartbeat.slot, until: end, onDisk: recordState.decided)
+        memberListValidity.announced(heartbeat.slot, until: end, onDisk: recordState.decided)
     }
 }

@@ -9,7 +9,7 @@ import JobRules
 /// Answers `ok-to-stop` and `wait-ready` from the status and a fresh probe of all members. The
 /// status alone is not enough, because it shows a dead host as reachable for two more leases, and
 /// does not say whether the followers can reach each other.
-struct Survey {
+struct MaintenanceCheck {
     var status: Status
     var probes: [MeasuredHost]
     /// Whether this host has leader units or a `Program=` line. Otherwise electd cannot tell
@@ -176,7 +176,7 @@ struct Survey {
     }
 }
 
-extension Survey {
+extension MaintenanceCheck {
     /// Takes 1.5 s. The status comes last, so that it is no older than the probes.
     init(socket: String) throws(ClientError) {
         var electd = try Electd(socket: socket)

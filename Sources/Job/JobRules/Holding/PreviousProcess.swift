@@ -5,7 +5,7 @@ package import ElectTypes
 /// What a restarted daemon learns from the previous daemon process, if this host was the leader.
 /// The restart has closed all connections, but the programs that held the leadership may still be
 /// working, so a hand-over must wait for them.
-package struct FormerRun {
+package struct PreviousProcess {
     /// The end of the lease that the new daemon has taken over from the lease page, if any.
     let leaseEnd: Instant?
     /// Until when programs were allowed to work: the latest `JobControl.Effect.promise`.
