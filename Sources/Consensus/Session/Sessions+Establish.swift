@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Paxos
+
+// Turns a finished handshake into a session with a peer.
+
+extension Sessions {
+    mutating func describe(
+        _ peerIntroduction: Introduction,
+        of remote: PublicKey,
+        as role: HandshakeRole,
+        begun: Instant,
+        at now: Instant
+    ) -> EstablishedSession {
+        generation += 1
+        return EstablishedSession(
+            peer: PeerIdentity(
+                key: remote,
+                name: peerIntroduction.name,
+                versions: peerIntroduction.versions
+            ),
+            role: role,
+            generation: generation,
+            begun: begun,
+            established: now
+        )
+    }
+
+    /// - Parameters:
+    ///   - expected: the peer with which this host started the handshake, if known.
+    ///   - found: the addresses at which this host tried to find an unknown peer.
+    mutating func establish(
+        _ session: LiveSession,
+        _ peerIntroduction: Introduction,
+        expected: PublicKey?,
+        foundAt found: [SocketAddress] = [],
+        from source: SocketAddress,
+        at now: Instant,
+        _ effects: inout SessionEffects
+    ) -> DropCause? {
+        let peer = session.description.peer.key
+        guard let peerIndex = findOrInsertPeer(peer, &effects) else { return .tooManyPeers }
+        for older in peers[peerIndex].sessions.indices
+        where peers[peerIndex].sessions[older].replaced == nil {
+            peers[peerIndex].sessions[older].replaced = now
+        }
+        if peers[peerIndex].sessions.count >= limits.sessionsPerPeerMax,
+            let sessionToEvict = peers[peerIndex].sessionToEvict
+        {
+            let ended = peers[peerIndex].sessions.remove(at: sessionToEvict)
+            effects.events.append(.ended(ended.description))
+        }
+        peers[peerIndex].sessions.append(session)
+        peers[peerIndex].lastUsedSession = session.localIndex
+        peers[peerIndex].heard(from: source)
+        let isNewestKey = session.clusterKey == ring.first
+        // A name of 63 bytes leaves no room for the flags.
+        let hasNoFlags = peerIntroduction.name.utf8.count == Introduction.nameBytesMax
+        // After a handshake under an older key, keep `hasNewest` only if the peer may still have a
+        // newer key. It may have rolled back a key change.
+        let mayHaveNewer = hasNoFlags || peerIntroduction.keys.contains(.hasNewer)
+        peers[peerIndex].keys = PeerKeyStatus(
+            hasNewest: isNewestKey || mayHaveNewer && peers[peerIndex].keys?.hasNewest ?? false,
+            isAhead: isNewestKey && peerIntroduction.keys.contains(.hasNewer),
+            keepsSeveral: hasNoFlags || peerIntroduction.keys.contains(.keepsSeveral),
+            hasNewer: !isNewestKey && peerIntroduction.keys.contains(.hasNewer)
+        )
+        peers[peerIndex].keyProbeAt = min(
+            peers[peerIndex].keyProbeAt,
+            now + limits.keyProbeInterval
+        )
+        // Other handshakes with this peer are no longer needed, except one with the newest cluster
+        // key.
+        var found = found
+        for index in outgoingHandshakes.indices.reversed() {
+            let opening = outgoingHandshakes[index]
+            if opening.expected == nil, opening.endpoints.contains(source) {
+                found = opening.endpoints
+            } else if opening.expected != peer {
+                continue
+            }
+            if isNewestKey || opening.attempt.handshakeKey.clusterKey != ring.first {
+                outgoingHandshakes.remove(at: index)
+            } else {
+                outgoingHandshakes[index].isSingleAttempt = true
+                outgoingHandshakes[index].isKeyProbe = true
+            }
+        }
+        if !found.isEmpty { peers[peerIndex].discoveryAddresses = found }
+        effects.events.append(.established(session.description, from: source))
+        if let expected, expected != peer {
+            if let absent = position(of: expected) {
+                peers[absent].nextHandshakeAllowedAt = now + limits.wrongPeerInterval
+            }
+            effects.events.append(
+                .unexpectedPeer(expected: expected, found: session.description, from: source)
+            )
+        }
+        return nil
+    }
+
+    /// Returns the peer's position, or nil if there is no room. If there are too many peers,
+    /// removes the one that is not a member and was silent for the longest time.
+    private mutating func findOrInsertPeer(
+        _ peer: PublicKey,
+        _ effects: inout SessionEffects
+    ) -> Int? {
+        if let known = position(of: peer) { return known }
+        if peers.count >= limits.peersMax {
+            let strangers = peers.indices.filter { !peers[$0].isMember }
+            let quietest = strangers.min {
+                (peers[$0].lastHeard ?? .zero) < (peers[$1].lastHeard ?? .zero)
+            }
+            guard let quietest else { return nil }
+            for session in peers.remove(at: quietest).sessions {
+                effects.events.append(.ended(session.description))
+            }
+        }
+        return insert(peer)
+    }
+}

@@ -1,0 +1,310 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Paxos
+
+// The messages of a handshake:
+//
+//     initiator                         responder
+//       message 1  ───────────────────▶   keeps its half for 5 s
+//       session    ◀───────────────────  message 2
+//       message 3 and Hello  ─────────▶  session
+//                  ◀───────────────────  Hello
+//
+// These messages never change an existing session, because message 1 may be a replay, and the
+// responder cannot know that before message 3.
+
+extension Sessions {
+    mutating func receiveMessage1(
+        _ datagram: [UInt8],
+        from source: SocketAddress,
+        at now: Instant,
+        _ effects: inout SessionEffects,
+        _ random: inout some RandomNumberGenerator
+    ) -> DropCause? {
+        guard datagram.count == DatagramSize.message1 else { return .malformed }
+        forgetHalfOpen(at: now)
+        if let known = halfOpen.firstIndex(where: { $0.message1 == datagram }) {
+            guard halfOpen[known].answers < limits.answersMax else { return .tooManyHalfOpen }
+            halfOpen[known].answers += 1
+            effects.outgoing.append(
+                Outgoing(datagram: halfOpen[known].message2, endpoint: source)
+            )
+            return nil
+        }
+        guard let handshakeKey = ring.key(proving: datagram) else { return .badProof }
+        let message1Proof = Self.proof(of: datagram)
+        guard
+            !peers.contains(where: { $0.sessions.contains { $0.message1Proof == message1Proof } }),
+            !expiredHandshakeProofs.contains(message1Proof)
+        else { return .duplicate }
+        guard makeRoom(for: source, at: now) else { return .tooManyHalfOpen }
+
+        var noise = handshake(isInitiator: false, under: handshakeKey, &random)
+        let remoteIndex = datagram.littleEndian(at: DatagramSize.prefix, as: UInt32.self)
+        let localIndex = freeIndex(&random)
+        var answer = [datagramVersion, DatagramKind.message2.rawValue]
+        answer.append(littleEndian: remoteIndex)
+        answer.append(littleEndian: localIndex)
+        do throws(HandshakeError) {
+            _ = try noise.read(Self.noisePart(of: datagram, after: DatagramSize.index))
+            answer.append(contentsOf: try noise.write(introduction(under: handshakeKey.clusterKey)))
+        } catch {
+            return .handshake
+        }
+        handshakeKey.addProof(to: &answer)
+        let half = HalfOpen(
+            message1: datagram,
+            message2: answer,
+            source: source,
+            localIndex: localIndex,
+            remoteIndex: remoteIndex,
+            handshakeKey: handshakeKey,
+            noise: noise,
+            begun: now
+        )
+        halfOpen.append(half)
+        effects.outgoing.append(Outgoing(datagram: answer, endpoint: source))
+        return nil
+    }
+
+    /// Drops the handshakes whose message 3 has not arrived in time. The initiator has made a new
+    /// message 1 by then, so the old one can only be a replay if it arrives again.
+    private mutating func forgetHalfOpen(at now: Instant) {
+        while let oldest = halfOpen.first, now - oldest.begun >= limits.halfOpenLifetime {
+            recordUnfinished(halfOpen.removeFirst())
+        }
+    }
+
+    private mutating func recordUnfinished(_ half: HalfOpen) {
+        if expiredHandshakeProofs.count >= limits.unfinishedMax {
+            expiredHandshakeProofs.removeFirst()
+        }
+        expiredHandshakeProofs.append(Self.proof(of: half.message1))
+    }
+
+    /// Makes room for another half-open handshake. Members have priority, so that replayed messages
+    /// from elsewhere cannot block them.
+    private mutating func makeRoom(for source: SocketAddress, at now: Instant) -> Bool {
+        let sameSource = halfOpen.indices.filter { halfOpen[$0].source == source }
+        if sameSource.count >= limits.halfOpenMaxPerSource {
+            // Evict this source's oldest handshake once it has had a round trip to finish.
+            // Otherwise replays with a forged source address could lock out the real peer.
+            guard now - halfOpen[sameSource[0]].begun >= limits.halfOpenEvictionAge else {
+                return false
+            }
+            recordUnfinished(halfOpen.remove(at: sameSource[0]))
+        }
+        if halfOpen.count < limits.halfOpenMax { return true }
+        guard member(at: source) != nil,
+            let stranger = halfOpen.firstIndex(where: { member(at: $0.source) == nil })
+        else { return false }
+        halfOpen.remove(at: stranger)
+        return true
+    }
+
+    mutating func receiveMessage2(
+        _ datagram: [UInt8],
+        from source: SocketAddress,
+        at now: Instant,
+        _ effects: inout SessionEffects,
+        _ random: inout some RandomNumberGenerator
+    ) -> DropCause? {
+        guard datagram.count == DatagramSize.message2 else { return .malformed }
+        let index = datagram.littleEndian(at: DatagramSize.prefix, as: UInt32.self)
+        guard let known = outgoingHandshakes.firstIndex(where: { $0.attempt.localIndex == index })
+        else {
+            return position(ofSession: index) == nil ? .noHandshake : .duplicate
+        }
+        let attempt = outgoingHandshakes[known].attempt
+        guard attempt.handshakeKey.proves(datagram) else { return .badProof }
+
+        var noise = attempt.noise
+        var message3 = [datagramVersion, DatagramKind.message3.rawValue]
+        let remoteIndex = datagram.littleEndian(
+            at: DatagramSize.prefix + DatagramSize.index,
+            as: UInt32.self
+        )
+        message3.append(littleEndian: remoteIndex)
+        let payload: [UInt8]
+        do throws(HandshakeError) {
+            payload = try noise.read(Self.noisePart(of: datagram, after: 2 * DatagramSize.index))
+            message3.append(
+                contentsOf: try noise.write(introduction(under: attempt.handshakeKey.clusterKey))
+            )
+        } catch {
+            return .handshake
+        }
+        attempt.handshakeKey.addProof(to: &message3)
+        guard let peerIntroduction = Introduction(bytes: payload), let remote = noise.remoteStatic
+        else {
+            return .handshake
+        }
+        let expected = outgoingHandshakes[known].expected
+        let found = expected == nil ? outgoingHandshakes[known].endpoints : []
+        if let expected, expected != remote {
+            effects.outgoing += continueHandshake(known, without: source, at: now, &random)
+        } else {
+            outgoingHandshakes.remove(at: known)
+        }
+        guard remote != key else {
+            effects.events.append(.reachedOurselves(source))
+            return .ourselves
+        }
+        let session = LiveSession(
+            description: describe(
+                peerIntroduction,
+                of: remote,
+                as: .initiator,
+                begun: attempt.begun,
+                at: now
+            ),
+            localIndex: index,
+            remoteIndex: remoteIndex,
+            clusterKey: attempt.handshakeKey.clusterKey,
+            keys: noise.split(),
+            message1Proof: [],
+            message3: message3
+        )
+        return establish(
+            session,
+            peerIntroduction,
+            expected: expected,
+            foundAt: found,
+            from: source,
+            at: now,
+            &effects
+        )
+    }
+
+    /// Retries the handshake at the peer's other addresses, after a different host replied at
+    /// `source`.
+    private mutating func continueHandshake(
+        _ known: Int,
+        without source: SocketAddress,
+        at now: Instant,
+        _ random: inout some RandomNumberGenerator
+    ) -> [Outgoing] {
+        var endpoints = outgoingHandshakes[known].endpoints
+        endpoints.removeAll { $0 == source }
+        guard !endpoints.isEmpty, endpoints.count < outgoingHandshakes[known].endpoints.count else {
+            outgoingHandshakes.remove(at: known)
+            return []
+        }
+        outgoingHandshakes[known].endpoints = endpoints
+        outgoingHandshakes[known].isSingleAttempt = true
+        restart(known, at: now, &random)
+        return Self.message1(of: outgoingHandshakes[known])
+    }
+
+    mutating func receiveMessage3(
+        _ datagram: [UInt8],
+        from source: SocketAddress,
+        at now: Instant,
+        _ effects: inout SessionEffects
+    ) -> DropCause? {
+        guard datagram.count >= DatagramSize.message3 else { return .malformed }
+        let message3 = [UInt8](datagram[..<DatagramSize.message3])
+        let index = message3.littleEndian(at: DatagramSize.prefix, as: UInt32.self)
+        forgetHalfOpen(at: now)
+        let isRepeated: Bool
+        if let known = halfOpen.firstIndex(where: { $0.localIndex == index }) {
+            isRepeated = false
+            let refused = finish(known, with: message3, from: source, at: now, &effects)
+            if let refused { return refused }
+        } else if let location = position(ofSession: index) {
+            // The session exists, so this should be a repeated message 3. Comparing the bytes
+            // verifies that without any cryptography.
+            let session = peers[location.peer].sessions[location.session]
+            guard session.description.role == .responder, session.message3 == message3 else {
+                return .noHandshake
+            }
+            isRepeated = true
+        } else {
+            // If a payload follows message 3, the peer believes that it has a session. Report
+            // `noSession`, which makes `receive` start a new handshake with a member.
+            return datagram.count > DatagramSize.message3 ? .noSession : .noHandshake
+        }
+        let rest = [UInt8](datagram[DatagramSize.message3...])
+        guard !rest.isEmpty else { return isRepeated ? .duplicate : nil }
+        if let refused = receivePiggybackedDatagram(rest, from: source, at: now, &effects) {
+            return refused
+        }
+        if isRepeated { askForHello(index, at: now, &effects) }
+        return nil
+    }
+
+    private mutating func receivePiggybackedDatagram(
+        _ datagram: [UInt8],
+        from source: SocketAddress,
+        at now: Instant,
+        _ effects: inout SessionEffects
+    ) -> DropCause? {
+        guard datagram.count >= DatagramSize.transportMin, datagram[0] == datagramVersion,
+            let kind = DatagramKind(rawValue: datagram[1]), !kind.isHandshake
+        else { return .malformed }
+        return receiveTransport(datagram, from: source, at: now, &effects)
+    }
+
+    private mutating func finish(
+        _ known: Int,
+        with message3: [UInt8],
+        from source: SocketAddress,
+        at now: Instant,
+        _ effects: inout SessionEffects
+    ) -> DropCause? {
+        let half = halfOpen[known]
+        guard half.handshakeKey.proves(message3) else { return .badProof }
+        var noise = half.noise
+        guard
+            let payload = try? noise.read(Self.noisePart(of: message3, after: DatagramSize.index)),
+            let peerIntroduction = Introduction(bytes: payload), let remote = noise.remoteStatic
+        else { return .handshake }
+        halfOpen.remove(at: known)
+        guard remote != key else {
+            effects.events.append(.reachedOurselves(source))
+            return .ourselves
+        }
+        let session = LiveSession(
+            description: describe(
+                peerIntroduction,
+                of: remote,
+                as: .responder,
+                begun: half.begun,
+                at: now
+            ),
+            localIndex: half.localIndex,
+            remoteIndex: half.remoteIndex,
+            clusterKey: half.handshakeKey.clusterKey,
+            keys: noise.split(),
+            message1Proof: Self.proof(of: half.message1),
+            message3: message3
+        )
+        return establish(session, peerIntroduction, expected: nil, from: source, at: now, &effects)
+    }
+
+    /// Asks the caller to repeat its Hello. The initiator is still sending message 3, which shows
+    /// that it has received nothing on this session.
+    private mutating func askForHello(
+        _ index: UInt32,
+        at now: Instant,
+        _ effects: inout SessionEffects
+    ) {
+        guard let location = position(ofSession: index) else { return }
+        let session = peers[location.peer].sessions[location.session]
+        guard now - session.helloRequestedAt >= limits.helloInterval else { return }
+        peers[location.peer].sessions[location.session].helloRequestedAt = now
+        peers[location.peer].replySession = index
+        effects.events.append(.repeatHello(session.description))
+    }
+
+    /// Extracts the Noise message, which lies between the header's session indices and the HMAC.
+    private static func noisePart(of datagram: [UInt8], after indexBytes: Int) -> [UInt8] {
+        let start = DatagramSize.prefix + indexBytes
+        return [UInt8](datagram[start..<(datagram.count - HandshakeKey.proofBytes)])
+    }
+
+    private static func proof(of datagram: [UInt8]) -> [UInt8] {
+        [UInt8](datagram.suffix(HandshakeKey.proofBytes))
+    }
+}
