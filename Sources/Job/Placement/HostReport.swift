@@ -49,7 +49,9 @@ package struct HostReport: Hashable, Sendable {
     /// Whether a unit does work of its own, or starts some. Addresses and mounts only support a job.
     var hasService: Bool { units.contains { UnitName($0.name).role.doesWork } }
 
-    var hasAddress: Bool { units.contains { UnitName($0.name).role == .virtualIP } }
+    var hasAddress: Bool { addressUnit != nil }
+
+    var addressUnit: String? { units.first { UnitName($0.name).role == .virtualIP }?.name }
 
     var hasOnlyAddressesOrMounts: Bool { !units.isEmpty && !hasService }
 

@@ -28,11 +28,8 @@ extension Placement {
     /// The unit of another candidate's virtual IP, if this host has none at all. A candidate that is
     /// down counts too, because clients still use the address that has gone down with it.
     package var missingVirtualIP: String? {
-        func virtualIP(of host: HostReport) -> String? {
-            host.units.first { UnitName($0.name).virtualIP != nil }?.name
-        }
-        guard self[me].areUnitsKnown, virtualIP(of: self[me]) == nil else { return nil }
-        return hosts.filter(\.isEligible).compactMap(virtualIP).first
+        guard self[me].areUnitsKnown, !self[me].hasAddress else { return nil }
+        return hosts.filter(\.isEligible).compactMap(\.addressUnit).first
     }
 
     /// Breaks ties between hosts of the same priority: the one that misses fewer units goes first.

@@ -7,11 +7,6 @@ struct Wish: Chained, CustomStringConvertible {
     let slot: Slot
     let by: Int
 
-    init(slot: Slot, by: Int) {
-        self.slot = slot
-        self.by = by
-    }
-
     var description: String { "p\(by + 1)'s wish for slot \(slot)" }
 }
 

@@ -44,15 +44,9 @@ struct Outcome<Letter> {
 
 /// How many events of some kinds may still happen in a world.
 struct Budget: Hashable, Sendable {
-    var ticks: UInt8
-    var crashes: UInt8
-    var orders: UInt8
-
-    init(ticks: UInt8 = 0, crashes: UInt8 = 0, orders: UInt8 = 0) {
-        self.ticks = ticks
-        self.crashes = crashes
-        self.orders = orders
-    }
+    var ticks: UInt8 = 0
+    var crashes: UInt8 = 0
+    var orders: UInt8 = 0
 
     func covers(_ cost: Budget) -> Bool {
         ticks >= cost.ticks && crashes >= cost.crashes && orders >= cost.orders

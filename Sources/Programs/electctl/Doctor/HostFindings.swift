@@ -314,7 +314,9 @@ struct ProcessSnapshot {
         let words = line?.split(separator: " ") ?? []
         return words.count > 3 ? Int(words[3]) : nil
     }
+}
 
+extension ProcessSnapshot {
     init?(of process: Int32) {
         guard let status = HostProbe.file("/proc/\(process)/status"),
             let limits = HostProbe.file("/proc/\(process)/limits"),
@@ -329,12 +331,5 @@ struct ProcessSnapshot {
             oomScoreAdjustment: Int(adjustment) ?? 0,
             policy: words.count > 39 ? Int(words[39]) ?? 0 : 0
         )
-    }
-
-    init(status: String, limits: String, oomScoreAdjustment: Int, policy: Int) {
-        self.status = status
-        self.limits = limits
-        self.oomScoreAdjustment = oomScoreAdjustment
-        self.policy = policy
     }
 }

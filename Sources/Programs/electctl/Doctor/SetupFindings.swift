@@ -147,8 +147,8 @@ struct KeySnapshot {
     var path: String
     var readError: String?
     var owner: UInt32?
-    var allowedOwners: [UInt32]
-    var isHidden: Bool
+    var allowedOwners: [UInt32] = [0]
+    var isHidden = false
     var isChanged = false
 
     func examined() -> Examination {
@@ -162,14 +162,15 @@ struct KeySnapshot {
         if isChanged { findings.append(.changed(path: path)) }
         return Examination("key", summary: path, findings)
     }
+}
 
+extension KeySnapshot {
     init(reading file: KeyFile) {
         let path = file.path
         self.path = path
         allowedOwners = [0, effectiveUser()]
         if let user = HostProbe.user(named: "electd") { allowedOwners.append(user) }
         owner = file.isContainerCredential ? nil : try? FileSystem.status(of: path).userID.rawValue
-        isHidden = false
         do {
             let key = try file.read()
             guard let credential = file.copy else { return }
@@ -180,20 +181,6 @@ struct KeySnapshot {
             isHidden = FileSystem.deniesReading(path)
             readError = error.description
         }
-    }
-
-    init(
-        path: String,
-        readError: String?,
-        owner: UInt32?,
-        allowedOwners: [UInt32] = [0],
-        isHidden: Bool = false
-    ) {
-        self.path = path
-        self.readError = readError
-        self.owner = owner
-        self.allowedOwners = allowedOwners
-        self.isHidden = isHidden
     }
 }
 
