@@ -408,7 +408,7 @@ code Control | sed -n 's/^ *line("\([A-Z_]*\)".*/ELECTD_\1/p' |
     sed 's/_$/_*/' >"$work/code"
 same "man/electd-status.5: variables of status.env"
 columns man/electd-status.5 unsure 1 >"$work/page"
-body Daemon '^    enum Cause: String' | sed -n 's/.* = "\([a-z_]*\)"$/\1/p' >"$work/code"
+body Control '^package enum NoLeaderCause: String' | sed -n 's/.* = "\([a-z_]*\)"$/\1/p' >"$work/code"
 same "man/electd-status.5: causes while unsure"
 columns man/electd-status.5 causes 1 >"$work/page"
 cases Sources/Consensus/Election Cause | cut -d@ -f2 >"$work/code"

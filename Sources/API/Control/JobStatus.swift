@@ -75,9 +75,10 @@ extension JobStatus {
         switch job.kind {
         case .none, .running: return nil
         case .starting, .stopping: return job.unit.isEmpty ? nil : "waiting for \(job.unit)"
-        case .stopped where job.reason == "frozen": return "run 'systemctl thaw' for it there"
-        case .stopped where job.reason == "masked": return "unmask and start it there"
-        case .stopped where job.reason == "skipped":
+        case .stopped where job.reason == JobState.frozen:
+            return "run 'systemctl thaw' for it there"
+        case .stopped where job.reason == JobState.masked: return "unmask and start it there"
+        case .stopped where job.reason == JobState.skipped:
             return "'systemctl status \(job.unit)' there names the unmet condition"
         case .stopped: return "it stays stopped until 'systemctl start \(job.unit)' there"
         case .absent: return "install it there, or run 'electctl transfer'"
@@ -120,7 +121,7 @@ extension JobStatus {
             case .running: "the job runs\(place)"
             case .starting, .stopping: "the job \(lasts) \(state)\(place)\(length)"
             case .failed: "\(subject) failed\(place)\(ago)"
-            case .stopped where reason == "skipped": "\(subject) did not start\(place)"
+            case .stopped where reason == JobState.skipped: "\(subject) did not start\(place)"
             case .stopped: "\(subject) was stopped\(place)\(ago)"
             case .absent: "the job \(lasts) down\(length): it is not installed\(place), which leads"
             case .off: "the job is off on all hosts"

@@ -15,6 +15,10 @@ public struct JobState: Hashable, Sendable {
     public static let cannotEnd = "it cannot be ended"
     /// The reason if a socket unit has not opened an address that it got in a reload.
     package static let notListening = "not-listening"
+    /// The reasons for a stopped job that need another remedy than `systemctl start`.
+    package static let frozen = "frozen"
+    package static let masked = "masked"
+    package static let skipped = "skipped"
 
     /// The `reason` while the job consists only of `electctl run --no-wait` commands. It is not an
     /// outage when they finish.

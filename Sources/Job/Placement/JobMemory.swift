@@ -165,11 +165,11 @@ extension JobMemory.Origin {
     /// Derives the origin from the `Move.reason` of an automatic hand-over. Releases before 0.3.0
     /// give no reason, which is treated as a move by priority.
     package init(reason: String?) {
-        switch reason?.prefix(while: { $0 != ":" }) {
-        case nil, "priority": self = .priority
-        case "unready": self = .unreadyLeader
-        case "lost unit": self = .lostUnit
-        default: self = .failover
+        switch MoveReason(text: reason ?? MoveReason.priority.text()) {
+        case .priority: self = .priority
+        case .unready: self = .unreadyLeader
+        case .lostUnit: self = .lostUnit
+        case .noJob, .steppedDown, nil: self = .failover
         }
     }
 }

@@ -55,10 +55,10 @@ extension Placement {
     package func move(from leader: LeaderReport, among candidates: [NodeID]) -> Move? {
         let heard = candidates.map { self[$0] }.filter { $0.readyFor != nil }
         if let host = hostWithJob(among: heard, leader) {
-            return Move(successor: host.id, reason: "no job")
+            return Move(successor: host.id, reason: MoveReason.noJob.text())
         }
         if let why = leader.job.unreadyReason {
-            let reason = why.isEmpty ? "unready" : "unready: \(why)"
+            let reason = MoveReason.unready.text(detail: why)
             return healthierHost(among: heard, leader).map {
                 Move(successor: $0.id, reason: reason)
             }
@@ -68,10 +68,10 @@ extension Placement {
         guard !leader.hasAborted else { return nil }
         let ready = preferringJob(heard.filter(\.isReady))
         if let host = hostWithLostUnit(among: ready, leader) {
-            return Move(successor: host.id, reason: "lost unit")
+            return Move(successor: host.id, reason: MoveReason.lostUnit.text())
         }
         return preferredHost(among: ready, leader).map {
-            Move(successor: $0.id, reason: "priority")
+            Move(successor: $0.id, reason: MoveReason.priority.text())
         }
     }
 

@@ -180,7 +180,7 @@ struct DoctorHereTests {
         var snapshot = UnitSnapshot(
             units: ["one-job.service", "backup.timer"],
             report: report,
-            switchState: "active",
+            switchState: .active,
             stopGuard: .milliseconds(200)
         )
         let found = snapshot.examined()
@@ -190,7 +190,7 @@ struct DoctorHereTests {
             found.findings[0].message
                 == "one-job.service is failed: exit-code"
         )
-        snapshot.switchState = "inactive"
+        snapshot.switchState = .inactive
         #expect(codes(snapshot.examined()) == ["unit-not-running", "unit-companion"])
         // Without a unit there is nothing to start.
         snapshot.units = []
@@ -203,7 +203,7 @@ struct DoctorHereTests {
         var snapshot = UnitSnapshot(
             units: ["one-job.service", "quick.service", "endless.service", "backup.timer"],
             report: UnitReport([]),
-            switchState: "active",
+            switchState: .active,
             stopGuard: .milliseconds(200)
         )
         #expect(snapshot.examined().findings.isEmpty)

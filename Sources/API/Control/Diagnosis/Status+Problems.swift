@@ -44,7 +44,7 @@ extension Status {
             String(text[..<$0.lowerBound])
         }
         return Problem(
-            cause == "no_quorum" ? .noQuorum : .noLeader,
+            noLeaderCause == .noQuorum ? .noQuorum : .noLeader,
             isFault: true,
             answer.role == .unsure
                 ? reason ?? text : "the lease that this host knows has just expired",

@@ -28,6 +28,12 @@ public enum Cause: UInt8, Hashable, Sendable, CaseIterable, CustomStringConverti
     /// The cluster was recovered after it had lost its majority.
     case recovered = 16
 
+    /// Parses the field `cause` of a history entry.
+    package init?(name: String) {
+        guard let cause = Self.allCases.first(where: { $0.description == name }) else { return nil }
+        self = cause
+    }
+
     public var description: String {
         switch self {
         case .elected: "elected"

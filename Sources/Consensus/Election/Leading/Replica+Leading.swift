@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 import Paxos
 
 extension Replica {
@@ -93,7 +94,8 @@ extension Replica {
         case .unfit: state.cause = .unhealthy
         case .steppedDown:
             state.cause = .transfer
-            state.initiator = .policy(reason: "abdicated: electd-switch could not end the units")
+            let detail = "electd-switch could not end the units"
+            state.initiator = .policy(reason: MoveReason.steppedDown.text(detail: detail))
         }
         state.leader = me
         state.epoch += 1

@@ -110,7 +110,7 @@ package struct UnitFailures {
             )
             guard attempt != blamedAttempt else { return }
             blamedAttempt = attempt
-            let reason = "\(unit) kept failing (MoveAfter=)"
+            let reason = "\(unit) kept failing \(UnreadyPhrase.moveAfter)"
             let length = lengthOfVerdict(failingSince: since, at: now)
             verdict = (reason, length, now + length)
         } else if let (unit, _, until) = series {

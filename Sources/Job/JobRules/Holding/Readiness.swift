@@ -217,7 +217,7 @@ package struct Readiness {
         if phase == .ready {
             cause = nil
         } else {
-            reasons = ["it has just recovered, and must stay well for \(wait.wholeSeconds) s"]
+            reasons = ["\(UnreadyPhrase.recovering), and must stay well for \(wait.wholeSeconds) s"]
         }
     }
 
@@ -284,7 +284,7 @@ package struct Readiness {
         let reported = reports.filter { $0.name == name }.compactMap(\.failure).min()
         let silence =
             condition.kind == .program
-            ? "no such program has reported" : "no result from 'electctl check'"
+            ? "no such program has reported" : UnreadyPhrase.noResult
         return "\(condition): \(reported ?? silence)"
     }
 }

@@ -8,24 +8,13 @@ internal import Paxos
 /// Explains why this host knows no leader. That never proves that there is none, because this host
 /// may only be cut off.
 struct NoLeader {
-    /// The field `cause` of the status.
-    enum Cause: String {
-        case genesis = "genesis"
-        case noDecree = "no_decree"
-        case notMember = "not_member"
-        case otherCluster = "other_cluster"
-        case paused = "paused"
-        case noQuorum = "no_quorum"
-        case electing = "electing"
-    }
-
-    let cause: Cause
+    let cause: NoLeaderCause
     private(set) var problem: Problem
 
     /// The field `text` of the status. Older releases of electctl split it at "; next: ".
     var text: String { "\(problem.statement); next: \(problem.remedy)" }
 
-    init(_ cause: Cause, _ message: String, caveat: String? = nil, remedy: String) {
+    init(_ cause: NoLeaderCause, _ message: String, caveat: String? = nil, remedy: String) {
         self.cause = cause
         let kind: Problem.Kind = cause == .noQuorum ? .noQuorum : .noLeader
         problem = Problem(kind, isFault: true, message, caveat: caveat, remedy: remedy)
@@ -65,8 +54,8 @@ struct NoLeader {
     /// The explanation for the first second after a leader has given up its lease early. That is no
     /// fault, although the quorum may seem lost, because followers have not heard from each other.
     static func handover(in status: Status, at now: Instant) -> Problem? {
-        let causes: [Cause?] = [.electing, .noQuorum, .paused]
-        guard causes.contains(Cause(rawValue: status.cause)),
+        let causes: [NoLeaderCause?] = [.electing, .noQuorum, .paused]
+        guard causes.contains(status.noLeaderCause),
             now - Instant(status.sinceBoottime) < .seconds(1)
         else { return nil }
         return Problem(.noLeader, "the leader is changing", remedy: "ask again in a moment")

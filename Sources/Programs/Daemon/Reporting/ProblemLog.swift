@@ -35,7 +35,7 @@ struct ProblemLog {
         case .jobUnknown where !problem.isFault: nil
         case .noQuorum where now - Instant(status.sinceBoottime) < quorumDelay: nil
         case .noLeader where now - Instant(status.sinceBoottime) < quorumDelay: nil
-        case .noLeader where status.cause == NoLeader.Cause.paused.rawValue:
+        case .noLeader where status.noLeaderCause == .paused:
             // The key leaves out the message, which contains the remaining time of the pause.
             Key(kind: problem.kind, subject: [status.cause])
         case .jobFailed, .jobStopped, .jobAbsent, .jobUnknown, .jobOff, .jobCannotMove:

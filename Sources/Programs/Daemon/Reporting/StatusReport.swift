@@ -228,7 +228,7 @@ extension HistoryEntry {
     /// unless later decrees have followed, because the status already explains the newest decree.
     func leaderReasonClause(to answer: LeaderReply) -> String {
         guard answer.role != .unsure, answer.epoch == epoch, answer.decree > decree,
-            let known = Cause.allCases.first(where: { $0.description == cause })
+            let known = Cause(name: cause)
         else { return "" }
         return
             "; it leads since decree \(decree): \(known.explained(askedBy: askedBy, reason: reason))"

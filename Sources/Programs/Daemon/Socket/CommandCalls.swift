@@ -78,10 +78,8 @@ extension ControlServer {
         guard host.leader(at: .now()).role == .unsure else { return nil }
         let status = host.status(at: .now())
         // In these states the number of reachable voters does not matter.
-        if ["paused", "genesis", "no_decree", "not_member", "other_cluster"].contains(status.cause)
-        {
-            return .unsure(status.text)
-        }
+        let causes: [NoLeaderCause?] = [.paused, .genesis, .noDecree, .notMember, .otherCluster]
+        if causes.contains(status.noLeaderCause) { return .unsure(status.text) }
         let quorum = status.quorum
         if quorum.reachable >= quorum.needed { return nil }
         return .noQuorum(

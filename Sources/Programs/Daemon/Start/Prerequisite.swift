@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import Config
+internal import Control
 internal import Linux
 internal import RecordFormat
 internal import StateStore

@@ -92,7 +92,7 @@ extension PrerequisiteWait: ControlHost {
             sinceBoottime: UInt64(since),
             quorum: Status.Quorum(needed: 0, reachable: 0, voters: 0),
             members: [],
-            cause: "no_decree",
+            cause: NoLeaderCause.noDecree.rawValue,
             text: Instance.current.qualify(missing.message)
         )
         status.membersUntil = 0

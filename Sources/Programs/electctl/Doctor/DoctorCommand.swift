@@ -115,7 +115,7 @@ extension DoctorReport {
         // Members do not answer the probes of a host that is not one of them, which would look like
         // a broken network.
         let isOutsider =
-            ["not_member", "other_cluster"].contains(status.cause) || status.awaitsReadmission
+            [.notMember, .otherCluster].contains(status.noLeaderCause) || status.awaitsReadmission
         let leader = examine(leaderOf: status, snapshot.setup)
         examinations += [leader, Self.addresses(status, snapshot.setup, configuration)]
         if !isOutsider { examinations.append(Self.paths(snapshot, configuration)) }

@@ -3,6 +3,7 @@
 import Config
 import Control
 import ElectTypes
+import JobRules
 import Linux
 
 /// A failing health check, or a mistake in `[Ready]`.
@@ -43,14 +44,14 @@ enum ReadyFinding: Finding, Equatable {
 
     var remedy: String {
         switch self {
-        case .host(let reason) where reason.hasSuffix("no result from 'electctl check'"):
+        case .host(let reason) where reason.hasSuffix(UnreadyPhrase.noResult):
             "run 'systemctl reload electd', which starts the health checks; see 'journalctl -u "
                 + "electd-check'"
         case .host(let reason) where reason.hasPrefix("Command="):
             "run 'electctl check --once' as root to see the user and the output of the command"
         case .host(let reason) where reason.hasPrefix("Program="):
             "start or repair that program on this host"
-        case .host(let reason) where reason.hasSuffix("(MoveAfter=)"):
+        case .host(let reason) where reason.hasSuffix(UnreadyPhrase.moveAfter):
             "repair the unit; this host then becomes ready after a back-off of at least ten times "
                 + "MoveAfter=, or at once with 'systemctl restart electd-switch'"
         case .host:
@@ -73,7 +74,7 @@ func examine(readinessOf status: Status, _ setup: Setup?, _ configuration: Confi
 {
     let settings = configuration?.ready ?? ReadySettings()
     var findings = status.unreadyReasons.map { reason -> ReadyFinding in
-        reason.hasPrefix("it has just recovered")
+        reason.hasPrefix(UnreadyPhrase.recovering)
             ? .recovering(reason: reason) : .host(reason: reason)
     }
     if let problem = configuration?.userProblem(exists: Launch.hasUser) {

@@ -236,7 +236,7 @@ extension UnitReport {
 
 /// A stopped or missing service of electd that the leader units depend on.
 enum UnitFinding: Finding, Equatable {
-    case switchInactive(state: String)
+    case switchInactive(state: ActiveState)
     /// The guard does not run. Only the guard kills a unit in time if electd-switch hangs.
     case slowToStop(unit: String, timeout: String, stopGuard: Span)
     case noInstance(Instance)
@@ -278,7 +278,7 @@ enum UnitFinding: Finding, Equatable {
 struct UnitSnapshot {
     var units: [String]
     var report: UnitReport
-    var switchState: String
+    var switchState: ActiveState
     /// `Id=` and `TimeoutStopUSec=` of units without a guard, as systemctl(1) prints them.
     var unguarded = ""
     var stopGuard: Span
@@ -286,7 +286,7 @@ struct UnitSnapshot {
 
     func examined() -> Examination {
         var findings = missingInstances.map(UnitFinding.noInstance)
-        if switchState != "active", !units.isEmpty {
+        if switchState != .active, !units.isEmpty {
             findings.append(.switchInactive(state: switchState))
         }
         for part in unguarded.split(separator: "\n\n").map(String.init) {
@@ -303,10 +303,14 @@ struct UnitSnapshot {
         return Examination("units", summary: summary, reported + findings)
     }
 
+    private static func state(of service: Instance.Service) -> ActiveState? {
+        show("ActiveState", of: Instance.current.unit(service))?.first.map { ActiveState($0) }
+    }
+
     /// Reads this host's units; nil if there is no systemctl(1) or no leader target.
     static func here(runtime: String, stopGuard: Span) -> UnitSnapshot? {
         guard let members = show("ConsistsOf", of: Instance.current.target(.leader).text),
-            let switchState = show("ActiveState", of: Instance.current.unit(.electdSwitch))?.first
+            let switchState = state(of: .electdSwitch)
         else { return nil }
         let report = UnitReport(runtime: runtime)
         let running = report.all(.running).map(\.unit.text)
@@ -320,8 +324,8 @@ struct UnitSnapshot {
         )
         // Missing instances concern the whole host, so report them only with the first cluster.
         if Instance.current == Instance.local.first { snapshot.missingInstances = Instance.missing }
-        if switchState == "active", !units.isEmpty,
-            show("ActiveState", of: Instance.current.unit(.guard))?.first != "active"
+        if switchState == .active, !units.isEmpty,
+            state(of: .guard) != .active
         {
             // The "--" keeps a unit name from acting as an option. The names are untrusted, because
             // the unprivileged daemon says where the report is.

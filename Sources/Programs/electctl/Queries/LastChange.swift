@@ -1,23 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Control
+import ElectTypes
+import Election
 
 extension HistoryEntry {
     /// This decree in plain words, for `electctl status`. The history itself is terse, and cannot be
     /// reworded because programs read it.
     var message: String {
-        if cause == "elected" { return "\(leader) became the first leader" }
+        if Cause(name: cause) == .elected { return "\(leader) became the first leader" }
         if let why = reasonForNewLeader { return "\(leader) took over because \(why)" }
         return memberEvent ?? "\(topic): \(changeWithReason)"
     }
 
     private var reasonForNewLeader: String? {
-        switch cause {
-        case "expired": "the previous leader's lease expired"
-        case "stop": "electd was stopped on the previous leader"
-        case "unhealthy": "the previous leader's disk failed or was too slow"
-        case "recovered": "the cluster was recovered without a quorum"
-        case "transfer": reasonForTransfer
+        switch Cause(name: cause) {
+        case .expired: "the previous leader's lease expired"
+        case .stop: "electd was stopped on the previous leader"
+        case .unhealthy: "the previous leader's disk failed or was too slow"
+        case .recovered: "the cluster was recovered without a quorum"
+        case .transfer: reasonForTransfer
         default: nil
         }
     }
@@ -28,35 +30,34 @@ extension HistoryEntry {
                 ? "the previous leader was not ready, or had a lower priority"
                 : "a transfer was requested on \(askedBy)"
         }
-        let word = reason.prefix { $0 != ":" }
-        var detail = String(reason.dropFirst(word.count))
+        var detail = String(reason.drop { $0 != ":" })
         // The reason was truncated to the 61 characters of a decree, so drop its incomplete clause.
         if detail.hasSuffix("...") {
             let end = detail.dropFirst().lastIndex { ":;(".contains($0) } ?? detail.startIndex
             let words = detail[..<end].split(separator: " ")
             detail = words.joined(separator: " ") + " (its journal has the details)"
         }
-        return switch word {
-        case "priority": "it has a higher priority"
-        case "no job": "the previous leader lacked the job"
-        case "lost unit": "the previous leader lacked a part of the job"
-        case "unready": "the previous leader was not ready\(detail)"
-        case "abdicated": "the previous leader stepped down\(detail)"
-        default: "the previous leader handed over: \(reason)"
+        return switch MoveReason(text: reason) {
+        case .priority: "it has a higher priority"
+        case .noJob: "the previous leader lacked the job"
+        case .lostUnit: "the previous leader lacked a part of the job"
+        case .unready: "the previous leader was not ready\(detail)"
+        case .steppedDown: "the previous leader stepped down\(detail)"
+        case nil: "the previous leader handed over: \(reason)"
         }
     }
 
     /// The change as a sentence, if it is a single event of one member, such as `db3 down`.
     private var memberEvent: String? {
         let words = change.split(separator: " ", maxSplits: 1)
-        guard words.count == 2, cause != "settings" else { return nil }
+        guard words.count == 2, Cause(name: cause) != .settings else { return nil }
         let name = words[0]
         let event = words[1]
         return switch event {
         case "down": "\(name) stopped answering"
         case "stopped": "electd was stopped on \(name)"
         case "up": "\(name) is up again"
-        case "removed" where cause == "left": "\(name) left the cluster"
+        case "removed" where Cause(name: cause) == .left: "\(name) left the cluster"
         case "removed", "drained", "undrained": "\(name) was \(event)"
         case "forgotten": "the ephemeral member \(name) was removed"
         case "observer to voter": "\(name) became a voter"
@@ -66,9 +67,9 @@ extension HistoryEntry {
     }
 
     private var topic: String {
-        switch cause {
-        case "settings": "the settings changed"
-        case "address": "an address changed"
+        switch Cause(name: cause) {
+        case .settings: "the settings changed"
+        case .address: "an address changed"
         default: "the cluster changed"
         }
     }
