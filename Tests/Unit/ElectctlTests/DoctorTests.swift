@@ -316,6 +316,8 @@ struct DoctorTests {
         #expect(rule("accept", "ct state invalid drop") == nil)
         // A rule that the parser does not understand leads to no finding.
         #expect(rule("drop", "ip saddr @members accept") == nil)
+        #expect(rule("drop", "udp sport 7378 accept") == nil)
+        #expect(rule("accept", "ip saddr 10.0.0.2 return", "udp dport 7377 drop") == nil)
     }
 
     @Test("an active firewall manager is named only for the ports that it does not open")

@@ -78,10 +78,9 @@ struct Firewall {
             switch word {
             case "accept": return .accepted
             case "drop", "reject": return .dropped(by: rule)
-            case "return": return .passed
             case "tcp", "icmp", "icmpv6", "igmp", "sctp": return .passed
             case "udp", "th":
-                guard words.next() != nil, let ports = words.set() else { return .unclear }
+                guard words.next() == "dport", let ports = words.set() else { return .unclear }
                 if !ports.contains(where: { Self.matches($0, port) }) { return .passed }
             case "ip", "ip6":
                 guard words.next() == "saddr", let source, let places = words.set() else {
