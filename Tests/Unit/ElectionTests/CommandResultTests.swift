@@ -237,6 +237,28 @@ import Testing
         #expect(stage.tells("n1 stopped"))
     }
 
+    @Test("a stopping host wakes up to give up on a result that waits for its disk")
+    func exitDeadline() {
+        var commands = OpenCommands()
+        let limit = Instant.zero + .seconds(1)
+        commands.finish(by: limit)
+        #expect(commands.deadline == .never)
+        commands.delaysExit = true
+        #expect(commands.deadline == limit)
+    }
+
+    @Test("a queued command is neither proposed nor answered after the lease has expired")
+    func expiredLease() throws {
+        var leader = try #require(stage["n1"].replica)
+        let ask = Ask(id: RequestID(7), command: .transfer(to: "n3"))
+        leader.enqueue(QueuedCommand(ask: ask, from: leader.me), at: leader.lastStep)
+        let expiry = try #require(leader.leaseEnd(at: leader.lastStep))
+        let late = leader.nextCommandDecree(at: expiry)
+        #expect(late == nil && leader.queue.waiting.count == 1)
+        let timely = leader.nextCommandDecree(at: leader.lastStep)
+        #expect(timely != nil)
+    }
+
     @Test("retransmissions of a waiting command do not fill the queue")
     func retransmissions() {
         stage.run("held n1", "ask n2 transfer", "advance 200ms")
