@@ -32,7 +32,7 @@ from ._work import in_a_thread
 __all__ = ["Error", "Event", "Hold", "Leader", "Lease", "Notice", "Unreachable"]
 __all__ += ["lead", "leader", "leading", "now", "set_ready", "status", "wait_leader", "watch"]
 
-__version__ = "0.4.0"
+__version__ = "0.5.0"
 
 SOCKET = "/run/electd/electd.sock"
 PAGE = "/run/electd/lease"
