@@ -4,7 +4,7 @@
     .venv/bin/python Benchmarks/pacemaker.py [ROUNDS]
 
 Each program has three machines. Both clusters run at the same time, and get each fault at the same moment.
-Both probe nginx every second, with a limit of 2 s. `MoveAfter=1500ms` comes close to Pacemaker, which moves the job
+Both probe nginx every second, with a limit of 2 s. `MoveAfter=750ms` comes close to Pacemaker, which moves the job
 at its first failed restart. The machines have neither a fencing device nor a watchdog. Pacemaker's agent for nginx
 waits ten seconds before it kills a hung server.
 """
@@ -126,8 +126,8 @@ class Electd(Cluster):
         for machine in self.machines:
             fleet.install(machine, package("electd"))
             # Pacemaker restarts a failed service in place, and moves it if that start fails. So does this time,
-            # because systemd restarts after a second.
-            machine.write("/etc/electd/electd.conf.d/move.conf", "[Switch]\nMoveAfter=1500ms\n")
+            # because systemd restarts after 250 ms.
+            machine.write("/etc/electd/electd.conf.d/move.conf", "[Switch]\nMoveAfter=750ms\n")
             words = ["join"] if token else ["create", "lab"]
             token = machine.run("electctl", *words, given=token, check=True).stdout or token
         follow("A probe", self.machines)

@@ -193,8 +193,8 @@ final class GateTests {
             "\(target).wants/c.service": "",
         ])
         #expect(texts["c.service"]?.contains("Restart=always") == true)
-        #expect(texts["a.service"]?.contains("Restart=always") == true)
-        #expect(texts["b.service"]?.contains("Restart=on-failure") == true)
+        #expect(texts["a.service"]?.contains("Restart=always\nRestartSec=250ms") == true)
+        #expect(texts["b.service"]?.contains("Restart=on-failure\nRestartSec=1s") == true)
         #expect(!texts.values.contains { $0.contains("Exec") })
     }
 

@@ -103,7 +103,7 @@ struct Generator {
         return addresses + search(from: addresses + ["basic.target"]) { earlier[$0] ?? [] }.units
     }
 
-    /// The lines that restart a service one second after it has ended, unless it has its own `Restart=`.
+    /// The lines that restart a service after it has ended, unless it has its own `Restart=`.
     ///
     /// - Parameter isGenerated: whether another generator adds its `ExecStart=`.
     private static func restart(_ own: UnitText, isGenerated: Bool) -> String {
@@ -112,7 +112,11 @@ struct Generator {
         // An init script needs `always`, because without a main process its crash looks like a success.
         let isOneshot = own["Type"] == "oneshot" || (own["ExecStart"] == nil && !isGenerated)
         let mode = isOneshot ? "on-failure" : "always"
-        return "[Service]\nRestart=\(mode)\n" + (own["RestartSec"] == nil ? "RestartSec=1s\n" : "")
+        let lines = "[Service]\nRestart=\(mode)\n"
+        guard own["RestartSec"] == nil else { return lines }
+        // Clients wait for a daemon, so its delay is short. It is still longer than systemd's
+        // 100 ms, because no start limit ends a crash loop.
+        return lines + "RestartSec=\(isOneshot ? "1s" : "250ms")\n"
     }
 
     func write(to directory: String) {
