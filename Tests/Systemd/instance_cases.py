@@ -153,7 +153,7 @@ def unit_of_two_clusters():
         print(electctl(other, "doctor", code=1))
         move("web", other)
         prints(other, "electctl --instance web job", "web.service failed")
-        print(electctl(other, "--all job", code=3))
+        expect("MoveAfter=" not in electctl(other, "--all job", code=3), "a setting is blamed")
         expect(not any(m.is_active("web") for m in fleet.machines), "it runs behind a closed gate")
 
         everywhere(f"systemctl add-wants electd-leader@web.target {ADDRESS_UNIT}; systemctl enable {ADDRESS_UNIT}")
@@ -392,3 +392,21 @@ def cost_of_an_instance():
                 shares.append((after - before) / (ended - began))
             pss, own = (total(machine, "smaps_rollup", rf"{key}: +(\d+)") / 1024 for key in ("Pss", "Anonymous"))
             print(f"  {role}: {own:.1f} MiB anonymous, {pss:.1f} MiB PSS, {sorted(shares)[3]:.2%} of a core")
+
+
+@pytest.mark.case
+def advice_for_a_missing_address():
+    """the command that electd suggests for a forgotten virtual IP attaches it to the instance"""
+    with instances({"web.service": SLEEPS + INSTALL}):
+        host = fleet.agreed()
+        other = fleet.others(host)[0]
+        create()
+        everywhere("systemctl enable web")
+        everywhere(f"systemctl add-wants electd-leader@web.target {ADDRESS_UNIT}", fleet.others(host))
+        move("web", other)
+        move("web", host)
+        prints(host, "electctl --instance web job", "the virtual IP is on no host")
+        everywhere(electctl(host, "--instance web job --json", code=3).split("'")[1], [host])
+        there_alone(host, address=ADDRESS)
+        move("web", other)
+        there_alone(other, address=ADDRESS)

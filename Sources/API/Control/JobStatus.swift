@@ -89,6 +89,8 @@ extension JobStatus {
         case .failed where job.reason == JobState.notListening:
             return
                 "the socket's address has changed, so stop its service, restart the socket, and start the service again"
+        case .failed where job.reason.hasPrefix("\(job.unit) \(JobState.twoClusters)"):
+            return "run 'electctl doctor' there"
         case .failed: break
         }
         let successors = status.members.filter {
@@ -101,6 +103,12 @@ extension JobStatus {
         if status.pausedUntil > 0 { return "the pause keeps it there" }
         let isUnready = status.unready.contains { $0 == status.answer.leader }
         return isUnready || job.movesAt != nil ? moves : "it stays there without MoveAfter="
+    }
+
+    /// Makes the quoted commands address a named instance.
+    package mutating func qualify(for instance: Instance) {
+        next = next.map(instance.qualify)
+        text = instance.qualify(text)
     }
 
     /// The state in one line, with its times if there is a `now`.
@@ -152,7 +160,9 @@ extension MissingPart {
         switch self {
         case .programs: "start every program of Program= on each host that may lead"
         case .virtualIP(let unit):
-            "enable and start \(unit) there, or disable it on every host, even one that is down"
+            // `systemctl enable` would always choose the default cluster.
+            "run 'systemctl add-wants electd-leader.target \(unit)' there, or disable it on every "
+                + "host, even one that is down"
         }
     }
 }

@@ -19,6 +19,8 @@ public struct JobState: Hashable, Sendable {
     package static let frozen = "frozen"
     package static let masked = "masked"
     package static let skipped = "skipped"
+    /// Follows the name of a unit that has the gates of two clusters.
+    package static let twoClusters = "belongs to two clusters"
 
     /// The `reason` while the job consists only of `electctl run --no-wait` commands. It is not an
     /// outage when they finish.

@@ -67,7 +67,7 @@ extension JobState {
             parts.append(Self.abortedHandover + why)
         }
         if let line = facts.report.all(.twoClusters).first, reason != Self.cannotEnd {
-            parts.append("\(line.unit) belongs to two clusters: \(line.detail)")
+            parts.append("\(line.unit) \(Self.twoClusters): \(line.detail)")
         }
         let text = parts.filter { !$0.isEmpty }.joined(separator: "; ")
         self.init(kind, unit: job.unit, reason: text, movesAt: job.movesAt)

@@ -155,7 +155,8 @@ extension Status {
         return Problem(
             .jobNotInstalled,
             "the job is not installed on \(names.listed), so it cannot move there",
-            remedy: "install and enable its units there, or run 'electctl set \(first) priority=0'"
+            remedy:
+                "set its units up there as on the other hosts, or run 'electctl set \(first) priority=0'"
         )
     }
 
@@ -211,8 +212,8 @@ extension MissingUnit {
         Problem(
             .unitMissing,
             message,
-            remedy: "unless that is intended, enable it there, or run 'systemctl edit "
-                + "electd-leader.target' and add Wants=\(unit) to [Unit], which survives package upgrades"
+            remedy: "unless that is intended, run 'systemctl edit "
+                + "electd-leader.target' there and add Wants=\(unit) to [Unit], which survives package upgrades"
         )
     }
 }

@@ -38,6 +38,7 @@ extension Node: ControlHost {
         status.withoutJob = replica.membersWithoutJob.map(\.name)
         status.missingUnits = missingUnits
         status.job = JobStatus(replica.jobState(at: now), in: status)
+        status.job?.qualify(for: .current)
         status.lastOutage = jobReporter.lastOutage
         if now < reporter.leaderKnownUntil, !jobs.isStopping,
             let handover = NoLeader.handover(in: status, at: now)
