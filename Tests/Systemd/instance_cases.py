@@ -410,3 +410,15 @@ def advice_for_a_missing_address():
         there_alone(host, address=ADDRESS)
         move("web", other)
         there_alone(other, address=ADDRESS)
+
+
+@pytest.mark.case
+def template_timer_of_an_instance():
+    """the service of a timer runs on the instance's leader, although the template names the default cluster"""
+    timer = "[Timer]\nOnCalendar=*:*:*\nAccuracySec=1ms\n" + IN_DEFAULT
+    with instances({"backup@.timer": timer, "backup@.service": SLEEPS}):
+        create()
+        everywhere("systemctl add-wants electd-leader@web.target backup@web.timer")
+        for machine in fleet.others(fleet.agreed()):
+            move("web", machine)
+            runs_on(machine, "backup@web")

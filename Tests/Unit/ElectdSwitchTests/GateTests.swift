@@ -62,6 +62,24 @@ final class GateTests {
         #expect(gates() == ["zz-electd-leader.conf": true, "zz-electd-leader@web.conf": true])
     }
 
+    @Test(
+        "the service of a template's trigger follows the cluster that wants that trigger",
+        arguments: ["timer", "socket", "path"]
+    )
+    func triggerOfInstance(kind: String) throws {
+        let texts = try generated([
+            "backup@.\(kind)": wanted,
+            "backup@.service": "ExecStart=backup",
+            "\(target).wants/backup@db.\(kind)": "",
+            "electd-leader@web.target.wants/backup@web.\(kind)": "",
+        ])
+        let service: UnitName = "backup@web.service"
+        #expect(texts[service] == DropIn.gate(.leader, of: service, in: Instance(name: "web")).text)
+        let hidden = DropIn(name: "zz-electd-leader.conf", text: "")
+        #expect(Generator(root: root).dropIns[service]?.contains(hidden) == true)
+        #expect(texts["backup@db.service"]?.contains("/run/electd-switch/permitted") == true)
+    }
+
     @Test("a unit keeps its gate if another cluster needs it, and a shared dependency gets none")
     func twoClusters() throws {
         let texts = try generated([

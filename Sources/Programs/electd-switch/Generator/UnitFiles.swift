@@ -85,13 +85,28 @@ struct UnitFiles {
     }
 
     /// The units whose template names this cluster in `[Install]`, but which only other clusters
-    /// want. The usual example is the virtual IP of a named instance.
+    /// want. The usual example is the virtual IP of a named instance. The instances of other
+    /// templates that follow such a unit, such as the service of a timer, are reassigned with it.
     func reassignedUnits(from instance: Instance) -> Set<UnitName> {
         let wanted = facts.filter { Instance(target: $0.key) != nil }.flatMap(\.value.needs)
-        return Set(wanted).subtracting(instance.targets.flatMap { facts[$0]?.needs ?? [] }).filter {
+        let own = instance.targets.flatMap { facts[$0]?.needs ?? [] }
+        let members = Set(wanted).subtracting(own).filter {
             $0 != $0.template
                 && facts[$0.template]?.neededBy.contains(where: instance.targets.contains) == true
         }
+        guard !members.isEmpty else { return [] }
+        let followers = dependents(of: members.sorted()).subtracting(own)
+            .subtracting(dependents(of: own))
+        return members.union(followers.filter { $0 != $0.template })
+    }
+
+    /// The units that stop with these units or are triggered by them, directly or through others.
+    private func dependents(of units: [UnitName]) -> Set<UnitName> {
+        let reached = search(from: units) { unit in
+            let bound = facts.filter { $0.value.dependsOn.contains(unit) }.keys
+            return ((facts[unit]?.dependents ?? []) + bound).filter { Instance(target: $0) == nil }
+        }
+        return Set(reached.units)
     }
 
     /// Whether an instance has a file or a drop-in of its own, and so may differ from the template.
