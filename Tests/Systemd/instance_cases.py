@@ -422,3 +422,14 @@ def template_timer_of_an_instance():
         for machine in fleet.others(fleet.agreed()):
             move("web", machine)
             runs_on(machine, "backup@web")
+
+
+@pytest.mark.case
+def labels_of_an_instance():
+    """a label that quotes a command is printed as it was set"""
+    with instances():
+        create()
+        host = fleet.machines[0]
+        value = "run 'systemctl stop electd' first"
+        host.run("electctl", "--instance", "web", "set", host.name, f"label=hint={value}", check=True)
+        prints(host, "electctl --instance web members --json", value)

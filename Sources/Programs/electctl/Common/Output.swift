@@ -22,6 +22,12 @@ func standardOutput(lines: [String]) {
     if !lines.isEmpty { standardOutput(lines.joined(separator: "\n")) }
 }
 
+/// Prints lines that contain the user's own data, such as labels. Unlike in a message, a quoted
+/// command in them is not rewritten for a named instance.
+func standardOutput(data lines: [String]) {
+    if !lines.isEmpty { standardOutput(Array(lines.joined(separator: "\n").utf8)) }
+}
+
 /// Prints lines, wrapped to the width of the terminal. Output to a file or pipe is not wrapped, so
 /// that grep finds a value on the same line as its label.
 func standardOutput(page lines: [String]) {

@@ -54,7 +54,7 @@ func watchMembers(at socket: String) throws(Failure) {
             case nil: if let status = try? quickStatus(at: socket) { update(status) }
             }
             let now = Instant.now()
-            standardOutput(lines: members.changes(isCurrent: now < until))
+            standardOutput(data: members.changes(isCurrent: now < until))
             wait = members.isCurrent ? min(until - now, .seconds(1)) : .milliseconds(200)
         }
     } catch {
@@ -66,7 +66,7 @@ func watchMembers(at socket: String) throws(Failure) {
         // Do not derive changes from an expired list. After a lost disk it is empty, which would
         // look as if all members had left.
         if sequence == nil || .now() < until {
-            standardOutput(lines: members.changes(to: MemberList(status)))
+            standardOutput(data: members.changes(to: MemberList(status)))
         }
         sequence = status.sequence
     }

@@ -53,14 +53,14 @@ struct MembersCommand: ParsableCommand {
         let isOld = reply.membersUntil.map { $0 <= UInt64(.now()) } ?? false
         guard isFiltered else {
             standardOutput(
-                lines: json ? [reply.line] : reply.page(TerminalColours(isOn: wantsColour()))
+                data: json ? [reply.line] : reply.page(TerminalColours(isOn: wantsColour()))
             )
             if isOld, !json, !reply.members.isEmpty { standardError("electctl: \(Self.oldList)") }
             return
         }
         guard reply.membersUntil != nil else { throw Failure.olderDaemon(cannot: "select members") }
         reply.members = reply.members.filter { isWanted($0.member, unready: reply.unready) }
-        standardOutput(lines: json ? [reply.line] : reply.members.map { line(of: $0.member) })
+        standardOutput(data: json ? [reply.line] : reply.members.map { line(of: $0.member) })
         if isOld { throw Failure(.unknown, Self.oldList) }
     }
 

@@ -106,9 +106,9 @@ struct HistoryCommand: ParsableCommand {
         let entries: [HistoryEntry]
         do { entries = try electd.history(limit: count) } catch { throw Failure(error) }
         if json {
-            standardOutput(lines: entries.map { String(decoding: $0.json, as: UTF8.self) })
+            standardOutput(data: entries.map { String(decoding: $0.json, as: UTF8.self) })
         } else {
-            standardOutput(lines: page(of: entries, TerminalColours(isOn: wantsColour())))
+            standardOutput(data: page(of: entries, TerminalColours(isOn: wantsColour())))
         }
     }
 }
