@@ -141,8 +141,9 @@ package struct Readiness {
         name.hasPrefix(ReadySettings.ownPrefix) || settings.conditions.contains { $0.name == name }
     }
 
-    /// The connected programs whose failure would cause no failover, for `electctl doctor`.
-    package var unlistedPrograms: [String] { Set(unlisted.map(\.name)).sorted() }
+    /// The connected programs whose failure would cause no failover, for `electctl doctor`. Only
+    /// the oldest reports are read, so that clients cannot make this expensive for the event loop.
+    package var unlistedPrograms: [String] { Set(unlisted.prefix(128).map(\.name)).sorted() }
 
     /// Whether a program without administrator rights may report under this name.
     package func allowsUnprivilegedReport(_ name: String) -> Bool {
