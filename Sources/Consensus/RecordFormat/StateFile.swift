@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The names of the files that belong to one identity of a host (FILES in electd-protocol(7)).
+/// The names of the files that belong to one identity of a host (docs/wire-format.adoc).
 public enum StateFile {
     public static let identity = "identity"
     public static let record = "record"
