@@ -215,8 +215,12 @@ struct RunCommand: ParsableCommand {
         _ readiness: ReadyReporter
     ) throws(Failure) -> Int32 {
         ProcessEnvironment["ELECTD_EPOCH"] = "\(epoch)"
-        ProcessEnvironment["ELECTD_LEADER"] = status.selfName
-        ProcessEnvironment["ELECTD_CLUSTER"] = status.cluster
+        // The command may run as root, so it must not get arbitrary text from the daemon's user.
+        for (variable, name) in [
+            ("ELECTD_LEADER", status.selfName), ("ELECTD_CLUSTER", status.cluster),
+        ] {
+            ProcessEnvironment[variable] = HostName.isValid(name.utf8) ? name : ""
+        }
         let tenure = Tenure(epoch: epoch, grace: grace)
         let arguments = rawCommandArguments(count: command.count)
         var watch: JobWatch
