@@ -105,6 +105,8 @@ def key_rotates():
             f"the end of the old key on {machine.name}",
             lambda: "the old one is no longer accepted" in machine.journal("-b", "-u", "electd"),
         )
+        said = machine.run("electctl", "doctor").stdout
+        expect("another cluster key" not in said, said)
     expect(fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed")
     # From now on, systemd passes the new key.
     third.reboot()

@@ -98,6 +98,13 @@ struct DoctorTests {
         #expect(same.examined().findings.isEmpty)
         let changed = KeySnapshot(reading: KeyFile(try write(2, in: file), copy: credential))
         #expect(codes(changed.examined()) == ["key-changed"])
+
+        let state = try TemporaryDirectory()
+        for (stored, isChanged) in [(UInt8(1), true), (2, false)] {
+            _ = try state.replace("cluster.keys", with: [UInt8](repeating: stored, count: 32))
+            let key = KeyFile(changed.path, copy: credential)
+            #expect(KeySnapshot(reading: key, state: state.path).isChanged == isChanged)
+        }
     }
 
     private func addresses(_ second: String...) -> AddressSnapshot {

@@ -109,7 +109,10 @@ extension DoctorReport {
         examinations = [examine(file, status: status)]
         if snapshot.setup != nil || configuration != nil {
             examinations.append(
-                KeySnapshot(reading: KeyFile(snapshot.setup, configuration)).examined()
+                KeySnapshot(
+                    reading: KeyFile(snapshot.setup, configuration),
+                    state: snapshot.setup?.stateDirectory
+                ).examined()
             )
         }
         // Members do not answer the probes of a host that is not one of them, which would look like

@@ -165,7 +165,8 @@ struct KeySnapshot {
 }
 
 extension KeySnapshot {
-    init(reading file: KeyFile) {
+    /// - Parameter state: the state directory of the running daemon.
+    init(reading file: KeyFile, state: String? = nil) {
         let path = file.path
         self.path = path
         allowedOwners = [0, effectiveUser()]
@@ -176,11 +177,19 @@ extension KeySnapshot {
             guard let credential = file.copy else { return }
             let directory = String(credential.dropLast("/cluster.key".count))
             let used = try? ClusterKey(path: "/", credentialsDirectory: directory)
-            isChanged = used != nil && used != key
+            isChanged = used != nil && used != key && Self.newestKey(in: state) != key
         } catch {
             isHidden = FileSystem.deniesReading(path)
             readError = error.description
         }
+    }
+
+    /// After `electctl key rotate`, the daemon uses this key instead of the one that it started with.
+    private static func newestKey(in state: String?) -> ClusterKey? {
+        guard let state, let directory = try? Directory.open(state),
+            let bytes = try? directory.open("cluster.keys").read(at: 0, count: ClusterKey.length)
+        else { return nil }
+        return ClusterKey(bytes: bytes)
     }
 }
 
