@@ -166,6 +166,12 @@ def upgraded_from_the_fourth_release():
     upgraded_from("d61960b2")
 
 
+@pytest.mark.case
+def upgraded_from_the_fifth_release():
+    """the job keeps running during an upgrade from the fifth release, and follows the leader after that"""
+    upgraded_from("3569cfdd")
+
+
 def upgraded_from(commit):
     with earlier_release(commit) as leader:
         for machine in fleet.machines:
@@ -178,8 +184,9 @@ def upgraded_from(commit):
             leader.run("systemctl", "start", "ticking.service", check=True)
             runs_on(leader)
             epoch = page(leader).epoch
-            for machine in fleet.machines:
+            for machine in [*fleet.others(leader), leader]:
                 fleet.install(machine)
+                machine.run("electctl", "wait-ready", "--timeout", "30s", check=True)
                 expect(fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed")
                 runs_on(leader)
             expect(len(ticks.runs([leader])) == 1, "the job was stopped or started again")

@@ -51,6 +51,10 @@ public struct JobStatus: Hashable, Sendable, Decodable, JSONWritable {
 
 extension JobStatus {
     private static let moves = "the job moves"
+    private static let olderLeader = "the leader has an older release"
+
+    /// Whether the leader reports no state at all, because it has release 0.2.0 or older.
+    package var isUnreported: Bool { reason == Self.olderLeader }
 
     /// - Parameter job: nil without a leader, or with one of an older release.
     package init(_ job: JobState?, in status: Status) {
@@ -66,7 +70,7 @@ extension JobStatus {
             reason = "this host knows no leader"
             next = "ask another host, which may know one"
         } else {
-            reason = "the leader has an older release"
+            reason = Self.olderLeader
         }
         text = message(at: nil)
     }

@@ -81,7 +81,10 @@ struct MaintenanceCheck {
         if own.role == .voter, own.priority > 0, status.unready.contains(name) {
             return .no("\(name) is not ready: \(status.unreadyReasons.joined(separator: "; "))")
         }
-        if let problem = jobProblem(on: leader) { return .no(problem) }
+        // The leader is upgraded last, so waiting for a report from an old one would never end.
+        if status.job?.isUnreported != true, let problem = jobProblem(on: leader) {
+            return .no(problem)
+        }
         // Being drained or lacking the job is no reason to wait. Either may be intended, and
         // `mayStop` never counts on such a host to take over.
         let caveat =
