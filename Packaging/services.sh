@@ -5,6 +5,7 @@
 #
 #   services.sh installed    after the files were installed or upgraded
 #   services.sh removing     before the files are removed
+#   services.sh downgrading  before a release without named instances is installed
 #   services.sh instances    prints the daemon's unit for each named instance that is set up
 set -eu
 
@@ -34,6 +35,16 @@ removing)
             electd-online.target electd-wait-leader.service 'electd@*.socket' 'electd-guard@*.service' || true
     fi
     # The generator is removed too. Without its gates, the units would run here and on the leader.
+    /usr/sbin/electd-switch --keep-gates
+    ;;
+downgrading)
+    # Such a release would leave an instance's job running without its guard, and let it start on every host.
+    [ -n "$("$0" instances)" ] || exit 0
+    echo "electd: the older release has no named instances, so they stop on this host"
+    if has_systemd; then
+        systemctl stop 'electd@*.service' 'electd-switch@*.service' || true
+        systemctl stop 'electd@*.socket' 'electd-guard@*.service' || true
+    fi
     /usr/sbin/electd-switch --keep-gates
     ;;
 instances)

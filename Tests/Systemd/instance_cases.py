@@ -10,7 +10,7 @@ import time
 import pages
 import pytest
 from address_cases import there_alone
-from fleet import expect, fleet, next_release
+from fleet import DIST, expect, fleet, next_release, package
 from hosts import ROOT
 from job_cases import runs_on
 from network_watch import Holders
@@ -433,3 +433,25 @@ def labels_of_an_instance():
         value = "run 'systemctl stop electd' first"
         host.run("electctl", "--instance", "web", "set", host.name, f"label=hint={value}", check=True)
         prints(host, "electctl --instance web members --json", value)
+
+
+@pytest.mark.case
+def downgrade_with_an_instance():
+    """a release without instances neither keeps nor starts an instance's job, and still runs the default job"""
+    old = package("electd", DIST / "old/3569cfdd", "old-release")
+    with instances({"web.service": SLEEPS + INSTALL}):
+        host = fleet.others(fleet.agreed())[0]
+        create()
+        everywhere("systemctl enable web")
+        move("web", host)
+        runs_on(host, "web")
+        try:
+            fleet.install(host, old)
+            expect(not host.is_active("web"), "the job runs without its daemon")
+            soon("another host runs it", lambda: any(machine.is_active("web") for machine in fleet.others(host)))
+            fleet.transfer(host)
+            fleet.job_runs_on(host)
+            host.run("systemctl", "start", "web")
+            expect(not host.is_active("web"), "the job has lost its gate")
+        finally:
+            fleet.install(host)
