@@ -6,6 +6,7 @@ Tests/Interop/Clients tests the contract that all languages share.
 
 import asyncio
 import contextlib
+import errno
 import fcntl
 import logging
 import multiprocessing
@@ -42,7 +43,6 @@ def host(cluster, monkeypatch, tmp_path):
     monkeypatch.setenv("ELECTD_SOCKET", str(cluster.hosts[0].socket))
     monkeypatch.setenv("PYTHONPATH", str(ROOT / "Clients/Python"))
     monkeypatch.setenv("TMPDIR", str(tmp_path))
-    monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
     return cluster.hosts[0]
 
 
@@ -307,6 +307,31 @@ def a_lock_that_cannot_be_private_is_an_error(monkeypatch, tmp_path):
         patch.setattr("os.geteuid", lambda: user + 1)
         WorkerLock("socket", "app").try_acquire()
     assert not list(tmp_path.iterdir())
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("number", [errno.ENOSPC, errno.EROFS])
+def the_lock_never_moves_to_another_directory(monkeypatch, tmp_path, number):
+    """if nothing can be created in its directory, a worker still waits for the owner, and fails if there is none"""
+
+    def refusing(function):
+        def call(path, *arguments, **options):
+            if os.path.dirname(path) == str(tmp_path) and not os.path.exists(path):
+                raise OSError(number, os.strerror(number))
+            return function(path, *arguments, **options)
+
+        return call
+
+    monkeypatch.setattr("tempfile.tempdir", None)
+    with contextlib.closing(WorkerLock("socket", "app")) as owner:
+        assert owner.try_acquire()
+        monkeypatch.setattr("os.open", refusing(os.open))
+        monkeypatch.setattr("os.mkdir", refusing(os.mkdir))
+        monkeypatch.setattr("tempfile.tempdir", None)  # as in a new process
+        with contextlib.closing(WorkerLock("socket", "app")) as newcomer:
+            assert not newcomer.try_acquire()
+    with pytest.raises(OSError, match=f"{os.strerror(number)}; set TMPDIR"):
+        electd.lead(lambda epoch, stop: None, program="app")
 
 
 @pytest.mark.case

@@ -12,6 +12,7 @@ Of two workers, the one that looks later would see the directory of the other, s
 from __future__ import annotations
 
 import contextlib
+import errno
 import fcntl
 import hashlib
 import os
@@ -24,9 +25,11 @@ _MARKER = "in-use"
 
 
 class WorkerLock:
-    def __init__(self, socket: str, program: str):
+    def __init__(self, socket: str, program: str, directory: str | None = None):
         self._socket = socket
         self._program = program
+        # `tempfile.gettempdir` would fall back to another directory if this one is full, and miss the others' lock.
+        self._directory = directory or os.path.abspath(os.environ.get("TMPDIR") or "/tmp")
         key = os.fsencode(f"{os.path.realpath(socket)}\0{program}")
         self._prefix = f"electd-lock-{hashlib.sha256(key).hexdigest()[:16]}-"
         self._descriptors: dict[str, int] = {}
@@ -36,6 +39,17 @@ class WorkerLock:
         _locks.add(self)
 
     def try_acquire(self) -> bool:
+        try:
+            return self._try_acquire()
+        except OSError as error:
+            raise OSError(
+                error.errno,
+                f"cannot use {self._directory} for the lock that lets only one worker run '{self._program}': "
+                f"{error.strerror}; set TMPDIR to the same writable, local directory for all workers, "
+                "or give their service PrivateTmp=yes",
+            ) from error
+
+    def _try_acquire(self) -> bool:
         if self.keep():
             return True
         if self._is_acquired:
@@ -70,7 +84,7 @@ class WorkerLock:
             if any(os.fstat(descriptor).st_nlink for descriptor in self._descriptors.values()):
                 return True
             # The old descriptors stay locked meanwhile, because other workers are waiting for them.
-            with contextlib.closing(WorkerLock(self._socket, self._program)) as new:
+            with contextlib.closing(WorkerLock(self._socket, self._program, self._directory)) as new:
                 if new.try_acquire():
                     old = self._descriptors
                     self._descriptors = new._descriptors
@@ -93,20 +107,27 @@ class WorkerLock:
             os.close(self._descriptors.popitem()[1])
 
     def _create(self) -> str:
-        path = tempfile.mkdtemp(prefix=self._prefix)
+        path = tempfile.mkdtemp(prefix=self._prefix, dir=self._directory)
         with contextlib.suppress(FileNotFoundError):  # another worker has already used and released it
             if not _is_private(os.lstat(path)):
                 os.rmdir(path)
-                raise PermissionError(f"cannot make the lock {path} private; set TMPDIR to a local file system")
+                raise PermissionError(errno.EPERM, "the file system cannot make it private")
         return path
 
     def _find(self) -> list[str]:
-        paths = []
-        for entry in os.scandir(tempfile.gettempdir()):
-            with contextlib.suppress(FileNotFoundError):
-                if entry.name.startswith(self._prefix) and _is_private(entry.stat(follow_symlinks=False)):
-                    paths.append(entry.path)
-        return sorted(paths)
+        names = [name for name in os.listdir(self._directory) if name.startswith(self._prefix)]
+        paths = [os.path.join(self._directory, name) for name in names]
+        return sorted(filter(_is_own_lock, paths))
+
+
+def _is_own_lock(path: str) -> bool:
+    try:
+        return _is_private(os.lstat(path))
+    except OSError as error:
+        # It has just been released, or is another user's FUSE mount, which not even root can examine.
+        if error.errno in (errno.ENOENT, errno.EACCES, errno.ENOTCONN):
+            return False
+        raise
 
 
 def _is_private(status: os.stat_result) -> bool:
