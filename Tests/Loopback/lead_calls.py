@@ -213,18 +213,50 @@ def cancelling_awaits_a_step_in_a_thread(cancels, caplog):
     assert not caplog.text
 
 
+CANCELS_ALL_TASKS = """
+import asyncio, electd.aio
+electd._tasks._SLOW_CLOSE = 0.1
+
+async def main():
+    started = asyncio.Event()
+    async with electd.aio.leading(lambda epoch, stop: started.set() or stop.wait(), program="app"):
+        await started.wait()
+        print("started")
+        for task in asyncio.all_tasks() - {asyncio.current_task()}:
+            task.cancel()
+
+loop = asyncio.new_event_loop()
+loop.run_until_complete(main())
+"""
+
+
 @pytest.mark.case
-def a_loop_that_outlives_its_tasks_is_reported(caplog, monkeypatch):
-    """the work is gone, but the hold must stay, because a step may still be running in a thread"""
+@pytest.mark.parametrize("afterwards", ["loop.run_forever()", "signal.pause()"])
+def a_loop_that_outlives_its_tasks_ends_the_process(afterwards):
+    """otherwise its hold would keep the job down on all hosts"""
+    with working(CANCELS_ALL_TASKS + afterwards) as program:
+        assert "cancel all tasks" in program.communicate()[1]
+        assert program.returncode == 75
+
+
+@pytest.mark.case
+def a_loop_that_outlives_its_tasks_gives_way(monkeypatch):
+    """with `on_overrun`, the readiness ends, but the hold stays, because a step may still be running in a thread"""
     monkeypatch.setattr("electd._tasks._SLOW_CLOSE", 0)
+    overruns = []
 
     async def main():
         started = asyncio.Event()
-        async with electd.aio.leading(lambda epoch, stop: started.set() or stop.wait(), program="app"):
+        async with electd.aio.leading(
+            lambda epoch, stop: started.set() or stop.wait(), program="app", on_overrun=overruns.append
+        ):
             await started.wait()
             for task in asyncio.all_tasks() - {asyncio.current_task()}:
                 task.cancel()
-            await asyncio.to_thread(eventually, "the message", lambda: "cancel all tasks" in caplog.text)
+            await asyncio.to_thread(eventually, "the callback", lambda: overruns)
+            eventually("the end of the readiness", lambda: "Program=app" in str(electd.status()))
+            assert len(overruns) == 1
+            assert is_held()
 
     asyncio.run(main())
     eventually("the end of the hold", lambda: not is_held())

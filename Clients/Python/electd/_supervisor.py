@@ -37,6 +37,12 @@ _FAILURE_MEMORY = 600
 _STANDBY_POLL = 0.2
 _SLOW_REPLY = 3
 
+_TOO_SLOW = "did not stop before the end of the leadership; exiting so that it cannot run on two hosts"
+_ORPHANED = (
+    "was cancelled along with all other tasks, but the event loop is still open; exiting so that another host can "
+    "take over. Leave the block of 'leading' before you cancel all tasks"
+)
+
 
 class Supervisor(Generic[T]):
     def __init__(
@@ -229,37 +235,41 @@ class Supervisor(Generic[T]):
             if self._is_forked:
                 work.ask_to_stop()
                 return True
-            moment = self._update(tenure)
+            moment = self._update(work, tenure)
             if not was_asked and (self._must_leave or moment >= tenure.stop_at):
                 was_asked = True
                 work.ask_to_stop()
             if not has_overrun and moment >= tenure.exit_at and not work.has_ended():
                 has_overrun = True
-                self._overrun(tenure.epoch)
+                self._overrun(tenure.epoch, _TOO_SLOW)
+            if not has_overrun and work.is_orphaned() and not work.has_ended():
+                # Letting go would be unsafe, because a step may still be running in a thread.
+                has_overrun = True
+                self._overrun(tenure.epoch, _ORPHANED)
             if not was_asked:
                 tenure.wait(_poll_before(tenure.stop_at))
             else:
                 futures.wait([work.outcome], PAUSE if has_overrun else _poll_before(tenure.exit_at))
         return was_asked
 
-    def _update(self, tenure: Tenure) -> int:
+    def _update(self, work: Work[T], tenure: Tenure) -> int:
         """Raises nothing, because the deadlines must be kept even if the process has run out of descriptors."""
         with contextlib.suppress(Error, OSError):
-            self._presence.renew()
+            if work.is_orphaned():
+                self._presence.end()  # so that the leadership moves even if `on_overrun` replaces the exit
+            else:
+                self._presence.renew()
         if not self._lock.keep():
             tenure.is_ending = True
         return tenure.update()
 
-    def _overrun(self, epoch: int) -> None:
+    def _overrun(self, epoch: int, reason: str) -> None:
         if self._on_overrun:
             # If the callback cannot get a thread, only the exit is left.
             with contextlib.suppress(RuntimeError):
                 threading.Thread(target=self._on_overrun, args=(epoch,), name="electd-overrun", daemon=True).start()
                 return
-        _exit(
-            f"electd: the work of '{self._program}' did not stop before the end of the leadership; "
-            "exiting so that it cannot run on two hosts\n"
-        )
+        _exit(f"electd: the work of '{self._program}' {reason}\n")
 
     def _sleep(self, seconds: float, only_while: Callable[[], bool] = lambda: True) -> None:
         end = deadline(seconds)

@@ -6,13 +6,14 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import contextvars
-import logging
+import math
+import time
 from concurrent.futures import Future
 from typing import Any, Awaitable, Callable
 
 from ._work import Work
 
-# In seconds.
+# How many seconds the loop may stay open after all its tasks were cancelled.
 _SLOW_CLOSE = 10
 
 
@@ -24,6 +25,7 @@ class TaskRunner:
         # `asyncio.run` cancels all tasks when it ends, and before Python 3.11 also at Ctrl-C. That can leave a step
         # running in a thread. It waits for such threads before it closes the loop, so the hold lasts until then.
         self.abandoned: asyncio.Future[None] = self._loop.create_future()
+        self._close_by = math.inf
 
     def start(self, epoch: int) -> Work[object]:
         outcome: Future[object] = Future()
@@ -35,7 +37,12 @@ class TaskRunner:
                 with contextlib.suppress(RuntimeError):  # the loop is closed
                     self._loop.call_soon_threadsafe(lambda: self._stop.set())
 
-        return Work(outcome, ask_to_stop, lambda: outcome.done() or self._loop.is_closed())
+        return Work(
+            outcome,
+            ask_to_stop,
+            has_ended=lambda: outcome.done() or self._loop.is_closed(),
+            is_orphaned=lambda: time.monotonic() >= self._close_by,
+        )
 
     def _create_tasks(self, epoch: int, outcome: Future[object]) -> None:
         if not outcome.set_running_or_notify_cancel():
@@ -48,7 +55,7 @@ class TaskRunner:
         def report(task: asyncio.Task[object]) -> None:
             if sentinel.cancelled():
                 self.abandoned.set_result(None)
-                self._loop.call_later(_SLOW_CLOSE, _warn_of_open_loop)
+                self._close_by = time.monotonic() + _SLOW_CLOSE
             elif task.cancelled() and stop.is_set():
                 outcome.set_result(None)
             else:
@@ -64,13 +71,6 @@ class TaskRunner:
         self._stop = stop
         self._task = self._loop.create_task(work(), name="electd-work")
         self._task.add_done_callback(report)
-
-
-def _warn_of_open_loop() -> None:
-    logging.getLogger("electd").error(
-        "electd: the work was cancelled along with all other tasks, and no host can take over until this event loop "
-        "is closed; leave the block of 'leading' before you cancel all tasks"
-    )
 
 
 async def wait_despite_cancellation(*futures: asyncio.Future[Any]) -> None:

@@ -19,6 +19,8 @@ class Work(Generic[T]):
     outcome: Future[T]
     ask_to_stop: Callable[[], object]
     has_ended: Callable[[], bool]
+    # Whether its task was cancelled a while ago, and nothing will show when its last step has ended.
+    is_orphaned: Callable[[], bool] = lambda: False
 
 
 class _Stop(threading.Event):
