@@ -518,6 +518,14 @@ sh "$work/unlocked.sh" 11 touch written || status=$?
 played "$status" "1 10 0" "flock fails" >>"$work/said"
 silent "docs/fencing: the fence"
 
+# A failing job visits every host, so with a start limit, systemd would give up on all of them.
+awk '/^(----|```)/ { unlimited = 0 }
+    /^StartLimitIntervalSec=0$/ { unlimited = 1 }
+    /^ExecStart=.*electctl.* run --forever/ && !unlimited { print FILENAME ": " $0 }' \
+    README.md man/*.adoc docs/*.adoc >"$work/said"
+grep -L StartLimitIntervalSec=0 man/electctl.1.adoc man/electd-socket.7.adoc >>"$work/said" || true
+silent "a program's service has no start limit"
+
 # --- The catalog, the header, the units.
 
 # Each kind of event has one number in the code and one entry in the catalog.
