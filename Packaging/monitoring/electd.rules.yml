@@ -2,6 +2,10 @@
 #
 # Alerts for Prometheus. Each host's electd-http, or its textfile, is one target; `instance` names it.
 # `make test-outside` checks this file with promtool, and lets a Prometheus fire the alerts.
+#
+# A single good sample restarts the timer of `for`, so a crash loop could hide a fault forever. Several alerts
+# therefore also count a fault as present while most recent samples show it. Their window is at least twice as long
+# as `for`, so that one short fault stays silent.
 groups:
   - name: electd
     rules:
@@ -18,6 +22,11 @@ groups:
             last_over_time(electd_build_info[1w]) and on (job, instance) last_over_time(up[1h])
           ))
 
+      # Some faults are reported only by the leader, and a failing job keeps the leadership moving. Their alerts judge
+      # the whole cluster, and fire for each host that has recently led with the fault, so a move restarts no timer.
+      - record: leader:electd_up
+        expr: (electd_is_leader == 1) * on (job, instance) group_left (cluster) (instance:electd_up == 1)
+
       - alert: ElectdNoLeader
         expr: |
           group by (job, cluster) (instance:electd_up) unless
@@ -30,7 +39,7 @@ groups:
           description: No host answers and knows a leader. Run 'electctl doctor' on a host.
 
       - alert: ElectdHostDown
-        expr: up and on (job, instance) instance:electd_up == 0
+        expr: up and on (job, instance) (instance:electd_up == 0 or avg_over_time(instance:electd_up[2m]) < 0.5)
         for: 30s
         labels:
           severity: warning
@@ -38,17 +47,26 @@ groups:
           summary: electd on {{ $labels.instance }} does not answer
           description: Run 'systemctl status electd electd-http' there.
 
+      - record: leader:electd_quorum_at_minimum
+        expr: |
+          leader:electd_up and on (job, instance) (electd_voters_reachable <= electd_voters_needed and electd_voters > 1)
+            or 0 * leader:electd_up
+
+      - record: cluster:electd_quorum_at_minimum
+        expr: max by (job, cluster) (leader:electd_quorum_at_minimum)
+
       - alert: ElectdQuorumAtMinimum
         expr: |
-          electd_voters_reachable <= electd_voters_needed and electd_voters > 1 and electd_is_leader == 1
-            and on (job, instance) instance:electd_up == 1
+          max_over_time(leader:electd_quorum_at_minimum[5m]) == 1 and on (job, cluster) (
+            cluster:electd_quorum_at_minimum == 1 or avg_over_time(cluster:electd_quorum_at_minimum[2m]) > 0.5
+          )
         for: 30s
         labels:
           severity: warning
         annotations:
           summary: The cluster cannot lose another voter
           description: >-
-            {{ $value }} voters answer {{ $labels.instance }}, and a majority needs all of them.
+            A majority needs all the voters that answer the leader.
             'electctl members' lists the voters that are down.
 
       # A link is a pair of hosts in one direction: messages leave one host and arrive at the other.
@@ -119,9 +137,9 @@ groups:
 
       # Without units, the cluster has a job if a permanent one ran during the last week. Up to release 0.4.0, any
       # run counts as permanent. Release 0.2.0 has no state, only missing units.
-      - alert: ElectdJobNotRunning
+      - record: leader:electd_job_down
         expr: |
-          electd_is_leader == 1 and electd_job_running == 0 and on (job, instance) (
+          leader:electd_up and on (job, instance) electd_job_running == 0 and on (job, instance) (
             instance:electd_up == 1 and on (job, cluster) (
               instance:electd_up and on (job, instance) (
                 electd_job_state{state=~"starting|stopping|failed|stopped"} == 1
@@ -131,16 +149,30 @@ groups:
               )
             )
           ) unless on (job, instance) electd_job_state{state="off"} == 1
+          or 0 * leader:electd_up
+
+      - record: cluster:electd_job_down
+        expr: max by (job, cluster) (leader:electd_job_down)
+
+      - alert: ElectdJobNotRunning
+        expr: |
+          max_over_time(leader:electd_job_down[5m]) == 1 and on (job, cluster) (
+            cluster:electd_job_down == 1 or avg_over_time(cluster:electd_job_down[2m]) > 0.5
+          )
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} leads, and the leader's job does not run there"
+          summary: The job is down, and did not run while {{ $labels.instance }} was the leader
           description: The first line of 'electctl status' says why, on any host.
+
+      - record: leader:electd_members_without_job
+        expr: leader:electd_up * on (job, instance) group_left () electd_members_without_job
 
       - alert: ElectdJobNotInstalled
         expr: |
-          electd_members_without_job > 0 and electd_is_leader == 1 and on (job, instance) instance:electd_up == 1
+          max_over_time(leader:electd_members_without_job[15m]) > 0
+            and on (job, cluster) max_over_time(leader:electd_members_without_job[1m]) > 0
         for: 10m
         labels:
           severity: warning
@@ -148,8 +180,13 @@ groups:
           summary: "{{ $value }} hosts may lead, and lack the job"
           description: "'electctl status' names them."
 
+      - record: instance:electd_has_stray_unit
+        expr: electd_units{state="stray"} > bool 0
+
       - alert: ElectdStrayUnit
-        expr: electd_units{state="stray"} > 0 and on (job, instance) instance:electd_up == 1
+        expr: |
+          (electd_units{state="stray"} > 0 or avg_over_time(instance:electd_has_stray_unit[2m]) > 0.5)
+            and on (job, instance) instance:electd_up == 1
         for: 30s
         labels:
           severity: critical
@@ -158,7 +195,9 @@ groups:
           description: The job may run on two hosts. 'electctl doctor' names the unit there.
 
       - alert: ElectdHostNotReady
-        expr: electd_ready == 0 and on (job, instance) instance:electd_up == 1
+        expr: |
+          (electd_ready == 0 or min_over_time(electd_ready[1m]) == 0 and avg_over_time(electd_ready[10m]) < 0.5)
+            and on (job, instance) instance:electd_up == 1
         for: 5m
         labels:
           severity: warning
@@ -167,7 +206,9 @@ groups:
           description: "'electctl status' gives the reason there."
 
       - alert: ElectdKeyChangeUnfinished
-        expr: electd_members_without_new_key > 0 and on (job, instance) instance:electd_up == 1
+        expr: |
+          last_over_time(electd_members_without_new_key[5m]) > 0
+            and on (job, instance) max_over_time(instance:electd_up[5m]) == 1
         for: 1h
         labels:
           severity: warning

@@ -299,3 +299,104 @@ tests:
         eval_time: 65m
         exp_samples:
           - { labels: '{alertname="ElectdKeyChangeUnfinished"}', value: 1 }
+
+  - name: the job fails on each leader in turn, with brief successes and scrapes that miss the leader
+    interval: 20s
+    input_series:
+      - { series: 'up{job="db",instance="a"}', values: 1x90 }
+      - { series: 'electd_build_info{job="db",instance="a",cluster="one"}', values: 1x90 }
+      - { series: 'electd_has_leader{job="db",instance="a"}', values: 1x90 }
+      - { series: 'electd_is_leader{job="db",instance="a"}', values: 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 }
+      - { series: 'electd_job_running{job="db",instance="a"}', values: 1x2 0x8 1 0x7 1 0x13 1x9 }
+      - { series: 'electd_voters{job="db",instance="a"}', values: 3x90 }
+      - { series: 'electd_voters_needed{job="db",instance="a"}', values: 2x90 }
+      - { series: 'electd_voters_reachable{job="db",instance="a"}', values: 2x35 3x9 }
+      - { series: 'electd_members_without_job{job="db",instance="a"}', values: 1x35 0x9 }
+      - { series: 'up{job="db",instance="b"}', values: 1x90 }
+      - { series: 'electd_build_info{job="db",instance="b",cluster="one"}', values: 1x90 }
+      - { series: 'electd_has_leader{job="db",instance="b"}', values: 1x90 }
+      - { series: 'electd_is_leader{job="db",instance="b"}', values: 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 }
+      - { series: 'electd_job_running{job="db",instance="b"}', values: 1x2 0x32 1x9 }
+      - { series: 'electd_voters{job="db",instance="b"}', values: 3x90 }
+      - { series: 'electd_voters_needed{job="db",instance="b"}', values: 2x90 }
+      - { series: 'electd_voters_reachable{job="db",instance="b"}', values: 2x35 3x9 }
+      - { series: 'electd_members_without_job{job="db",instance="b"}', values: 1x35 0x9 }
+    promql_expr_test:
+      # They fire without interruption.
+      - expr: count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[2m]) >= 12)
+        eval_time: 5m
+        exp_samples:
+          - { labels: '{alertname="ElectdJobNotRunning"}', value: 2 }
+          - { labels: '{alertname="ElectdQuorumAtMinimum"}', value: 2 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 11m
+        exp_samples:
+          - { labels: '{alertname="ElectdJobNotRunning"}', value: 2 }
+          - { labels: '{alertname="ElectdQuorumAtMinimum"}', value: 2 }
+          - { labels: '{alertname="ElectdJobNotInstalled"}', value: 2 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 13m30s
+        exp_samples: []
+
+  - name: brief recoveries hide no fault of a host
+    interval: 10s
+    input_series:
+      - { series: 'up{job="db",instance="a"}', values: 1x90 }
+      - { series: 'electd_build_info{job="db",instance="a",cluster="one"}', values: 1x90 }
+      - { series: 'electd_has_leader{job="db",instance="a"}', values: 1x90 }
+      - { series: 'electd_ready{job="db",instance="a"}', values: 0x20 1 0x20 1x20 }
+      - { series: 'electd_units{job="db",instance="a",state="stray"}', values: 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 0x20 }
+      - { series: 'up{job="db",instance="b"}', values: 1 0x2 1 0x2 1 0x2 1 0x2 1 0x2 1 0x2 1 0x2 1 0x2 1 0x2 1 0x2 1x20 }
+      - { series: 'electd_build_info{job="db",instance="b",cluster="one"}', values: 1 stale _x2 1 stale _x2 1 stale _x2 1 stale _x2 1 stale _x2 1 stale _x2 1 stale _x2 1 stale _x2 1 stale _x2 1 stale _x2 1x20 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - { labels: '{alertname="ElectdHostNotReady"}', value: 1 }
+          - { labels: '{alertname="ElectdStrayUnit"}', value: 1 }
+          - { labels: '{alertname="ElectdHostDown"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 8m30s
+        exp_samples: []
+
+  - name: short faults stay silent
+    interval: 10s
+    input_series:
+      - { series: 'up{job="db",instance="a"}', values: 1x90 }
+      - { series: 'electd_build_info{job="db",instance="a",cluster="one"}', values: 1x90 }
+      - { series: 'electd_has_leader{job="db",instance="a"}', values: 1x90 }
+      - { series: 'electd_is_leader{job="db",instance="a"}', values: 1x90 }
+      - { series: 'electd_job_running{job="db",instance="a"}', values: 1x40 0x5 1x44 }
+      - { series: 'electd_ready{job="db",instance="a"}', values: 1x40 0x27 1x22 }
+      - { series: 'electd_units{job="db",instance="a",state="stray"}', values: 0x40 9x2 0x47 }
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing"}[15m])
+        eval_time: 15m
+        exp_samples: []
+
+  - name: a failed scrape does not delay the reminder of a key change
+    interval: 1m
+    input_series:
+      - { series: 'up{job="db",instance="a"}', values: 1x30 0 1x40 }
+      - { series: 'electd_build_info{job="db",instance="a",cluster="one"}', values: 1x30 stale 1x40 }
+      - { series: 'electd_has_leader{job="db",instance="a"}', values: 1x30 stale 1x40 }
+      - { series: 'electd_members_without_new_key{job="db",instance="a"}', values: 1x30 stale 1x40 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 65m
+        exp_samples:
+          - { labels: '{alertname="ElectdKeyChangeUnfinished"}', value: 1 }
+
+  - name: an alert about the leader keeps the labels of its target
+    interval: 1m
+    input_series:
+      - { series: 'up{job="db",instance="a"}', values: 1x90 }
+      - { series: 'electd_build_info{job="db",instance="a",cluster="one"}', values: 1x90 }
+      - { series: 'electd_has_leader{job="db",instance="a"}', values: 1x90 }
+      - { series: 'electd_is_leader{job="db",instance="a",team="x"}', values: 1x9 }
+      - { series: 'electd_job_running{job="db",instance="a",team="x"}', values: 1 0x8 }
+    promql_expr_test:
+      - expr: count by (instance, team) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - { labels: '{instance="a",team="x"}', value: 1 }
