@@ -155,6 +155,8 @@ extension MissingPart {
         case .programs(let names):
             "the job needs the \(names.count == 1 ? "program" : "programs") "
                 + "\(names.joined(separator: ", ")), which the leader \(leader) is not running"
+        case .failingPrograms(let names):
+            "\(names.subject("keeps", "keep")) failing on the leader \(leader)"
         case .virtualIP:
             "the virtual IP is on no host, because it is not enabled on the leader \(leader)"
         }
@@ -163,6 +165,7 @@ extension MissingPart {
     fileprivate var remedy: String {
         switch self {
         case .programs: "start every program of Program= on each host that may lead"
+        case .failingPrograms: "see the program's own log there"
         case .virtualIP(let unit):
             // `systemctl enable` would always choose the default cluster.
             "run 'systemctl add-wants electd-leader.target \(unit)' there, or disable it on every "

@@ -27,7 +27,9 @@ struct WholeJobTests {
 
     @Test(
         "a missing part changes the state, and nothing else that the election knows",
-        arguments: [MissingPart.programs(["a", "b"]), .virtualIP(unit: "c")],
+        arguments: [
+            MissingPart.programs(["a", "b"]), .failingPrograms(["a"]), .virtualIP(unit: "c"),
+        ],
         [false, true]
     )
     func onlyReported(part: MissingPart, hasHolder: Bool) {
@@ -37,6 +39,45 @@ struct WholeJobTests {
         host.change { $0.facts.missingPart = part }
         #expect(host.jobs.local == expected)
         #expect(MissingPart(unit: part.state.unit, reason: part.state.reason) == part)
+    }
+
+    @Test(
+        "a program that exits twice on the leader is failing until it has worked for three seconds",
+        arguments: [(work: 5, isLoop: true), (9_999, true), (10_000, false)]
+    )
+    func crashLoop(work: Int, isLoop: Bool) {
+        var ready = ReadySettings()
+        ready.conditions = [.init(kind: .program, value: "app")]
+        host.jobs.configure(ready, leads: false, at: host.now)
+        func start() {
+            host.change { $0.jobs.readiness.record("app", failure: nil, from: 1, at: $0.now) }
+        }
+        func part() -> MissingPart? { host.jobs.missingPart(virtualIP: nil, at: host.now) }
+
+        for _ in 1...2 {
+            start()
+            #expect(part() == nil)
+            host.pass(work)
+            host.change { $0.jobs.close(1) }
+            host.pass(1000)
+        }
+        let expected: MissingPart? = isLoop ? .failingPrograms(["app"]) : nil
+        #expect(part() == expected)
+        start()
+        host.pass(2999)
+        #expect(part() == expected)
+        host.pass(1)
+        #expect(part() == nil)
+    }
+
+    @Test("a crash loop is forgotten after two minutes as a standby")
+    func oldCrashLoop() {
+        var crashes = ProgramCrashes()
+        for _ in 1...2 { crashes.update(exited: ["app"], isWorking: false, at: .zero) }
+        for (age, names) in [(Span.seconds(119), ["app"]), (.seconds(120), [])] {
+            crashes.update(exited: [], isWorking: false, at: .zero + age)
+            #expect(crashes.looping(at: .zero + age) == names)
+        }
     }
 
     @Test("a one-off run beside a permanent program leaves the job permanent")

@@ -74,6 +74,8 @@ package struct JobControl {
     ///
     /// - Parameter virtualIP: The unit of another candidate's virtual IP, if this host has no such unit.
     package func missingPart(virtualIP: String?, at now: Instant) -> MissingPart? {
+        let looping = readiness.crashes.looping(at: now)
+        if !looping.isEmpty { return .failingPrograms(looping) }
         let programs = readiness.missingPrograms(at: now)
         if !programs.isEmpty { return .programs(programs) }
         if claims.contains(where: { $0.method == .holdAddress }) { return nil }

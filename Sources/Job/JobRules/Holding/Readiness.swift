@@ -54,6 +54,7 @@ package struct Readiness {
     private var restarting: [ReadySettings.Condition] = []
     /// Since when at least one program of `Program=` has made no report.
     private var programSilentSince: Instant?
+    private(set) var crashes = ProgramCrashes()
     private var phase = Phase.failing
     private var wait = Span.zero
     private var failedAt: Instant?
@@ -195,8 +196,13 @@ package struct Readiness {
     ///   skips the wait after a recovery, which could only cause a needless hand-over.
     mutating func update(_ facts: JobControl.Facts, staysLeader: Bool, at now: Instant) {
         expire(tolerance: staysLeader ? facts.survivableOutage : nil, at: now)
-        updateFailing(hasWork: staysLeader && !isBlocked && !facts.election.isOff)
-        programSilentSince = silentPrograms.isEmpty ? nil : programSilentSince ?? now
+        let hasWork = staysLeader && !isBlocked && !facts.election.isOff
+        updateFailing(hasWork: hasWork)
+        let silent = silentPrograms
+        programSilentSince = silent.isEmpty ? nil : programSilentSince ?? now
+        let exited = hasWork ? silent.filter(disconnected.contains) : []
+        crashes.update(exited: exited, isWorking: hasWork && silent.isEmpty, at: now)
+        disconnected = []
         reasons = failing.compactMap(failure)
         isBlocked = settings.isStrict && !reasons.isEmpty
         let tolerance = staysLeader ? min(facts.survivableOutage, Self.carrierLimit) : .zero
@@ -232,7 +238,6 @@ package struct Readiness {
             if before.contains(condition) { return restarting.contains(condition) }
             return !hasWork && condition.kind == .program && disconnected.contains(condition.name)
         }
-        disconnected = []
     }
 
     /// Removes expired reports. With a `tolerance`, a passing report is first extended once.
