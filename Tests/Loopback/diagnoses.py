@@ -143,6 +143,10 @@ def two_programs():
         check(cluster, "a program is missing on the standbys")
         mail[db1].terminate()
         check(cluster, "a program runs nowhere")
+        for _ in range(2):
+            with started(db1, "run", "--as", "mail", "false") as run:
+                assert run.wait() == 1
+        check(cluster, "a program keeps crashing")
 
 
 @pytest.mark.case
@@ -151,7 +155,7 @@ def leader_units():
 
     def report(host, *units, failure=None):
         lines = [f"target electd-leader.target {host.page().epoch}", *(f"member {unit}" for unit in units)]
-        lines += [f"missing app.service failed {failure}" if failure else "running app.service"]
+        lines += [f"missing app.service failed {failure}" if failure else f"running {units[0]}"]
         write(host, "report", "\n".join(lines))
 
     with attended(names=NAMES) as (cluster, _):
@@ -161,6 +165,8 @@ def leader_units():
             for host in standbys:
                 report(host, "app.service", unit)
             check(cluster, f"only the standbys have {name}")
+        report(db1, "backup.timer", ADDRESS)
+        check(cluster, "the leader has a timer, but not the service")
         for failure in "signal", "crash-loop", "exit-code":
             report(db1, "app.service", ADDRESS, failure=failure)
             await_line(db1, f"*({failure})*")

@@ -157,6 +157,8 @@ extension MissingPart {
                 + "\(names.joined(separator: ", ")), which the leader \(leader) is not running"
         case .failingPrograms(let names):
             "\(names.subject("keeps", "keep")) failing on the leader \(leader)"
+        case .service(let unit):
+            "\(unit) runs nowhere, because it is missing from the job on the leader \(leader)"
         case .virtualIP:
             "the virtual IP is on no host, because it is not enabled on the leader \(leader)"
         }
@@ -166,6 +168,7 @@ extension MissingPart {
         switch self {
         case .programs: "start every program of Program= on each host that may lead"
         case .failingPrograms: "see the program's own log there"
+        case .service: "install it there, or run 'electctl transfer'"
         case .virtualIP(let unit):
             // `systemctl enable` would always choose the default cluster.
             "run 'systemctl add-wants electd-leader.target \(unit)' there, or disable it on every "

@@ -8,12 +8,15 @@ package enum MissingPart: Equatable, Sendable {
     case failingPrograms([String])
     /// The leader has no virtual IP, although another candidate has this unit for one.
     case virtualIP(unit: String)
+    /// The leader has timers but no service, although another candidate has this one.
+    case service(unit: String)
 
     // A missing part is encoded in the text of `JobState.reason`, because heartbeats have no field
     // for it. Older releases simply print that text.
     private static let programPrefix = "missing program: "
     private static let failingPrefix = "failing program: "
     private static let virtualIPReason = "missing virtual IP"
+    private static let serviceReason = "missing service"
 
     package var state: JobState {
         switch self {
@@ -22,6 +25,7 @@ package enum MissingPart: Equatable, Sendable {
         case .failingPrograms(let names):
             JobState(.failed, reason: Self.failingPrefix + names.joined(separator: " "))
         case .virtualIP(let unit): JobState(.failed, unit: unit, reason: Self.virtualIPReason)
+        case .service(let unit): JobState(.failed, unit: unit, reason: Self.serviceReason)
         }
     }
 
@@ -36,6 +40,8 @@ package enum MissingPart: Equatable, Sendable {
             self = .failingPrograms(names.map(String.init))
         } else if reason == Self.virtualIPReason, let unit {
             self = .virtualIP(unit: unit)
+        } else if reason == Self.serviceReason, let unit {
+            self = .service(unit: unit)
         } else {
             return nil
         }

@@ -32,6 +32,15 @@ extension Placement {
         return hosts.filter(\.isEligible).compactMap(\.addressUnit).first
     }
 
+    /// A service of another candidate, if the only work on this host is that of timers. A nightly
+    /// backup must not pass for the job while its database runs nowhere.
+    package var missingService: String? {
+        let work = self[me].units.map { UnitName($0.name) }.filter(\.role.doesWork)
+        guard !work.isEmpty, work.allSatisfy(\.isTimer) else { return nil }
+        let units = hosts.filter(\.isEligible).flatMap(\.units)
+        return units.first { UnitName($0.name).role == .service }?.name
+    }
+
     /// Breaks ties between hosts of the same priority: the one that misses fewer units goes first.
     package var handicap: (NodeID) -> Int {
         let differences = unitDifferences

@@ -37,6 +37,7 @@ struct CachedReplica: ~Copyable {
     var membersWithoutJob: [NodeID] { replica.membersWithoutJob }
     var unitDifferences: [UnitDifference] { replica.unitDifferences }
     var missingVirtualIP: String? { replica.missingVirtualIP }
+    var missingService: String? { replica.missingService }
     var heardTimerRuns: [Inventory.Item] { replica.heardItems(of: .timers) }
     var jobMemory: JobMemory? { replica.jobMemory }
     var outlived: [NodeID] { replica.outlived }

@@ -29,6 +29,7 @@ struct WholeJobTests {
         "a missing part changes the state, and nothing else that the election knows",
         arguments: [
             MissingPart.programs(["a", "b"]), .failingPrograms(["a"]), .virtualIP(unit: "c"),
+            .service(unit: "d"),
         ],
         [false, true]
     )

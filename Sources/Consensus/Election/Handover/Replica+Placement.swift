@@ -101,6 +101,8 @@ extension Replica {
 
     package var missingVirtualIP: String? { jobExists ? placement().missingVirtualIP : nil }
 
+    package var missingService: String? { jobExists ? placement().missingService : nil }
+
     package func electionFacts(at now: Instant) -> ElectionFacts {
         var facts = ElectionFacts()
         facts.handsOver = handsOver
