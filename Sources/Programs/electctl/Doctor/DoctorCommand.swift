@@ -171,7 +171,9 @@ extension DoctorReport {
         snapshot.lookUpNames()
         snapshot.outdated = setup?.outdated ?? []
         snapshot.findAbsentAddresses()
-        if status.answer.role != .leader { snapshot.findVirtualIPs() }
+        // A daemon with directories of its own has no units, so the virtual IPs are another cluster's.
+        let hasUnits = [nil, Instance.current.runtimeDirectory].contains(setup?.runtimeDirectory)
+        if hasUnits, status.answer.role != .leader { snapshot.findVirtualIPs() }
         var examination = snapshot.examined()
         let listen = setup?.listen.compactMap { try? Endpoint($0) } ?? configuration?.listen ?? []
         examination.findings += ClosedPort.all(listeningOn: listen) as [any Finding]
