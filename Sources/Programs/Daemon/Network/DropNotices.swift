@@ -15,7 +15,7 @@ struct DropNotices {
 
     private var waiting: [Notice] = []
     private var quietUntil = Instant.zero
-    private(set) var otherKeySender: (source: SocketAddress, at: Instant)?
+    var otherKeySender: (source: SocketAddress, at: Instant)?
 
     static let interval = Span.seconds(10)
 

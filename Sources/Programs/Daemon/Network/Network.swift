@@ -268,6 +268,8 @@ struct Network: ~Copyable {
     }
 
     mutating func replaceRing(_ ring: KeyRing, at now: Instant) {
+        // During a rotation, members try keys that this host does not have yet.
+        notices.otherKeySender = nil
         perform(sessions.replaceRing(ring, at: now, using: &random), at: now)
     }
 
