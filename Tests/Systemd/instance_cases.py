@@ -102,6 +102,7 @@ def independent_job():
             said = electctl(machine, "drain")
             expect(said.count("is drained") == 2 and "'electctl --all undrain'" in said, said)
             expect(not machine.is_active("web"), "the job stays on a drained host")
+            expect("does not cover web" in electctl(machine, "undrain"), "an instance stays drained in silence")
         finally:
             electctl(machine, "--all undrain")
         fleet.job_went_on(leader, lines)

@@ -22,14 +22,19 @@ extension Selection {
         let coversHost =
             wantsAll || drainsHost || command is DoctorCommand || command is OkToStopCommand
             || command is WaitReadyCommand
-        guard instance == nil, !isJSON, coversHost || command is StatusCommand,
+        let undrainsHost = (command as? UndrainCommand).map { $0.name == nil } ?? false
+        guard instance == nil, !isJSON, coversHost || undrainsHost || command is StatusCommand,
             case let local = Instance.local, case let names = local.compactMap(\.name),
             !names.isEmpty
         else { return try command.run() }
         defer {
             Instance.current = .default
             if drainsHost { report("after the maintenance, run 'electctl --all undrain'") }
-            if !coversHost {
+            if undrainsHost, !coversHost {
+                report(
+                    "this does not cover \(names.listed); for that, run 'electctl --all undrain'"
+                )
+            } else if !coversHost {
                 report(
                     "\nother instances: \(names.joined(separator: ", ")); see 'electctl --all status'"
                 )
