@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A dead job is restarted and then moved, a stopped one is not, and a hand-over needs no lucky electd-switch."""
+"""A dead job is restarted, then moved, a stopped one is not, and a hand-over survives a restart of electd-switch."""
 
 import itertools
 import time

@@ -89,7 +89,7 @@ struct ElectdHTTP: AsyncParsableCommand {
     private static func feedWatchdog(while loop: any EventLoop) async throws {
         let notifier = Notifier(mayBeWrapped: true)
         while true {
-            notifier.finishTurn()
+            notifier.sendDueNotifications()
             guard notifier.due != .never else { return }
             let pause = notifier.due.nanoseconds - Instant.now().nanoseconds
             try await loop.scheduleTask(in: .nanoseconds(pause)) {}.futureResult.get()

@@ -115,7 +115,7 @@ extension JobStatus {
         text = instance.qualify(text)
     }
 
-    /// The state in one line, with its times if there is a `now`.
+    /// The state and the next step in one line. Times are left out if `now` is nil.
     package func message(at now: Instant?) -> String {
         [summary(at: now), nextStep(at: now)].compactMap(\.self).joined(separator: "; ")
     }

@@ -188,8 +188,8 @@ extension Replica {
         if kind == .canvass { withPeer(node) { $0.liveness.canvassed(at: now) } }
     }
 
-    /// Greets a node over a new session (R23, copies and old images). The greeting is repeated
-    /// until the node has greeted this run.
+    /// Sends Hello over a new session (R23, copies and old images). It is retransmitted until the
+    /// peer's own Hello for this run of the daemon arrives.
     mutating func greet(_ node: NodeID, at now: Instant) {
         let envelope = envelope(to: node, .hello(hello(to: node)))
         outgoing.deliver(envelope, from: me)
@@ -306,7 +306,7 @@ extension Replica {
     }
 
     /// The protocol versions that the node supports; nil before its Hello.
-    func supportedVersions(by node: NodeID) -> ClosedRange<UInt8>? {
+    func supportedVersions(of node: NodeID) -> ClosedRange<UInt8>? {
         node == me ? own.versions : peer(node)?.versions
     }
 

@@ -33,7 +33,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     var joining = Joining()
     var recovery = RecoveryWatch()
     var queue = CommandQueue()
-    var commands = OpenCommands()
+    var commands = PendingCommands()
     var commandLog = CommandLog()
     var isStopping = false
     var job = OwnJob()

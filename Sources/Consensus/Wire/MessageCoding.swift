@@ -261,7 +261,7 @@ enum Tag {
 ///
 /// A cluster is upgraded one host at a time. Each message carries the sender's range, and a host
 /// uses the version that the cluster has agreed on, or the nearest one that both sides understand
-/// (`ProtocolVersion.spoken`).
+/// (`ProtocolVersion.negotiatedVersion`).
 public enum WireVersion {
     public static let supported = ProtocolVersion.supported
 }

@@ -5,13 +5,17 @@ internal import SystemPackage
 /// File systems that systemd knows and has not mounted yet.
 public enum MountPoint {
     /// The nearest directory, from `path` upwards, that has a mount unit but is not mounted.
-    public static func missing(above path: String) -> String? {
+    public static func nearestUnmounted(above path: String) -> String? {
         let mounts = (try? File.contents("/proc/self/mountinfo", limit: 1 << 20)) ?? []
-        return missing(above: path, in: String(decoding: mounts, as: UTF8.self), hasUnit: hasUnit)
+        return nearestUnmounted(
+            above: path,
+            in: String(decoding: mounts, as: UTF8.self),
+            hasUnit: hasUnit
+        )
     }
 
     /// - Parameter mounts: the lines of proc_pid_mountinfo(5).
-    static func missing(
+    static func nearestUnmounted(
         above path: String,
         in mounts: String,
         hasUnit: (String) -> Bool

@@ -31,7 +31,7 @@ struct CachedReplica: ~Copyable {
     var deadline: Instant? { replica.deadline }
     var renewedAt: Instant { replica.renewedAt }
     var patchBases: [PatchBase] { replica.patchBases }
-    var heartbeats: Bool { replica.sendsHeartbeats }
+    var sendsHeartbeats: Bool { replica.sendsHeartbeats }
     var runsJobs: Bool { replica.runsJobs }
     var unreadyMembers: [NodeID] { replica.unreadyMembers }
     var membersWithoutJob: [NodeID] { replica.membersWithoutJob }

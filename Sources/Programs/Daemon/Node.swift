@@ -367,7 +367,7 @@ final class Node {
     /// forever, could decide nothing, and would keep other hosts from being elected. A follower
     /// just waits for its disk.
     private var diskDeadline: Instant? {
-        guard lifetime.exit == nil, let since = writer.busySince, replica.heartbeats else {
+        guard lifetime.exit == nil, let since = writer.busySince, replica.sendsHeartbeats else {
             return nil
         }
         return since + settings.diskTimeout

@@ -65,7 +65,7 @@ public func prepareToBootstrap(
     name: String,
     list: InitialList
 ) throws(BootstrapError) -> BootstrapResult {
-    if let point = MountPoint.missing(above: path),
+    if let point = MountPoint.nearestUnmounted(above: path),
         (try? FileIdentity("\(path)/\(StateFile.record)")) == nil
     {
         throw .notMounted(path: path, point: point)

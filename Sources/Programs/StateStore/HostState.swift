@@ -14,7 +14,7 @@ public struct HostState: Sendable {
     /// - Parameter evenIfRemoved: whether to read the record beside a tombstone, instead of throwing.
     public init?(at path: String, evenIfRemoved: Bool = false) throws(BootstrapError) {
         if (try? FileIdentity("\(path)/\(StateFile.record)")) == nil,
-            let point = MountPoint.missing(above: path)
+            let point = MountPoint.nearestUnmounted(above: path)
         {
             throw .notMounted(path: path, point: point)
         }

@@ -103,7 +103,7 @@ struct SwitchLoop: ~Copyable {
         seen.isCurrent = units.update(seen.files, timeout: timeout)
         seen.set = units.set
         seen.units = units.states
-        seen.receivesEventsSince = units.listensSince
+        seen.receivesEventsSince = units.receivesEventsSince
         if seen.isCurrent, generation != units.generation { try adoptSet() }
         if seen.isCurrent { try examineProcesses() }
         failedTurns = units.error == nil ? 0 : failedTurns + 1

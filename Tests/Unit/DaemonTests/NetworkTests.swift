@@ -204,13 +204,13 @@ struct AddressBookTests {
         for question in book.queries(at: now).prefix(2) {
             _ = book.answer(question.id, .success([address(1)]), at: now)
         }
-        #expect(book.searchAt == Samples.at(1000))
+        #expect(book.refreshAt == Samples.at(1000))
         book.refreshUnreachable(
             for: ["db2:7377", "db3:7377", "10.0.0.4:7377"],
             at: Samples.at(1000)
         )
         #expect(book.queries(at: Samples.at(1000)).map(\.host) == ["db2"])
-        #expect(book.searchAt == Samples.at(2000))
+        #expect(book.refreshAt == Samples.at(2000))
     }
 
     @Test("the next run uses the last answers until a lookup succeeds")

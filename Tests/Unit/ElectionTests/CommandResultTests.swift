@@ -239,7 +239,7 @@ import Testing
 
     @Test("a stopping host wakes up to give up on a result that waits for its disk")
     func exitDeadline() {
-        var commands = OpenCommands()
+        var commands = PendingCommands()
         let limit = Instant.zero + .seconds(1)
         commands.finish(by: limit)
         #expect(commands.deadline == .never)

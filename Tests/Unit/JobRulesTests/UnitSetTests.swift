@@ -167,7 +167,7 @@ struct UnitSetTests {
         #expect(!findings(on: "a.timer", facts).contains(.dropsRun))
         facts.hasRandomDelay = true
         #expect(findings(on: "a.timer", facts).contains(.dropsRun))
-        facts.missedRuns = .caughtUp
+        facts.missedRuns = .catchUp
         #expect(!findings(on: "a.timer", facts).contains(.dropsRun))
     }
 }

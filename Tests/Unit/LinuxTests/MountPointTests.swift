@@ -30,7 +30,7 @@ struct MountPointTests {
         ]
     )
     func mounted(lines: [String], isMounted: Bool) {
-        let missing = MountPoint.missing(
+        let missing = MountPoint.nearestUnmounted(
             above: Self.state,
             in: lines.joined(separator: "\n"),
             hasUnit: { $0 == Self.state }
@@ -41,7 +41,7 @@ struct MountPointTests {
     @Test("the nearest directory with a mount unit counts")
     func nearest() {
         func missing(_ units: String...) -> String? {
-            MountPoint.missing(above: Self.state, in: Self.root) { units.contains($0) }
+            MountPoint.nearestUnmounted(above: Self.state, in: Self.root) { units.contains($0) }
         }
         #expect(missing() == nil)
         #expect(missing("/var", "/var/lib") == "/var/lib")

@@ -171,7 +171,7 @@ extension Replica {
     private func commonVersion(of nodes: [NodeID]) -> UInt8? {
         var common = own.versions
         for node in nodes {
-            guard let spoken = supportedVersions(by: node), spoken.overlaps(common) else {
+            guard let spoken = supportedVersions(of: node), spoken.overlaps(common) else {
                 return nil
             }
             common = common.clamped(to: spoken)
@@ -194,9 +194,9 @@ extension Replica {
     /// Reports a founder that shares no protocol version with another one. Comparing pairs is
     /// enough, because ranges that overlap pairwise all have a version in common.
     private mutating func checkVersions(of node: NodeID) {
-        guard let spoken = supportedVersions(by: node) else { return }
+        guard let spoken = supportedVersions(of: node) else { return }
         for other in knownFounders {
-            guard let others = self.supportedVersions(by: other), !others.overlaps(spoken) else {
+            guard let others = self.supportedVersions(of: other), !others.overlaps(spoken) else {
                 continue
             }
             let older = others.upperBound < spoken.lowerBound ? other : node

@@ -16,7 +16,7 @@ extension Replica {
 
     mutating func recordAck(_ ack: Ack, of node: NodeID, at now: Instant) {
         // The node's versions are unknown if it was evicted from `peers` before it became a member.
-        if supportedVersions(by: node) == nil, !isAsking(node, .hello) { greet(node, at: now) }
+        if supportedVersions(of: node) == nil, !isAsking(node, .hello) { greet(node, at: now) }
         guard let beat = maintenance.number(sentAt: ack.sentAt) else {
             if now - ack.sentAt <= settings.livenessWindow {
                 withPeer(node) { $0.heartbeatHistory.heard(at: now) }

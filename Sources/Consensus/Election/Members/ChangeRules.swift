@@ -102,7 +102,7 @@ struct ChangeRules {
         if let objection = state.objection { throw Refused(objection) }
         guard fits(state) else { throw Refused("the decree would be too long; use fewer labels") }
         try requireVersion(of: state)
-        try requireRelease(for: state)
+        try requireSupport(for: state)
         try requireQuorum(for: state, force: force)
         if !force { try requireSuccessor(for: state) }
         return state
@@ -135,7 +135,7 @@ struct ChangeRules {
         } else {
             let successors = Succession.successors(of: decided, placement.handicap)
             guard let next = try bestSuccessor(among: successors) else {
-                try requireRelease(of: successors, for: state.settings)
+                try requireSupport(of: successors, for: state.settings)
                 throw Refused(
                     "no other voter that may lead is heard and up to date; start one, undrain it, "
                         + "or set its priority above 0",
@@ -350,7 +350,7 @@ struct ChangeRules {
         // Also consider members that become eligible only through this change.
         let others = state.members.filter { $0.mayLead && $0.isUp }.map(\.id)
         guard let successor = try bestSuccessor(among: successors + others) else {
-            try requireRelease(of: successors, for: state.settings)
+            try requireSupport(of: successors, for: state.settings)
             let isLagging = state.members.contains { $0.mayLead && health(of: $0.id).isHeard }
             throw Refused(
                 "\(leader) leads, and no other voter that may lead is heard and up to date; "
@@ -384,13 +384,13 @@ struct ChangeRules {
     /// Refuses to set `jobs=off` while a possible leader runs a release without that setting, and
     /// to hand over to such a host afterwards. It could not lead, and so could not switch the job
     /// on again.
-    private func requireRelease(for state: ClusterState) throws(Refused) {
+    private func requireSupport(for state: ClusterState) throws(Refused) {
         let isNew = state.settings.runsJobs != decided.state.settings.runsJobs
         let leaders = state.members.filter { isNew ? $0.mayLead : $0.id == state.leader }
-        try requireRelease(of: leaders.map(\.id), for: state.settings)
+        try requireSupport(of: leaders.map(\.id), for: state.settings)
     }
 
-    private func requireRelease(of nodes: [NodeID], for settings: Settings) throws(Refused) {
+    private func requireSupport(of nodes: [NodeID], for settings: Settings) throws(Refused) {
         let older = nodes.filter { $0 != leader && !health(of: $0).understands(settings) }
         if !older.isEmpty { throw Refused(olderHosts: older) }
     }

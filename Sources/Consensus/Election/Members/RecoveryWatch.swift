@@ -41,7 +41,7 @@ struct RecoveryWatch: Hashable, Sendable {
 
     mutating func startedInRecoveredCluster(at now: Instant) { recoveredClusterStartedAt = now }
 
-    /// How long this process has been running in a recovered cluster, as sent in `Hello.apart`.
+    /// How long this process has been running in a recovered cluster, as sent in `Hello.timeSinceRecovery`.
     func timeInRecoveredCluster(at now: Instant) -> Span {
         recoveredClusterStartedAt.map { now - $0 } ?? .zero
     }
@@ -103,8 +103,10 @@ struct RecoveryWatch: Hashable, Sendable {
 }
 
 extension Replica {
-    /// The recovered voters that this host ignores, because its cluster still had a leader after
-    /// their recovery. The daemon must save them for `Recovered.outlived`. Otherwise, if all hosts
+    /// The voters that ran `electctl recover` although this host's cluster still had a leader.
+    /// This host ignores them.
+    ///
+    /// The daemon must save them for `Recovered.outlived`. Otherwise, if all hosts
     /// restarted together, they would meet such a voter before they have a leader, and halt.
     public var outlived: [NodeID] { recovery.outlived }
 

@@ -19,7 +19,7 @@ extension Replica {
         }
         guard !isHalted, commands.acceptsNew else { return emit(.answered(ask.id, .noLeader)) }
         commands.all.append(
-            OpenCommand(
+            PendingCommand(
                 ask,
                 members: members,
                 retriesIfPostponed: retriesIfPostponed,
@@ -211,7 +211,7 @@ extension Replica {
 
     /// Refuses a `resume` that cannot succeed here. Without a leader, a host can end a pause only
     /// by getting elected, so it must be allowed to lead.
-    private func checkResume(_ command: OpenCommand, hasLeader: Bool, at now: Instant)
+    private func checkResume(_ command: PendingCommand, hasLeader: Bool, at now: Instant)
         throws(Refused)
     {
         guard !hasLeader, command.members == nil, let decided = learner.decided,

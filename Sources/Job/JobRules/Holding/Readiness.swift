@@ -89,8 +89,8 @@ package struct Readiness {
     /// Whether only the wait after a recovery keeps this host unready.
     var isRecovering: Bool { phase != .ready && phase != .failing && failing.isEmpty }
 
-    /// Whether the programs of `Program=` may be working without a hold, as far as their reports
-    /// show; nil if the reports do not tell.
+    /// Whether the programs of `Program=` may be working without a hold: true if one of them is
+    /// ready, false if none of them reports at all, and otherwise nil.
     var mayProgramsWork: Bool? {
         let programs = settings.conditions.filter { $0.kind == .program }
         if !programs.allSatisfy(failing.contains) { return true }

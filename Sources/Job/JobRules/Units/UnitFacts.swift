@@ -20,7 +20,7 @@ package enum Side: String, CaseIterable {
 /// so it reads a subset from the unit files.
 package struct UnitFacts: Equatable {
     /// What the timer's own `Persistent=` asks for.
-    package enum MissedRuns { case skipped, caughtUp }
+    package enum MissedRuns { case skipped, catchUp }
 
     package var load = LoadState.loaded
     /// The units that stop with this one, or that it triggers.

@@ -41,9 +41,9 @@ struct AddressBook {
     private var quietUntil = Instant.zero
     private var nextID: UInt64 = 1
     /// When to call `refreshUnreachable`; nil if all addresses so far have been numeric.
-    private(set) var searchAt: Instant?
+    private(set) var refreshAt: Instant?
 
-    /// The most addresses of a name that are used. More are probably a mistake.
+    /// The maximum number of addresses that are used for one host name. More are probably a mistake.
     static let addressesMax = 4
     static let refresh = Span.seconds(60)
     /// The delay before a failed lookup is retried. It doubles with each failure, up to `refresh`.
@@ -107,7 +107,7 @@ struct AddressBook {
                     entry.isName = true
                     entry.found = stored[text] ?? []
                     entry.dueAt = now
-                    searchAt = searchAt ?? now + Self.searchInterval
+                    refreshAt = refreshAt ?? now + Self.searchInterval
                 }
                 entries.append(entry)
                 nextID += 1
@@ -138,7 +138,7 @@ struct AddressBook {
 
     /// Schedules an immediate lookup of these names, whose hosts do not answer and may have moved.
     mutating func refreshUnreachable(for texts: [String], at now: Instant) {
-        searchAt = now + Self.searchInterval
+        refreshAt = now + Self.searchInterval
         for index in entries.indices
         where entries[index].dueAt != nil && texts.contains(entries[index].text) {
             entries[index].dueAt = now

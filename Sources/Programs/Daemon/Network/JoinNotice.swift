@@ -34,7 +34,7 @@ struct JoinNotice {
         if join.isEmpty {
             return
                 "this host belongs to no cluster: run 'electctl join' with the token of a member, "
-                + "or 'electctl leave' and 'electctl create' to create one"
+                + "or 'electctl leave' and 'electctl create' to start a new cluster"
         }
         return
             "no host answers at \(join.joined(separator: " ")) (Join=): start electd there, check the "

@@ -222,7 +222,7 @@ struct Network: ~Copyable {
         lookUpNow(addressBook.queries(at: now))
     }
 
-    var searchAt: Instant? { addressBook.searchAt }
+    var searchAt: Instant? { addressBook.refreshAt }
 
     /// Looks up the names of these members, and of all contacts whose key is unknown.
     mutating func search(for silent: [NodeID], at now: Instant) {

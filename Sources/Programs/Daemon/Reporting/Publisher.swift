@@ -97,7 +97,7 @@ struct Publisher: ~Copyable {
         return (try? directory.replace(name, with: bytes, mode: 0o644, durable: false)) != nil
     }
 
-    /// Whether the published answer has expired, and so must be withdrawn before anything else.
+    /// Whether the published leader's lease has expired. It must be withdrawn before anything else.
     func hasExpired(at now: Instant) -> Bool {
         published.standing != .unsure && published.validUntil <= now
     }

@@ -42,7 +42,7 @@ enum Prerequisite: Equatable {
         guard Self.lacks([StateFile.identity, StateFile.record, Tombstone.name], in: state) else {
             return nil
         }
-        if let point = MountPoint.missing(above: state) {
+        if let point = MountPoint.nearestUnmounted(above: state) {
             self = .fileSystem(point: point, state: state)
         } else if configuration.join.isEmpty, Self.lacks([Self.lostIdentity], in: state) {
             self = .membership(state: state)

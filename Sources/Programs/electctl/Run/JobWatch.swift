@@ -176,7 +176,7 @@ struct JobWatch: ~Copyable {
         launch.signalAtParentEnd = SIGTERM
         record.process = try launch.start()
         record.group = record.process
-        try endInTime(for: electctl)
+        try superviseDescendants(for: electctl)
         try? addresses.removeLeftovers()
         hold?.letGo()
         if hasTerminal, CurrentProcess.parent == electctl { Signals.send(SIGCONT, to: electctl) }
@@ -197,7 +197,7 @@ struct JobWatch: ~Copyable {
                 if status == 0 { return nil }
                 if status < 128 { return status }
                 if record.status == nil, record.cause == nil { try endAll(.unguarded) }
-                try endInTime(for: nil)
+                try superviseDescendants(for: nil)
                 return nil
             }
             pollLease()
@@ -222,7 +222,7 @@ struct JobWatch: ~Copyable {
     ///
     /// - Parameter electctl: the process ID of electctl. If electctl has ended, the guard ends the
     ///   command. Nil if electctl itself calls this.
-    private mutating func endInTime(for electctl: Int32?) throws(SystemError) {
+    private mutating func superviseDescendants(for electctl: Int32?) throws(SystemError) {
         var lingerUntil = Instant.never
         while true {
             // Drain the signals before reaping, or the SIGCHLD of a process that ends in between

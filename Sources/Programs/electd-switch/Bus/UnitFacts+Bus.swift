@@ -94,7 +94,7 @@ extension UnitFacts {
             !intervals.isEmpty && refiringTimerSetting == nil
             && value("TimersCalendar").list.isEmpty
         if !value("TimersCalendar").list.isEmpty {
-            missedRuns = own.isTrue("Persistent") ? .caughtUp : .skipped
+            missedRuns = own.isTrue("Persistent") ? .catchUp : .skipped
             // Without the Persistent= that our generator adds, systemd ignores the timer's stamp
             // file, so the timer may fire a second time after a failover.
             if value("Persistent").number == 0 { refiringTimerSetting = "OnCalendar=" }

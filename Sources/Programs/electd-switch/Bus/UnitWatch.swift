@@ -13,8 +13,8 @@ struct UnitWatch: ~Copyable {
 
     /// Why the last `update` could not reach systemd.
     private(set) var error: BusError?
-    /// When the present connection began; see `Observation.listensSince`.
-    private(set) var listensSince: UInt64 = 0
+    /// When the present connection began; see `Observation.receivesEventsSince`.
+    private(set) var receivesEventsSince: UInt64 = 0
 
     private var tracker: UnitTracker
     private var bus: UnitBus?
@@ -89,7 +89,7 @@ struct UnitWatch: ~Copyable {
 
     private mutating func connect() throws(BusError) {
         let connected = try UnitBus(limit: callTimeout, needsEvents: true)
-        listensSince = monotonicMicroseconds()
+        receivesEventsSince = monotonicMicroseconds()
         tracker.recordConnection(stops: try connected.stopJobs())
         bus = consume connected
     }

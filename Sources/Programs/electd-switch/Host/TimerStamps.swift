@@ -11,13 +11,13 @@ struct TimerStamps {
 
     /// When each persistent timer last fired, in wall-clock microseconds, for the other hosts.
     func lastRuns(_ set: UnitSet) -> [UnitName: UInt64] {
-        timers(of: set, .caughtUp).reduce(into: [:]) { $0[$1] = stamp(of: $1).time }
+        timers(of: set, .catchUp).reduce(into: [:]) { $0[$1] = stamp(of: $1).time }
     }
 
     /// Updates the stamp files with the times at which the timers fired on other hosts. The files
     /// are on disk, so the times survive a reboot of all hosts.
     func importRuns(_ set: UnitSet) {
-        let timers = timers(of: set, .caughtUp)
+        let timers = timers(of: set, .catchUp)
         guard !timers.isEmpty, let text = untrustedContents(of: "\(runtime)/\(TimerRuns.fileName)")
         else { return }
         let known = TimerRuns(text: text).times

@@ -9,7 +9,7 @@ import Paxos
 ///     given ─▶ waiting ── a leader is heard ─▶ sent ──────────────────┤
 ///                 ▲                             │                     └─▶ done, refused, unknown
 ///                 └─ backingOff ◀── "not now" ──┘
-struct OpenCommand: Hashable, Sendable {
+struct PendingCommand: Hashable, Sendable {
     enum Stage: Hashable, Sendable {
         case waiting
         case sent
@@ -110,8 +110,8 @@ struct OpenCommand: Hashable, Sendable {
 
 /// Tracks the commands that were given on this host until each has a result, and lets a process
 /// that is exiting wait for them. The rules are in `Replica+Asking.swift`.
-struct OpenCommands: Hashable, Sendable {
-    var all: [OpenCommand] = []
+struct PendingCommands: Hashable, Sendable {
+    var all: [PendingCommand] = []
     /// When a process that stops or restarts gives up on its commands.
     private(set) var end = Instant.never
     /// False once the process only waits for the open commands before it ends.
