@@ -156,7 +156,7 @@ extension MissingPart {
             "the job needs the \(names.count == 1 ? "program" : "programs") "
                 + "\(names.joined(separator: ", ")), which the leader \(leader) is not running"
         case .failingPrograms(let names):
-            "\(names.subject("keeps", "keep")) failing on the leader \(leader)"
+            "\(names.subject("keeps", "keep")) exiting on the leader \(leader)"
         case .service(let unit):
             "\(unit) runs nowhere, because it is missing from the job on the leader \(leader)"
         case .virtualIP:

@@ -71,6 +71,15 @@ struct WholeJobTests {
         #expect(part() == nil)
     }
 
+    @Test("one restart of each of two programs is no crash loop")
+    func twoPrograms() {
+        var crashes = ProgramCrashes()
+        for (exited, looping) in [("web", []), ("mail", []), ("web", ["web"])] {
+            crashes.update(exited: [exited], isWorking: false, at: .zero)
+            #expect(crashes.looping(at: .zero) == looping)
+        }
+    }
+
     @Test("a crash loop is forgotten after two minutes as a standby")
     func oldCrashLoop() {
         var crashes = ProgramCrashes()
