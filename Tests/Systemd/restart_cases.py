@@ -381,3 +381,24 @@ def stop_without_switch():
             is_ticking(heir, "primary")
         # The clean-up would interrupt the promotion, and leave its primary to the next case.
         prints(heir, "systemctl show -p ActiveState promote", "=active\n")
+
+
+@pytest.mark.case
+def bound_unit_outlasts_a_crash_loop():
+    """a probe that restarts with each crash of its service runs again when that service has recovered"""
+    leader = fleet.ready()
+    probe = "[Unit]\nBindsTo=job.service\nAfter=job.service\n[Service]\nExecStart=sleep 9999\n"
+    leader.write("/etc/systemd/system/probe.service", probe + "[Install]\nWantedBy=job.service\n")
+    try:
+        everywhere("systemctl enable --now probe", [leader])
+        for _ in range(8):
+            before = leader.show("probe", "InvocationID")
+            everywhere("systemctl kill -s KILL job", [leader])
+            eventually(
+                "the probe runs again",
+                lambda before=before: leader.show("probe", "InvocationID") != before and leader.is_active("probe"),
+                within=5,
+            )
+    finally:
+        everywhere("systemctl disable --now probe; rm /etc/systemd/system/probe.service", [leader])
+        everywhere("systemctl daemon-reload; systemctl restart electd-switch", [leader])

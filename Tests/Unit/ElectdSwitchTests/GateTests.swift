@@ -80,6 +80,19 @@ final class GateTests {
         #expect(texts["backup@db.service"]?.contains("/run/electd-switch/permitted") == true)
     }
 
+    @Test(
+        "a unit that starts with a member has no start limit, but the service of a timer keeps its own"
+    )
+    func startLimit() throws {
+        let texts = try generated([
+            "app.service": "Wants=probe.service\n\(wanted)",
+            "probe.service": "BindsTo=app.service",
+            "backup.timer": wanted,
+        ])
+        #expect(texts["probe.service"]?.contains("StartLimitIntervalSec=0") == true)
+        #expect(texts["backup.service"]?.contains("StartLimit") == false)
+    }
+
     @Test("a unit keeps its gate if another cluster needs it, and a shared dependency gets none")
     func twoClusters() throws {
         let texts = try generated([

@@ -40,6 +40,12 @@ package struct DropIn: Equatable {
         return DropIn(name: "10-electd-needed.conf", text: "[Unit]\nIgnoreOnIsolate=yes\n\(end)\n")
     }
 
+    /// For a unit that a member starts, such as its probe. systemd restarts that unit along with the
+    /// member, so a short crash loop would otherwise exhaust its start limit and leave it down.
+    package static var noStartLimit: DropIn {
+        DropIn(name: "10-electd-start-limit.conf", text: "[Unit]\nStartLimitIntervalSec=0\n")
+    }
+
     /// Sets `Persistent=` for a timer. A calendar timer needs it, because electd-switch uses the
     /// timer's stamp file to tell systemd about the last run on another host. Other timers must not
     /// have it: with a stamp file, systemd treats `OnBootSec=` as already elapsed, so the timer

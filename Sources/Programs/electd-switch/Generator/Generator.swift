@@ -38,6 +38,9 @@ struct Generator {
                 dropIns[unit, default: []].append(.gate(side, of: unit, in: instance))
             }
             let members = set[side].members.sorted()
+            for unit in set[side].expected.subtracting(members) {
+                dropIns[unit]?.append(.noStartLimit)
+            }
             let addresses = members.filter { $0.virtualIP != nil && !$0.isTemplate }
             let early = Self.units(before: addresses, files.facts)
             for unit in members where oldMembers?.contains(unit) ?? true {
