@@ -93,6 +93,19 @@ final class GateTests {
         #expect(texts["backup.service"]?.contains("StartLimit") == false)
     }
 
+    @Test("a unit that its own cluster starts is not reassigned with the address that it requires")
+    func wantedThroughGroup() throws {
+        let address = "electd-address@10.0.0.1-24.service"
+        let texts = try generated([
+            "electd-address@.service": wanted,
+            "electd-leader@web.target.wants/\(address)": "",
+            "worker@.service": "Requires=\(address)\n\(wanted)",
+            "group.target": "Wants=worker@1.service",
+            "\(target).wants/group.target": "",
+        ])
+        #expect(texts["worker@1.service"]?.contains("/run/electd-switch/permitted") == true)
+    }
+
     @Test("a unit keeps its gate if another cluster needs it, and a shared dependency gets none")
     func twoClusters() throws {
         let texts = try generated([

@@ -47,6 +47,16 @@ struct UnitSetTests {
         #expect(set.conflicts.isEmpty)
     }
 
+    @Test("the gate of another cluster is a conflict, even if systemd shows no dependency")
+    func gateWithoutChain() {
+        let web = Instance(name: "web")
+        var service = UnitFacts()
+        service.dropIns = ["zz-electd-leader.conf"]
+        service.conditions = [Instance.default.path(of: Side.leader.gate)]
+        let facts = [web.target(.leader): UnitFacts(needs: ["a.service"]), "a.service": service]
+        #expect(UnitSet(facts, of: web).conflicts.map(\.unit) == ["a.service"])
+    }
+
     @Test("a service must require a mount and follow it, or precede it, perhaps through another")
     func mountOrder() {
         let mount: [UnitName] = ["a.mount"]

@@ -15,18 +15,26 @@ extension UnitSet {
 
     /// A line with both dependency chains for each unit that also belongs to another cluster.
     var conflicts: [UnitReport.Line] {
-        let others = overlappingSets.flatMap { [$0.leader, $0.follower] }
+        let others = overlappingSets
         return [leader, follower].flatMap { own in
             own.units.compactMap { unit in
-                guard let other = others.first(where: { $0.units.contains(unit) }) else {
-                    return nil
+                others.compactMap { $0.chain(toGated: unit) }.first.map {
+                    .init(.twoClusters, unit, "\(own.chain(to: unit)) and \($0)")
                 }
-                return .init(
-                    .twoClusters,
-                    unit,
-                    "\(own.chain(to: unit)) and \(other.chain(to: unit))"
-                )
             }
         }
+    }
+
+    /// How the unit belongs to this cluster; nil if it does not.
+    private func chain(toGated unit: UnitName) -> String? {
+        if let group = [leader, follower].first(where: { $0.units.contains(unit) }) {
+            return group.chain(to: unit)
+        }
+        // The generator also follows `[Install]` sections of units that systemd has not loaded. Then
+        // only the gate itself shows the connection. A template is left out, because its instances
+        // may hide its gate.
+        guard !unit.isTemplate, let conditions = facts[unit]?.conditions else { return nil }
+        return Side.allCases.first { conditions.contains(instance.path(of: $0.gate)) }
+            .map { "\(self[$0].target) > ... > \(unit)" }
     }
 }

@@ -95,7 +95,9 @@ struct UnitFiles {
                 && facts[$0.template]?.neededBy.contains(where: instance.targets.contains) == true
         }
         guard !members.isEmpty else { return [] }
-        let followers = dependents(of: members.sorted()).subtracting(own)
+        let started = search(from: own) { facts[$0]?.needs.filter { !members.contains($0) } ?? [] }
+        let kept = own + started.units
+        let followers = dependents(of: members.sorted()).subtracting(kept)
             .subtracting(dependents(of: own))
         return members.union(followers.filter { $0 != $0.template })
     }
