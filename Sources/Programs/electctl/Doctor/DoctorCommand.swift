@@ -171,9 +171,11 @@ extension DoctorReport {
         snapshot.lookUpNames()
         snapshot.outdated = setup?.outdated ?? []
         snapshot.findAbsentAddresses()
-        // A daemon with directories of its own has no units, so the virtual IPs are another cluster's.
-        let hasUnits = [nil, Instance.current.runtimeDirectory].contains(setup?.runtimeDirectory)
-        if hasUnits, status.answer.role != .leader { snapshot.findVirtualIPs() }
+        if status.answer.role != .leader {
+            snapshot.findVirtualIPs(
+                runtime: setup?.runtimeDirectory ?? configuration?.runtimeDirectory
+            )
+        }
         var examination = snapshot.examined()
         let listen = setup?.listen.compactMap { try? Endpoint($0) } ?? configuration?.listen ?? []
         examination.findings += ClosedPort.all(listeningOn: listen) as [any Finding]
@@ -232,7 +234,7 @@ extension DoctorReport {
         // though this user cannot query it.
         if state.holder == nil, !state.isHidden, reason.exitCode == .unreachable {
             addresses.tryListening(on: configuration.listen)
-            addresses.findVirtualIPs()
+            addresses.findVirtualIPs(runtime: configuration.runtimeDirectory)
         }
         examinations.append(addresses.examined())
         examinations.append(

@@ -150,7 +150,9 @@ struct AddressSnapshot {
     }
 
     /// Looks for the addresses of the enabled units `electd-address@ADDRESS-PREFIX.service`.
-    mutating func findVirtualIPs() {
+    mutating func findVirtualIPs(runtime: String?) {
+        // A daemon with a runtime directory of its own has no units, so these are another cluster's.
+        guard [nil, Instance.current.runtimeDirectory].contains(runtime) else { return }
         let wants = "systemd/system/\(Instance.current.target(.leader)).wants"
         let names = ["/etc", "/run"].compactMap { HostProbe.program("ls", "\($0)/\(wants)") }
         let enabled = names.joined().split(separator: "\n").compactMap { name -> SocketAddress? in
