@@ -37,8 +37,9 @@ extension Placement {
     package var missingService: String? {
         let work = self[me].units.map { UnitName($0.name) }.filter(\.role.doesWork)
         guard !work.isEmpty, work.allSatisfy(\.isTimer) else { return nil }
-        let units = hosts.filter(\.isEligible).flatMap(\.units)
-        return units.first { UnitName($0.name).role == .service }?.name
+        let units = hosts.filter(\.isEligible).flatMap(\.units).map { UnitName($0.name) }
+        let timed = work.map(\.stem)
+        return units.first { $0.role == .service && !timed.contains($0.stem) }?.text
     }
 
     /// Breaks ties between hosts of the same priority: the one that misses fewer units goes first.
