@@ -7,9 +7,10 @@ import time
 import pytest
 import ticks
 from fleet import expect, fleet, page
+from hosts import eventually
 from job_cases import WANTED, hold_limit, job, permitted, runs_on
 from lease_page import boottime
-from ready_cases import afresh
+from ready_cases import afresh, everywhere
 from unit_cases import (
     INSTALL,
     ONESHOT,
