@@ -303,7 +303,7 @@ let tests: [Target] = [
     unitTests("PaxosTests", dependencies: ["Paxos"]),
     unitTests(
         "ElectionTests",
-        dependencies: ["ElectTypes", "Paxos", "Election", "Scenarios", "GoldenFile"],
+        dependencies: ["ElectTypes", "Paxos", "Placement", "Election", "Scenarios", "GoldenFile"],
         exclude: ["testdata"]
     ),
     unitTests(
