@@ -342,4 +342,6 @@ def no_command_is_forgotten(created):
     printed = set(re.findall(r"`((?:electctl|systemctl) [^`]*)`", OPERATIONS))
     # The text only mentions these, without arguments.
     names = {"electctl create", "electctl init", "electctl remove", "electctl set", "systemctl stop"}
-    assert printed - names - executed == set()
+    # `maintenance_with_an_instance` in Tests/Systemd runs this one.
+    elsewhere = {"systemctl stop electd electd@web"}
+    assert printed - names - elsewhere - executed == set()

@@ -459,3 +459,19 @@ def downgrade_with_an_instance():
             expect(not host.is_active("web"), "the job has lost its gate")
         finally:
             fleet.install(host)
+
+
+@pytest.mark.case
+def maintenance_with_an_instance():
+    """the steps of electd-operations(7) move both jobs away from a host, and bring the host back"""
+    with instances({"web.service": SLEEPS + INSTALL}):
+        host = fleet.agreed()
+        create()
+        everywhere("systemctl enable web")
+        move("web", host)
+        runs_on(host, "web")
+        everywhere("electctl ok-to-stop --wait --timeout 1min && systemctl stop electd electd@web", [host])
+        for unit in ("job", "web"):
+            expect(not host.is_active(unit), f"{unit} still runs")
+            soon(f"{unit} has moved", lambda unit=unit: any(other.is_active(unit) for other in fleet.others(host)))
+        everywhere("systemctl start electd electd@web && electctl wait-ready --timeout 1min", [host])
