@@ -125,8 +125,8 @@ def addresses_of_two_clusters():
         other = fleet.others(host)[0]
         move("default", other)
         there_alone(other, address="10.88.0.100")
-        other.write("/run/second.conf", "[Cluster]\nName=second\n[Paths]\nState=/srv/second\nRuntime=/run/second\n")
-        said = other.run("electctl", "doctor", "--config", "/run/second.conf").stdout
+        other.write("/srv/second.conf", "[Cluster]\nName=second\n[Paths]\nState=/srv/second\nRuntime=/run/second\n")
+        said = other.run("electctl", "doctor", "--config", "/srv/second.conf").stdout
         expect("/srv/second" in said and "10.88.0.100" not in said, said)
         everywhere("systemctl daemon-reload", [host])
         said = host.run("electctl", "doctor").stdout

@@ -10,7 +10,7 @@ from fleet import expect, fleet, page
 from hosts import eventually
 from job_cases import WANTED, hold_limit, job, permitted, runs_on
 from lease_page import boottime
-from ready_cases import afresh, everywhere
+from ready_cases import afresh
 from unit_cases import (
     INSTALL,
     ONESHOT,
@@ -391,15 +391,15 @@ def bound_unit_outlasts_a_crash_loop():
     probe = "[Unit]\nBindsTo=job.service\nAfter=job.service\n[Service]\nExecStart=sleep 9999\n"
     leader.write("/etc/systemd/system/probe.service", probe + "[Install]\nWantedBy=job.service\n")
     try:
-        everywhere("systemctl enable --now probe", [leader])
+        leader.run("sh", "-ec", "systemctl enable --now probe", check=True)
         for _ in range(8):
             before = leader.show("probe", "InvocationID")
-            everywhere("systemctl kill -s KILL job", [leader])
+            leader.run("sh", "-ec", "systemctl kill -s KILL job", check=True)
             eventually(
                 "the probe runs again",
                 lambda before=before: leader.show("probe", "InvocationID") != before and leader.is_active("probe"),
                 within=5,
             )
     finally:
-        everywhere("systemctl disable --now probe; rm /etc/systemd/system/probe.service", [leader])
-        everywhere("systemctl daemon-reload; systemctl restart electd-switch", [leader])
+        leader.run("sh", "-ec", "systemctl disable --now probe; rm /etc/systemd/system/probe.service", check=True)
+        leader.run("sh", "-ec", "systemctl daemon-reload; systemctl restart electd-switch", check=True)
