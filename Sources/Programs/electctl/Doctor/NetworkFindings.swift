@@ -151,8 +151,13 @@ struct AddressSnapshot {
 
     /// Looks for the addresses of the enabled units `electd-address@ADDRESS-PREFIX.service`.
     mutating func findVirtualIPs(runtime: String?) {
-        // A daemon with a runtime directory of its own has no units, so these are another cluster's.
-        guard [nil, Instance.current.runtimeDirectory].contains(runtime) else { return }
+        // If another daemon uses the standard directory, the units belong to that daemon's cluster.
+        let standard = Instance.current.runtimeDirectory
+        if let runtime, runtime != standard,
+            FileSystem.exists(RuntimeFile.status.path(in: standard))
+        {
+            return
+        }
         let wants = "systemd/system/\(Instance.current.target(.leader)).wants"
         let names = ["/etc", "/run"].compactMap { HostProbe.program("ls", "\($0)/\(wants)") }
         let enabled = names.joined().split(separator: "\n").compactMap { name -> SocketAddress? in
