@@ -323,6 +323,8 @@ def nginx_and_redis_fail_independently():
         return host
 
     with contextlib.ExitStack() as stack, instances():
+        # The cases of the recipes remove this site.
+        everywhere("ln -sf ../sites-available/default /etc/nginx/sites-enabled")
         everywhere("systemctl disable --now redis-server; cp -p /etc/redis/redis.conf /root")
         stack.callback(everywhere, "cp -p /root/redis.conf /etc/redis; systemctl enable --now redis-server")
         everywhere(r"printf 'bind *\nprotected-mode no\n' >>/etc/redis/redis.conf")
