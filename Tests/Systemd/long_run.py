@@ -192,10 +192,13 @@ class Judge:
 
     def __init__(self, run, answers):
         self.run, self.answers, self.reports = run, answers, Reports()
-        timing = json.loads(run.agreed().run("electctl", "timing", "--json", check=True).stdout)
-        self.failover = next(one["ns"] for one in timing["bounds"] if one["name"] == "failover") / 1e9
+        self.bound = self.failover_bound()
         self.until = eventually("the client gets answers", answers.times)[-1]
         self.outages = []
+
+    def failover_bound(self):
+        timing = json.loads(self.run.agreed().run("electctl", "timing", "--json", check=True).stdout)
+        return next(one["ns"] for one in timing["bounds"] if one["name"] == "failover") / 1e9
 
     def after_step(self):
         over = time.time()
@@ -205,14 +208,16 @@ class Judge:
         times = [moment for moment in self.answers.times() if moment >= self.until]
         self.until = times[-1]
         for begin, end in zip(times, times[1:]):
-            if end - begin > self.failover + UNSEEN:
+            if end - begin > self.bound + UNSEEN:
                 self.judge(begin, end, over)
+        # After several lost leases, electd lengthens the lease. The next fault can then go unnoticed for longer.
+        self.bound = self.failover_bound()
 
     def judge(self, begin, end, over):
         self.outages.append(end - begin)
         outage = f"the client had no answer for {end - begin:.1f} s, until {time.time() - end:.1f} s ago"
         is_whole = self.run.healthy == fleet.machines
-        latest = (begin if is_whole else max(begin, over) + MOVE_AFTER) + self.failover + STOP + SLACK
+        latest = (begin if is_whole else max(begin, over) + MOVE_AFTER) + self.bound + STOP + SLACK
         expect(end <= latest, f"{outage}: {end - latest:.1f} s too long")
         silent = self.reports.silent([m for m in self.run.healthy if m not in self.run.chosen], begin, end)
         expect(not silent, f"{outage}, but the status of {' and '.join(silent)} said that the job ran")
