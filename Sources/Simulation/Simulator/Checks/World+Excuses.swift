@@ -37,7 +37,10 @@ extension World {
         let machine = hosts[leader].machine
         // Only an unready leader tries again after a hand-over that was aborted.
         let isUnready = hosts[leader].process?.jobs.readiness.reasons.isEmpty == false
-        if machine.defect == .busyMount, !machine[JobSetup.mount].isDown,
+        // Without `MoveAfter=`, a dead service begins no hand-over, so the mount is not to blame.
+        let staysFailed =
+            machine.isLeftDown && setup.moveAfter == .zero && machine.files.gates[.leader] != nil
+        if machine.defect == .busyMount, !machine[JobSetup.mount].isDown, !staysFailed,
             isUnready || !hasService(leader)
         {
             return .busyMount
