@@ -30,8 +30,9 @@ from module import PROGRAMS
 forks = multiprocessing.get_context("fork")
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def cluster():
+    """Each case has its own daemon, because a shared one would take their many short programs for a crash loop."""
     endpoints = [f"127.0.0.1:{port}" for port in free_ports(1)]
     with Cluster(PROGRAMS, endpoints, election=f"{LONG_LEASE}\n[Ready]\nProgram=app") as cluster:
         cluster.start()
