@@ -59,6 +59,7 @@ lint: $(VENV)/ready ## check the format of the code, and pages, documents and mu
 	$(SWIFT) format lint --strict --recursive --parallel Package.swift Sources Tests Benchmarks \
 		HTTP/Package.swift HTTP/Sources HTTP/Tests
 	@Tests/Lint/scripts.sh
+	@Tests/Lint/options.sh
 	@Tests/Lint/clients.sh
 	@Tests/Lint/ansible.sh
 	@Tests/Lint/man.sh
