@@ -558,8 +558,10 @@ version=$(Packaging/version.sh)
 {
     sed '/^## Unreleased$/d' CHANGELOG.md >"$work/released.md"
     Packaging/notes.sh "$work/released.md" >/dev/null || true
-    printf '## %s\n' "$version.1" "$version" >"$work/other.md"
+    printf '## %s\nVersions: protocol 1, record 1.\n' "$version.1" "$version" >"$work/other.md"
     ! Packaging/notes.sh "$work/other.md" 2>/dev/null || echo "the notes of another version are accepted"
+    printf '## %s\n' "$version" | cat - "$work/other.md" >"$work/bare.md"
+    ! Packaging/notes.sh "$work/bare.md" 2>/dev/null || echo "notes without the line 'Versions:' are accepted"
 } >"$work/said" 2>&1
 silent "CHANGELOG.md: version"
 
