@@ -7,10 +7,13 @@ import os
 import pathlib
 import pty
 import re
+import select
 import shutil
 import signal
 import socket
+import socketserver
 import subprocess
+import threading
 
 import pytest
 from hosts import EXPIRING_LEASE, LONG_LEASE, PATIENCE, ROOT, Cluster, Failed, eventually, free_ports
@@ -334,3 +337,52 @@ def key_in_a_secret():
         host.kill()
         found |= findings(host)
         expect(not any(word.startswith("key-") for word in found), found)
+
+
+@pytest.mark.case
+def other_key_is_forgotten():
+    """doctor reports a host that uses another cluster key, but no longer once this host has that key too"""
+    with Cluster(PROGRAMS, election=f"{LONG_LEASE}\nRestartGrace=20s") as cluster:
+        leader = cluster.start()
+        early = cluster.others(leader)[0]
+        key = cluster.directory / "cluster.key"
+        key.unlink()
+        does(early, "key", "generate", str(key), ask=False)
+        early.kill()
+        early.start()
+        eventually("a remark about the key", lambda: "cluster-other-key" in findings(leader))
+        does(leader, "key", "rotate", str(key))
+        expect("cluster-other-key" not in findings(leader), "the remark has stayed")
+
+
+@contextlib.contextmanager
+def forged_socket(host, old, new):
+    """Yields a socket that passes all calls on to the daemon, and replaces a text in its replies."""
+
+    class Relay(socketserver.BaseRequestHandler):
+        def handle(self):
+            with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX) as daemon:
+                daemon.connect(str(host.socket))
+                peers = {self.request: daemon, daemon: self.request}
+                while data := (source := select.select(peers, [], [])[0][0]).recv(65536):
+                    peers[source].sendall(data.replace(old, new))
+
+    # electctl looks for the lease page beside the socket.
+    path = str(host.runtime / "forged.sock")
+    with socketserver.ThreadingUnixStreamServer(path, Relay) as server:
+        threading.Thread(target=server.serve_forever).start()
+        try:
+            yield path
+        finally:
+            server.shutdown()
+
+
+@pytest.mark.case
+@pytest.mark.parametrize(("field", "name", "expected"), [("self", "n1", "<> <test>"), ("cluster", "test", "<n1> <>")])
+def run_passes_only_valid_names(field, name, expected):
+    """a daemon that has been taken over cannot put its own text into the environment of root's command"""
+    true, forged = (f'"{field}":"{value}"'.encode() for value in (name, "../$(id)"))
+    with alone(election=LONG_LEASE) as host, forged_socket(host, true, forged) as path:
+        script = 'echo "<$ELECTD_LEADER> <$ELECTD_CLUSTER>"'
+        text = does(host, "run", "--socket", path, "--", "sh", "-c", script, ask=False)
+        expect(text == expected, text)
