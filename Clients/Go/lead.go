@@ -20,8 +20,14 @@ const (
 	lastCheck = 50 * time.Millisecond
 	// The most time that the process gets to exit before a hand-over stops waiting for it.
 	longestExit = 250 * time.Millisecond
+	// The time that the work gets to stop while this host keeps the leadership, as after a restart
+	// of electd. No other host takes over meanwhile, so the job is down.
+	longestStop = 30 * time.Second
 	// EX_TEMPFAIL, which electctl run also uses for a lost leadership.
 	overrunStatus = 75
+
+	tooSlow = "did not stop before the end of the leadership; exiting so that it cannot run on two hosts"
+	stuck   = "did not stop within 30 s; exiting so that the job does not stay down"
 )
 
 // Work is the leader's job. It must return soon after ctx is cancelled, and should send the epoch
@@ -36,7 +42,7 @@ func Socket(path string) Option {
 	return func(s *supervisor) { s.socket = path }
 }
 
-// OnOverrun replaces the exit of the process when the work is about to outlive the leadership.
+// OnOverrun replaces the exit of the process when the work does not stop in time.
 // The callback runs in its own goroutine, and [Lead] keeps waiting for the work.
 func OnOverrun(callback func(epoch uint64)) Option {
 	return func(s *supervisor) { s.onOverrun = callback }
@@ -65,9 +71,6 @@ func Lead(ctx context.Context, program string, work Work, options ...Option) err
 	}
 	if s.socket == "" {
 		s.socket = "/run/electd/electd.sock"
-	}
-	if s.onOverrun == nil {
-		s.onOverrun = s.exit
 	}
 	presence := s.reportReadiness()
 	defer presence.close()
@@ -127,8 +130,8 @@ func (s *supervisor) leadOnce(ctx context.Context) (isFinal bool, err error) {
 }
 
 // supervise runs the work, and follows the deadlines until it has returned.
-func (s *supervisor) supervise(ctx context.Context, first grant, grants <-chan grant) (bool, error) {
-	ctx, stop := context.WithCancel(ctx)
+func (s *supervisor) supervise(caller context.Context, first grant, grants <-chan grant) (bool, error) {
+	ctx, stop := context.WithCancel(caller)
 	defer stop()
 	ended := s.start(ctx, first.epoch)
 
@@ -136,7 +139,7 @@ func (s *supervisor) supervise(ctx context.Context, first grant, grants <-chan g
 	if exitMargin > longestExit {
 		exitMargin = longestExit
 	}
-	var mustStop, mustCheck, mustEnd <-chan time.Time
+	var mustStop, mustCheck, mustEnd, mustGiveUp <-chan time.Time
 	follow := func(g grant) {
 		if g.state == "let_go" {
 			g.endWithin -= exitMargin
@@ -148,10 +151,22 @@ func (s *supervisor) supervise(ctx context.Context, first grant, grants <-chan g
 			mustCheck = nil
 			mustEnd = time.After(0)
 		}
+		// A hand-over has its own limit, and a caller that cancels decides how long to wait.
+		if ctx.Err() == nil || g.state == "let_go" || caller.Err() != nil {
+			mustGiveUp = nil
+		} else if mustGiveUp == nil {
+			mustGiveUp = time.After(longestStop)
+		}
 	}
 	follow(first)
 
 	hasOverrun := false
+	overrun := func(reason string) {
+		if !hasOverrun && len(ended) == 0 {
+			hasOverrun = true
+			go s.handleOverrun(first.epoch, reason)
+		}
+	}
 	for {
 		select {
 		case result := <-ended:
@@ -169,10 +184,9 @@ func (s *supervisor) supervise(ctx context.Context, first grant, grants <-chan g
 		case <-mustCheck:
 			mustEnd = time.After(lastCheck)
 		case <-mustEnd:
-			if !hasOverrun && len(ended) == 0 {
-				hasOverrun = true
-				go s.onOverrun(first.epoch)
-			}
+			overrun(tooSlow)
+		case <-mustGiveUp:
+			overrun(stuck)
 		}
 	}
 }
@@ -200,10 +214,13 @@ func (s *supervisor) start(ctx context.Context, epoch uint64) <-chan outcome {
 	return ended
 }
 
-func (s *supervisor) exit(uint64) {
+func (s *supervisor) handleOverrun(epoch uint64, reason string) {
+	if s.onOverrun != nil {
+		s.onOverrun(epoch)
+		return
+	}
 	// A full pipe on standard error must not delay the exit.
 	time.AfterFunc(20*time.Millisecond, func() { os.Exit(overrunStatus) })
-	fmt.Fprintf(os.Stderr, "electd: the work of '%s' did not stop before the end of the leadership; "+
-		"exiting so that it cannot run on two hosts\n", s.program)
+	fmt.Fprintf(os.Stderr, "electd: the work of '%s' %s\n", s.program, reason)
 	os.Exit(overrunStatus)
 }

@@ -9,7 +9,7 @@ export type Work<T> = (epoch: number, signal: AbortSignal) => T | Promise<T>;
 export interface LeadOptions {
   /** Ends the call: it stops the work, waits for it, and resolves with `undefined`. */
   signal?: AbortSignal;
-  /** Replaces the exit when the work is about to outlive the leadership. The call keeps waiting. */
+  /** Replaces the exit when the work does not stop in time. The call keeps waiting. */
   onOverrun?: (epoch: number) => void;
   /** electd's socket. The default is `$ELECTD_SOCKET`, or else `/run/electd/electd.sock`. */
   socket?: string;

@@ -9,8 +9,14 @@ const { Link, isPermanent } = require("./link.js");
 const LAST_CHECK_MS = 50;
 // The most time that the process gets to exit before a hand-over stops waiting for it.
 const LONGEST_EXIT_MS = 250;
+// The time that the work gets to stop while this host keeps the leadership, as after a restart of
+// electd. No other host takes over meanwhile, so the job is down.
+const LONGEST_STOP_MS = 30_000;
 // EX_TEMPFAIL, which `electctl run` also uses for a lost leadership.
 const OVERRUN_STATUS = 75;
+
+const TOO_SLOW = "did not stop before the end of the leadership; exiting so that it cannot run on two hosts";
+const STUCK = "did not stop within 30 s; exiting so that the job does not stay down";
 
 /**
  * A reply to KeepHold. Its durations count from `sent`, so they are right however late it is read.
@@ -22,12 +28,16 @@ const OVERRUN_STATUS = 75;
  * @property {number} sent
  */
 
+/** @typedef {(epoch: number, reason: string) => void} OverrunHandler */
+
 /** @type {typeof import("./index").lead} */
 const lead = async (program, work, options = {}) => {
   if (!program || typeof program !== "string" || typeof work !== "function") {
     throw new TypeError("lead needs the program's name, as in Program= of electd.conf, and a function");
   }
-  const { signal = new AbortController().signal, onOverrun = () => exit(program) } = options;
+  const { signal = new AbortController().signal, onOverrun } = options;
+  /** @type {OverrunHandler} */
+  const handleOverrun = (epoch, reason) => (onOverrun ? onOverrun(epoch) : exit(program, reason));
   const path = options.socket || process.env.ELECTD_SOCKET || "/run/electd/electd.sock";
   const presence = reportReadiness(path, program);
   try {
@@ -37,7 +47,7 @@ const lead = async (program, work, options = {}) => {
       try {
         const grant = await waitToLead(hold, signal);
         if (!grant || signal.aborted) continue;
-        const outcome = await supervise(work, hold, grant, signal, onOverrun);
+        const outcome = await supervise(work, hold, grant, signal, handleOverrun);
         if (outcome) return outcome.value;
       } finally {
         hold.close();
@@ -104,18 +114,20 @@ async function waitToLead(hold, signal) {
  * @param {Link} hold
  * @param {Grant} first
  * @param {AbortSignal} signal
- * @param {(epoch: number) => void} onOverrun
+ * @param {OverrunHandler} onOverrun
  * @returns {Promise<{value: T} | undefined>}
  */
 async function supervise(work, hold, first, signal, onOverrun) {
   const controller = new AbortController();
   const stop = () => controller.abort();
-  const deadlines = new Deadlines(first, stop, () => onOverrun(first.epoch));
+  const deadlines = new Deadlines(first, stop, (reason) => onOverrun(first.epoch, reason));
   // After an error, the last deadline stands until electd confirms the same epoch.
   hold.on("down", stop);
   hold.on("reply", (reply, sent) => {
     if (reply.epoch === first.epoch) deadlines.follow({ ...reply, sent });
     if (reply.state !== "held" || reply.epoch !== first.epoch) stop();
+    // A hand-over has its own limit, and a caller that aborts decides how long to wait.
+    deadlines.limitStop(controller.signal.aborted && reply.state !== "let_go" && !signal.aborted);
   });
   signal.addEventListener("abort", stop);
   try {
@@ -127,6 +139,7 @@ async function supervise(work, hold, first, signal, onOverrun) {
   } finally {
     signal.removeEventListener("abort", stop);
     deadlines.clear();
+    deadlines.limitStop(false);
     stop(); // for anything that the work has left running with its signal
   }
 }
@@ -136,7 +149,7 @@ class Deadlines {
   /**
    * @param {Grant} first
    * @param {() => void} onStop
-   * @param {() => void} onOverrun
+   * @param {(reason: string) => void} onOverrun
    */
   constructor(first, onStop, onOverrun) {
     this.onStop = onStop;
@@ -145,6 +158,8 @@ class Deadlines {
     this.exitMargin = Math.min((first.end_within_ms - first.work_for_ms) / 2, LONGEST_EXIT_MS);
     /** @type {NodeJS.Timeout[]} */
     this.timers = [];
+    /** @type {NodeJS.Timeout | undefined} */
+    this.stopLimit = undefined;
     this.follow(first);
   }
 
@@ -153,14 +168,30 @@ class Deadlines {
     this.clear();
     const age = performance.now() - grant.sent;
     const endWithin = grant.end_within_ms - (grant.state === "let_go" ? this.exitMargin : 0);
-    const overrun = () => {
-      if (this.hasOverrun) return;
-      this.hasOverrun = true;
-      this.onOverrun();
-    };
+    const overrun = () => this.overrun(TOO_SLOW);
     this.after(grant.work_for_ms - age, this.onStop);
     if (endWithin <= 0) this.after(0, overrun);
     else this.after(endWithin - age - LAST_CHECK_MS, () => this.after(LAST_CHECK_MS, overrun));
+  }
+
+  /**
+   * Starts the timer for work that is stuck, which renewals do not postpone, or cancels it.
+   * @param {boolean} isLimited
+   */
+  limitStop(isLimited) {
+    if (isLimited) {
+      this.stopLimit ??= setTimeout(() => this.overrun(STUCK), LONGEST_STOP_MS);
+    } else {
+      clearTimeout(this.stopLimit);
+      this.stopLimit = undefined;
+    }
+  }
+
+  /** @param {string} reason */
+  overrun(reason) {
+    if (this.hasOverrun) return;
+    this.hasOverrun = true;
+    this.onOverrun(reason);
   }
 
   clear() {
@@ -181,12 +212,12 @@ class Deadlines {
   }
 }
 
-/** @param {string} program */
-function exit(program) {
-  console.error(
-    `electd: the work of '${program}' did not stop before the end of the leadership; ` +
-      "exiting so that it cannot run on two hosts",
-  );
+/**
+ * @param {string} program
+ * @param {string} reason
+ */
+function exit(program, reason) {
+  console.error(`electd: the work of '${program}' ${reason}`);
   process.exit(OVERRUN_STATUS);
 }
 

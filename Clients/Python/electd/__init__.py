@@ -117,8 +117,8 @@ def lead(
 ) -> Optional[T]:
     """Runs `work(epoch, stop)` in a thread each time that this host becomes the leader.
 
-    The work must return soon after the event `stop` is set. If it is about to outlive the leadership, the process
-    exits with status 75, or `on_overrun(epoch)` is called in another thread instead.
+    The work must return soon after the event `stop` is set. If it does not return in time, the process exits with
+    status 75, or `on_overrun(epoch)` is called in another thread instead.
 
     If the work raises an exception, or returns without being asked to, this call does the same. Another host then
     takes over, provided that electd.conf lists `program` as `Program=` in `[Ready]`. Among the callers with the

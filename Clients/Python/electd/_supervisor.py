@@ -36,8 +36,12 @@ _LONGEST_BACKOFF = 60
 _FAILURE_MEMORY = 600
 _STANDBY_POLL = 0.2
 _SLOW_REPLY = 3
+# The time that the work gets to stop while this host keeps the leadership, as after a late renewal. No other host
+# takes over meanwhile, so the job is down.
+_LONGEST_STOP = 30
 
 _TOO_SLOW = "did not stop before the end of the leadership; exiting so that it cannot run on two hosts"
+_STUCK = f"did not stop within {_LONGEST_STOP} s; exiting so that the job does not stay down"
 _ORPHANED = (
     "was cancelled along with all other tasks, but the event loop is still open; exiting so that another host can "
     "take over. Leave the block of 'leading' before you cancel all tasks"
@@ -231,17 +235,21 @@ class Supervisor(Generic[T]):
         """Logs nothing, because a handler of the log can block."""
         was_asked = False
         has_overrun = False
+        give_up_at = 0
         while not work.has_ended():
             if self._is_forked:
                 work.ask_to_stop()
                 return True
             moment = self._update(work, tenure)
+            # A hand-over has its own limit, and a caller that leaves decides how long to wait.
+            if not was_asked or tenure.is_handing_over or self._must_leave:
+                give_up_at = moment + _LONGEST_STOP * 10**9
             if not was_asked and (self._must_leave or moment >= tenure.stop_at):
                 was_asked = True
                 work.ask_to_stop()
-            if not has_overrun and moment >= tenure.exit_at and not work.has_ended():
+            if not has_overrun and moment >= min(tenure.exit_at, give_up_at) and not work.has_ended():
                 has_overrun = True
-                self._overrun(tenure.epoch, _TOO_SLOW)
+                self._overrun(tenure.epoch, _TOO_SLOW if moment >= tenure.exit_at else _STUCK)
             if not has_overrun and work.is_orphaned() and not work.has_ended():
                 # Letting go would be unsafe, because a step may still be running in a thread.
                 has_overrun = True

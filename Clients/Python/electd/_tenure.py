@@ -41,6 +41,10 @@ class Tenure:
             return 0
         return min(self._lease.valid_until, self._let_go_by or self._lease.valid_until) - self._lease.exit_margin
 
+    @property
+    def is_handing_over(self) -> bool:
+        return self._let_go_by is not None
+
     def update(self) -> int:
         """Reads electd's replies and the lease page without waiting, and returns the time just before.
 

@@ -16,10 +16,13 @@ import electd
 import installing
 import pytest
 import swift_program
-from hosts import PATIENCE, Cluster, eventually, free_ports
+from commands import started
+from hosts import LONG_LEASE, PATIENCE, Cluster, eventually, free_ports
 from trial import PROGRAMS
 
 LEASE = 3
+# The time that the libraries give work to stop while its host keeps the leadership.
+LONGEST_STOP = 30
 
 
 @pytest.fixture(scope="module")
@@ -114,6 +117,38 @@ def only_an_ending_lease_ends_the_process(host, commands):
         assert [process.wait(PATIENCE) for process in probes.processes] == [75] * len(commands)
         assert electd.now() < host.page().valid_until + LEASE * 10**8, "the next leader could have started"
         assert probes.counts("exiting") == {1}
+
+
+@contextlib.contextmanager
+def slow_hand_over(commands):
+    """Yields probes on a cluster of their own, whose work is keeping a hand-over waiting."""
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
+        leader = cluster.start()
+        with Probes(leader, commands, ELECTD_SOCKET=str(leader.socket)) as probes:
+            probes.wait_for("working")
+            with started(leader, "transfer", "--timeout", "2min"):
+                probes.wait_for("stopping")
+                yield probes
+
+
+@pytest.mark.case
+def work_that_never_stops_ends_the_process(host, commands):
+    """after a late renewal, the host would otherwise keep leading without a job; a hand-over has HoldLimit= instead"""
+    host.start()
+    with slow_hand_over(commands) as awaited, Probes(host, commands) as probes:
+        probes.wait_for("working")
+        began = time.monotonic()
+        host.send(signal.SIGSTOP)
+        probes.wait_for("stopping")
+        host.send(signal.SIGCONT)
+        eventually("the first exit", lambda: probes.counts("exiting") != {0}, within=LONGEST_STOP + PATIENCE)
+        assert time.monotonic() - began > LONGEST_STOP
+        assert [process.wait(PATIENCE) for process in probes.processes] == [75] * len(commands)
+        assert probes.counts(f"did not stop within {LONGEST_STOP} s") == {1}
+
+        awaited.finish()
+        awaited.wait_for("stopped")
+        assert awaited.counts("exiting") == {0}
 
 
 @pytest.mark.case

@@ -41,6 +41,31 @@ struct WorkDeadlinesTests {
         #expect(deadlines.endBy == time(2050))
     }
 
+    /// Renews the lease, as the supervisor sees it while the work is stopping.
+    private mutating func overrun(at now: Int, isLimited: Bool = true) -> WorkDeadlines.Overrun? {
+        readPage(.leader, writtenAt: now)
+        deadlines.limitStop(isLimited, at: time(now))
+        return deadlines.overrun(at: time(now))
+    }
+
+    @Test("renewals postpone the exit by 30 s at most, unless the caller has cancelled the work")
+    mutating func stuckWork() {
+        #expect(overrun(at: 1000) == nil)
+        #expect(overrun(at: 30_999) == nil)
+        #expect(overrun(at: 31_000) == .stuck)
+        #expect(overrun(at: 31_000, isLimited: false) == nil)
+    }
+
+    @Test("the 30 s do not count during a hand-over, but from its abort")
+    mutating func stuckAfterHandOver() {
+        #expect(overrun(at: 0) == nil)
+        receive(.letGo, letGoBy: 120_000)
+        #expect(overrun(at: 60_000) == nil)
+        receive(.held)
+        #expect(overrun(at: 61_000) == nil)
+        #expect(overrun(at: 91_000) == .stuck)
+    }
+
     @Test("a hand-over limits the time to stop, unless it is aborted")
     mutating func handOver() {
         receive(.letGo, letGoBy: 1500)

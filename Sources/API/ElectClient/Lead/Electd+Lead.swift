@@ -16,7 +16,8 @@ extension Electd {
     /// thread that it starts. If several callers on the leader use this function, each runs its work.
     ///
     /// - Important: If the work is still running just before the leadership ends, the process exits
-    ///   with status 75, because the work could otherwise run on two hosts.
+    ///   with status 75, because the work could otherwise run on two hosts. If this host keeps the
+    ///   leadership after all, the cancelled work has 30 s.
     ///
     /// - Parameters:
     ///   - program: a name that `Program=` in electd.conf lists. The host is ready during this call,

@@ -16,12 +16,15 @@ struct LeadOptions: Sendable {
         callInBackground { log(message) }
     }
 
-    func handleOverrun(epoch: UInt64) {
+    func handleOverrun(_ overrun: WorkDeadlines.Overrun, epoch: UInt64) {
         if let onOverrun { return callInBackground { onOverrun(epoch) } }
-        writeToStandardError(
-            "the work of '\(program)' did not stop before the end of the leadership; exiting so that "
-                + "it cannot run on two hosts"
-        )
+        let reason =
+            switch overrun {
+            case .tooSlow:
+                "before the end of the leadership; exiting so that it cannot run on two hosts"
+            case .stuck: "within 30 s; exiting so that the job does not stay down"
+            }
+        writeToStandardError("the work of '\(program)' did not stop \(reason)")
         // exit(3) would run handlers that can block, while the work continues.
         CurrentProcess.exitImmediately(ExitCode.lost.rawValue)
     }

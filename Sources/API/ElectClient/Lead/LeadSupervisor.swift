@@ -75,6 +75,7 @@ struct LeadSupervisor<Success: Sendable>: ~Copyable {
     private mutating func runWork(_ initial: WorkDeadlines) throws -> WorkRun<Success>.Outcome {
         var deadlines = initial
         var failure: ClientError?
+        var wasAsked = false
         var hasOverrun = false
         let run = WorkRun<Success>(epoch: deadlines.epoch, wakeup: wakeup)
         runs.yield(run)
@@ -93,15 +94,18 @@ struct LeadSupervisor<Success: Sendable>: ~Copyable {
             if let fields = page?.read() { deadlines.update(from: fields) }
 
             if hasDaemonCrashed || deadlines.stopAt <= now || wakeup.isCancelled || failure != nil {
+                wasAsked = true
                 run.stop()
             }
+            // A caller that cancels decides how long to wait.
+            deadlines.limitStop(wasAsked && !wakeup.isCancelled, at: now)
             if let outcome = run.outcome {
                 if case .stopped = outcome, let failure { throw failure }
                 return outcome
             }
-            if deadlines.endBy <= now, !hasOverrun {
+            if let overrun = deadlines.overrun(at: now), !hasOverrun {
                 hasOverrun = true
-                options.handleOverrun(epoch: deadlines.epoch)
+                options.handleOverrun(overrun, epoch: deadlines.epoch)
             }
             let upcoming = [deadlines.stopAt, deadlines.endBy].filter { $0 > now }
             wait(until: upcoming.reduce(now + Self.pollInterval, min))

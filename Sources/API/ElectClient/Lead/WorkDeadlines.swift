@@ -8,12 +8,25 @@ import Linux
 /// Each renewal moves both deadlines, even while the work is stopping, so one late renewal does not
 /// end the process. This type reads no clock, which lets tests replay any sequence of events.
 struct WorkDeadlines {
+    /// Why the work has run out of time.
+    enum Overrun {
+        /// The leadership is about to end.
+        case tooSlow
+        /// This host still leads, but the work has been stopping for `longestStop`.
+        case stuck
+    }
+
+    /// The time that the work gets to stop while this host keeps the leadership, as after a late
+    /// renewal. No other host takes over meanwhile, so the job is down.
+    private static let longestStop = Span.seconds(30)
+
     let epoch: UInt64
     private var writtenAt = Instant.zero
     private var validUntil = Instant.zero
     /// When a hand-over gives up waiting.
     private var letGoBy: Instant?
     private var isRevoked = false
+    private var giveUpAt = Instant.never
 
     init(epoch: UInt64) { self.epoch = epoch }
 
@@ -25,6 +38,16 @@ struct WorkDeadlines {
     }
 
     private var jobEnd: JobEnd { JobEnd(writtenAt: writtenAt, validUntil: validUntil) }
+
+    func overrun(at now: Instant) -> Overrun? {
+        if endBy <= now { return .tooSlow }
+        return giveUpAt <= now ? .stuck : nil
+    }
+
+    /// Starts or cancels the limit for work that is stuck. A hand-over has its own limit instead.
+    mutating func limitStop(_ isLimited: Bool, at now: Instant) {
+        giveUpAt = isLimited && letGoBy == nil ? min(giveUpAt, now + Self.longestStop) : .never
+    }
 
     mutating func update(from page: LeaseFields) {
         if page.answer == .leader, page.epoch == epoch {
