@@ -32,9 +32,15 @@ extension World {
         guard isElectable else { return .noLeader }
         guard !ableHosts.isEmpty else { return .noAbleHost }
         guard let leader, setup.usesUnits else { return nil }
+        let machine = hosts[leader].machine
+        let isPromoted = setup.set.fence.isEmpty && !machine.files.promoted.isEmpty
+        let hasMount = machine.files.listed?.contains(JobSetup.mount) == true
+        // A leader whose systemd hangs must give way, even if an operator has chosen it.
+        if hasJob(leader), machine.defect == .silentSystemd {
+            return hasMount || isPromoted ? .noDemotion : nil
+        }
         if !hasService(leader), installation.isNamed { return .notInstalled }
         guard hasJob(leader) else { return nil }
-        let machine = hosts[leader].machine
         // Only an unready leader tries again after a hand-over that was aborted.
         let isUnready = hosts[leader].process?.jobs.readiness.reasons.isEmpty == false
         // Without `MoveAfter=`, a dead service begins no hand-over, so the mount is not to blame.
@@ -45,9 +51,6 @@ extension World {
         {
             return .busyMount
         }
-        let isPromoted = setup.set.fence.isEmpty && !machine.files.promoted.isEmpty
-        let hasMount = machine.files.listed?.contains(JobSetup.mount) == true
-        if machine.defect == .silentSystemd { return hasMount || isPromoted ? .noDemotion : nil }
         let lacksSwitch = machine.defect != nil && machine[.electdSwitch].isDead
         if lacksSwitch, isPromoted, machine[JobSetup.promotion].active == .failed {
             return .noDemotion
