@@ -151,8 +151,8 @@ func (s *supervisor) supervise(caller context.Context, first grant, grants <-cha
 			mustCheck = nil
 			mustEnd = time.After(0)
 		}
-		// A hand-over has its own limit, and a caller that cancels decides how long to wait.
-		if ctx.Err() == nil || g.state == "let_go" || caller.Err() != nil {
+		// A hand-over has its own limit.
+		if ctx.Err() == nil || g.state == "let_go" {
 			mustGiveUp = nil
 		} else if mustGiveUp == nil {
 			mustGiveUp = time.After(longestStop)
@@ -186,7 +186,10 @@ func (s *supervisor) supervise(caller context.Context, first grant, grants <-cha
 		case <-mustEnd:
 			overrun(tooSlow)
 		case <-mustGiveUp:
-			overrun(stuck)
+			// A caller that cancels decides how long to wait.
+			if caller.Err() == nil {
+				overrun(stuck)
+			}
 		}
 	}
 }

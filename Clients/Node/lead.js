@@ -121,13 +121,22 @@ async function supervise(work, hold, first, signal, onOverrun) {
   const controller = new AbortController();
   const stop = () => controller.abort();
   const deadlines = new Deadlines(first, stop, (reason) => onOverrun(first.epoch, reason));
+  // A caller that aborts decides how long to wait.
+  const giveUp = () => signal.aborted || deadlines.overrun(STUCK);
+  /** @type {NodeJS.Timeout | undefined} */
+  let giveUpTimer;
   // After an error, the last deadline stands until electd confirms the same epoch.
   hold.on("down", stop);
   hold.on("reply", (reply, sent) => {
     if (reply.epoch === first.epoch) deadlines.follow({ ...reply, sent });
     if (reply.state !== "held" || reply.epoch !== first.epoch) stop();
-    // A hand-over has its own limit, and a caller that aborts decides how long to wait.
-    deadlines.limitStop(controller.signal.aborted && reply.state !== "let_go" && !signal.aborted);
+    // A hand-over has its own limit.
+    if (controller.signal.aborted && reply.state !== "let_go") {
+      giveUpTimer ??= setTimeout(giveUp, LONGEST_STOP_MS);
+    } else {
+      clearTimeout(giveUpTimer);
+      giveUpTimer = undefined;
+    }
   });
   signal.addEventListener("abort", stop);
   try {
@@ -139,7 +148,7 @@ async function supervise(work, hold, first, signal, onOverrun) {
   } finally {
     signal.removeEventListener("abort", stop);
     deadlines.clear();
-    deadlines.limitStop(false);
+    clearTimeout(giveUpTimer);
     stop(); // for anything that the work has left running with its signal
   }
 }
@@ -158,8 +167,6 @@ class Deadlines {
     this.exitMargin = Math.min((first.end_within_ms - first.work_for_ms) / 2, LONGEST_EXIT_MS);
     /** @type {NodeJS.Timeout[]} */
     this.timers = [];
-    /** @type {NodeJS.Timeout | undefined} */
-    this.stopLimit = undefined;
     this.follow(first);
   }
 
@@ -172,19 +179,6 @@ class Deadlines {
     this.after(grant.work_for_ms - age, this.onStop);
     if (endWithin <= 0) this.after(0, overrun);
     else this.after(endWithin - age - LAST_CHECK_MS, () => this.after(LAST_CHECK_MS, overrun));
-  }
-
-  /**
-   * Starts the timer for work that is stuck, which renewals do not postpone, or cancels it.
-   * @param {boolean} isLimited
-   */
-  limitStop(isLimited) {
-    if (isLimited) {
-      this.stopLimit ??= setTimeout(() => this.overrun(STUCK), LONGEST_STOP_MS);
-    } else {
-      clearTimeout(this.stopLimit);
-      this.stopLimit = undefined;
-    }
   }
 
   /** @param {string} reason */

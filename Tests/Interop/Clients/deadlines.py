@@ -2,7 +2,7 @@
 """What the table cannot see in the job's log: the messages of `lead`, its callback, and exits that must not happen.
 
 The probes of all languages run side by side on one host. Each prints what its work does. With `$PROBE_WAITS` the work
-stops only after a line on standard input, and `$PROBE_CALLBACK` replaces the exit.
+stops only after a line on standard input, and `$PROBE_CALLBACK` replaces the exit. SIGTERM cancels the call.
 """
 
 import contextlib
@@ -120,35 +120,43 @@ def only_an_ending_lease_ends_the_process(host, commands):
 
 
 @contextlib.contextmanager
-def slow_hand_over(commands):
-    """Yields probes on a cluster of their own, whose work is keeping a hand-over waiting."""
+def working_elsewhere(commands):
+    """Yields the leader of another cluster, and probes that are working there."""
     with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
         leader = cluster.start()
         with Probes(leader, commands, ELECTD_SOCKET=str(leader.socket)) as probes:
             probes.wait_for("working")
-            with started(leader, "transfer", "--timeout", "2min"):
-                probes.wait_for("stopping")
-                yield probes
+            yield leader, probes
 
 
 @pytest.mark.case
 def work_that_never_stops_ends_the_process(host, commands):
-    """after a late renewal, the host would otherwise keep leading without a job; a hand-over has HoldLimit= instead"""
+    """after a late renewal the job would otherwise stay down, but a hand-over and a cancelled call keep waiting"""
     host.start()
-    with slow_hand_over(commands) as awaited, Probes(host, commands) as probes:
-        probes.wait_for("working")
+    with (
+        working_elsewhere(commands) as (leader, handing_over),
+        working_elsewhere(commands) as (_, cancelled),
+        Probes(host, commands) as stuck,
+        started(leader, "transfer", "--timeout", "2min"),
+    ):
+        cancelled.send(signal.SIGTERM)
+        cancelled.wait_for("stopping")
+        handing_over.wait_for("stopping")
+        stuck.wait_for("working")
+
         began = time.monotonic()
         host.send(signal.SIGSTOP)
-        probes.wait_for("stopping")
+        stuck.wait_for("stopping")
         host.send(signal.SIGCONT)
-        eventually("the first exit", lambda: probes.counts("exiting") != {0}, within=LONGEST_STOP + PATIENCE)
+        eventually("the first exit", lambda: stuck.counts("exiting") != {0}, within=LONGEST_STOP + PATIENCE)
         assert time.monotonic() - began > LONGEST_STOP
-        assert [process.wait(PATIENCE) for process in probes.processes] == [75] * len(commands)
-        assert probes.counts(f"did not stop within {LONGEST_STOP} s") == {1}
+        assert [process.wait(PATIENCE) for process in stuck.processes] == [75] * len(commands)
+        assert stuck.counts(f"did not stop within {LONGEST_STOP} s") == {1}
 
-        awaited.finish()
-        awaited.wait_for("stopped")
-        assert awaited.counts("exiting") == {0}
+        for probes in (handing_over, cancelled):
+            probes.finish()
+            probes.wait_for("stopped")
+            assert probes.counts("exiting") == {0}
 
 
 @pytest.mark.case

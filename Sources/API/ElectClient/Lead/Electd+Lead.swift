@@ -17,7 +17,7 @@ extension Electd {
     ///
     /// - Important: If the work is still running just before the leadership ends, the process exits
     ///   with status 75, because the work could otherwise run on two hosts. If this host keeps the
-    ///   leadership after all, the cancelled work has 30 s.
+    ///   leadership after all, the work has 30 s to stop, unless you have cancelled the call.
     ///
     /// - Parameters:
     ///   - program: a name that `Program=` in electd.conf lists. The host is ready during this call,

@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"os/signal"
+	"syscall"
 )
 
 func work(ctx context.Context, epoch uint64) error {
@@ -27,5 +29,9 @@ func main() {
 	if os.Getenv("PROBE_CALLBACK") != "" {
 		options = append(options, electd.OnOverrun(func(epoch uint64) { fmt.Println("overrun", epoch) }))
 	}
-	log.Fatal(electd.Lead(context.Background(), "app", work, options...))
+	ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	defer cancel()
+	if err := electd.Lead(ctx, "app", work, options...); err != nil {
+		log.Fatal(err)
+	}
 }

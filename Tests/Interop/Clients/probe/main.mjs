@@ -13,4 +13,7 @@ async function work(epoch, signal) {
   console.log("stopped");
 }
 
-lead("app", work, process.env.PROBE_CALLBACK ? { onOverrun: (epoch) => console.log("overrun", epoch) } : {});
+const shutdown = new AbortController();
+process.once("SIGTERM", () => shutdown.abort());
+const onOverrun = process.env.PROBE_CALLBACK ? (epoch) => console.log("overrun", epoch) : undefined;
+lead("app", work, { signal: shutdown.signal, onOverrun });

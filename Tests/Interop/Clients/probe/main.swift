@@ -2,12 +2,13 @@
 
 // The probe of deadlines.py in Swift.
 
+import Dispatch
 import ElectClient
 import Glibc
 
 func log(_ line: String) { write(STDERR_FILENO, line + "\n", line.utf8.count + 1) }
 
-do {
+let call = Task.detached {
     var report: (@Sendable (UInt64) -> Void)?
     if getenv("PROBE_CALLBACK") != nil { report = { log("overrun \($0)") } }
     try await Electd.lead(program: "app", onOverrun: report) { epoch in
@@ -19,7 +20,17 @@ do {
         }
         log("stopped")
     }
+}
+signal(SIGTERM, SIG_IGN)
+let termination = DispatchSource.makeSignalSource(signal: SIGTERM, queue: .main)
+termination.setEventHandler { call.cancel() }
+termination.activate()
+
+do {
+    try await call.value
 } catch ClientError.unreachable(_, let reason) {
     log("\(reason)")
     exit(1)
+} catch is CancellationError {
+    exit(0)
 }
