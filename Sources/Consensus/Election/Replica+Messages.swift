@@ -236,8 +236,9 @@ extension Replica {
             for envelope in late { outgoing.deliver(envelope, from: me) }
             guard peers[index].requests.pending.contains(where: \.isExhausted) else { continue }
             // Keep repeating the Hello while this host may not vote. It sends no other requests
-            // then, and needs another voter's Hello before it can take part.
-            peers[index].requests.dropExhausted(keepingHello: !mayRespond)
+            // then, and needs another voter's Hello before it can take part. A founder needs the
+            // Hello of every other founder, because it canvasses only those who have greeted it.
+            peers[index].requests.dropExhausted(keepingHello: !mayRespond || isFounder)
         }
     }
 
