@@ -11,7 +11,7 @@ const LAST_CHECK_MS = 50;
 const LONGEST_EXIT_MS = 250;
 // The time that the work gets to stop while this host keeps the leadership, as after a restart of
 // electd. No other host takes over meanwhile, so the job is down.
-const LONGEST_STOP_MS = 30_000;
+const LONGEST_STOP_MS = 30000;
 // EX_TEMPFAIL, which `electctl run` also uses for a lost leadership.
 const OVERRUN_STATUS = 75;
 
@@ -132,7 +132,7 @@ async function supervise(work, hold, first, signal, onOverrun) {
     if (reply.state !== "held" || reply.epoch !== first.epoch) stop();
     // A hand-over has its own limit.
     if (controller.signal.aborted && reply.state !== "let_go") {
-      giveUpTimer ??= setTimeout(giveUp, LONGEST_STOP_MS);
+      giveUpTimer = giveUpTimer ?? setTimeout(giveUp, LONGEST_STOP_MS);
     } else {
       clearTimeout(giveUpTimer);
       giveUpTimer = undefined;
