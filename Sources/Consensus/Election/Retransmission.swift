@@ -132,7 +132,8 @@ struct PendingRequest: Hashable, Sendable {
     /// How often a decree, a Hello, an inventory or a request to join is retransmitted without an
     /// answer. Giving up is harmless, because the request is made again when the peer is heard or a
     /// new session begins. For example, any message from the peer shows whether it still lacks the
-    /// decree.
+    /// decree. Only a founder, and a host that may not vote, keep their Hello, because nothing else
+    /// would make them begin a new session.
     private static let attemptsLimit = 8
 
     var isExhausted: Bool {
