@@ -366,6 +366,7 @@ def keep_journals(hosts, seed):
     directory.mkdir(exist_ok=True)
     for host in hosts:
         (directory / host.name).write_text(host.journal)
+        shutil.copy(host.directory / "job", directory / f"{host.name}-run")
     print(f"journals: {directory}")
 
 

@@ -222,6 +222,9 @@ def job_watcher_fails(_, host, chance):
         return False
     victims = [job.pid, *children(job.pid)]
     victim, number = chance.choice(victims), chance.choice([signal.SIGKILL, signal.SIGSTOP])
+    # If a job survives, this shows whether both of its watchers were killed.
+    with open(host.directory / "job", "a") as said:
+        print(f"chaos: {number.name} for {victim}; electctl and its children are {victims}", file=said)
     with contextlib.suppress(ProcessLookupError):
         os.kill(victim, number)
         a_while(chance)
