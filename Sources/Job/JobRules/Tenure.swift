@@ -43,7 +43,7 @@ package struct Tenure {
         self.grace = grace
     }
 
-    /// How late the guard process may be before electctl kills it and ends the command itself.
+    /// How late the guard process may be with a signal before electctl sends that signal itself.
     package var tolerance: Span { killMargin / 3 }
 
     private var killMargin: Span { validUntil - jobEnd.killAt }

@@ -13,9 +13,9 @@ import SystemPackage
 //      electctl ───▶ guard ───▶ command ───▶ whatever it starts
 //
 // The guard is a fork of electctl. It starts the command, and ends everything below itself in time.
-// If the guard is late, electctl kills it, inherits its children, and ends them itself. If electctl
-// is killed, the guard ends the command. So the command ends in time even if electd and one of the
-// two processes fail.
+// If the guard is late with SIGTERM, electctl sends it. If it is late with SIGKILL, electctl kills
+// it together with the command. If either of them dies, the other one ends the command. So the
+// command ends in time even if electd and one of the two processes fail.
 
 /// The state of the command, in memory that both processes share.
 struct JobRecord: ~Copyable {
@@ -33,6 +33,8 @@ struct JobRecord: ~Copyable {
         get { Int32(bitPattern: memory.load32(at: 12, .acquire)) }
         nonmutating set { memory.store32(UInt32(bitPattern: newValue), at: 12, .release) }
     }
+
+    var hasStarted: Bool { process != 0 || status != nil }
 
     var status: Int32? {
         get {
@@ -186,7 +188,7 @@ struct JobWatch: ~Copyable {
     /// status of the guard if it could not start the command.
     private mutating func supervise(_ guardPID: Int32) throws(SystemError) -> Int32? {
         while true {
-            let hasStarted = record.process != 0 || record.status != nil
+            let hasStarted = record.hasStarted
             if hasStarted { try passSignals() }
             // Wake the guard, so that it starts the command's grace period for exiting.
             if record.exitSignal != 0 { Signals.send(SIGCHLD, to: guardPID) }
@@ -195,7 +197,7 @@ struct JobWatch: ~Copyable {
                 if change.status != nil { groupSignals?.recordEnd(of: change.process) }
                 guard change.process == guardPID, let status = change.status else { continue }
                 if status == 0 { return nil }
-                if status < 128 { return status }
+                if status < 128, !record.hasStarted { return status }
                 if record.status == nil, record.cause == nil { try endAll(.unguarded) }
                 try superviseDescendants(for: nil)
                 return nil
@@ -212,8 +214,18 @@ struct JobWatch: ~Copyable {
                     let tolerance = tenure.cause == .handOver ? .seconds(1) : tenure.tolerance
                     due = min(due, tenure.endingSince + tolerance)
                 }
-                if now >= due { Signals.send(SIGKILL, to: guardPID) }
-                try wait(until: max(due, now + .milliseconds(5)), hasStarted)
+                if now < due || !hasStarted {
+                    if now >= due { Signals.send(SIGKILL, to: guardPID) }
+                    try wait(until: max(due, now + .milliseconds(5)), hasStarted)
+                } else if record.cause == nil, let cause = tenure.cause {
+                    // Spare the guard, because the command may take long to stop, and would
+                    // survive if its last watcher were killed in that time.
+                    try endAll(cause)
+                } else {
+                    // A guard that is this late may also be slow to die, so do not wait for that.
+                    Signals.send(SIGKILL, to: guardPID)
+                    try killAll()
+                }
             }
         }
     }
@@ -248,12 +260,7 @@ struct JobWatch: ~Copyable {
                 if now < killAt {
                     try wait(until: killAt)
                 } else {
-                    if try !signalAll(SIGKILL) { Children.killHidden() }
-                    // Remove the virtual IPs now, because a killed process can take long to end,
-                    // for example if its disk hangs.
-                    try? addresses.removeLeftovers()
-                    try wait(until: now + killDelay)
-                    killDelay = Backoff.repeatedKill.delay(after: killDelay)
+                    try killAll()
                 }
             }
         }
@@ -264,6 +271,16 @@ struct JobWatch: ~Copyable {
         tenure.end(cause, at: .now())
         record.cause = record.status == nil ? tenure.cause : .leftBehind
         for signal in [SIGTERM, SIGCONT] { _ = try signalAll(signal) }
+    }
+
+    /// Sends SIGKILL to all descendants, and waits until one ends or it is time to try again.
+    private mutating func killAll() throws(SystemError) {
+        if try !signalAll(SIGKILL) { Children.killHidden() }
+        // Remove the virtual IPs now, because a killed process can take long to end, for example
+        // if its disk hangs.
+        try? addresses.removeLeftovers()
+        try wait(until: .now() + killDelay)
+        killDelay = Backoff.repeatedKill.delay(after: killDelay)
     }
 
     private func signalAll(_ signal: Int32) throws(SystemError) -> Bool {
@@ -280,8 +297,8 @@ struct JobWatch: ~Copyable {
             while let change = try Children.next() {
                 guard change.process == record.process else { continue }
                 if let status = change.status {
-                    record.process = 0
                     record.status = status
+                    record.process = 0
                 } else if hasTerminal, let electctl {
                     // The command was suspended. Suspend electctl too, so that the shell gets the
                     // terminal back.

@@ -1,0 +1,84 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`electctl run` and its guard both watch the command, so a failure of one of them must leave nothing behind."""
+
+import contextlib
+import ctypes
+import os
+import pathlib
+import resource
+import signal
+
+import pytest
+from commands import PROGRAMS, started
+from hosts import LONG_LEASE, PATIENCE, Cluster, eventually
+
+# The child has left the session, and only reports SIGTERM. The command's parent is the guard.
+CHILD = "trap 'echo stopping' TERM; echo $0 $1 $$; while :; do sleep 0.1; done 2>/dev/null"
+JOB = ("sh", "-c", 'setsid sh -c "$0" $PPID $$ & wait', CHILD)
+
+
+def runs(process):
+    with contextlib.suppress(OSError):
+        return pathlib.Path(f"/proc/{process}/stat").read_text().rpartition(")")[2].split()[0] != "Z"
+    return False
+
+
+@contextlib.contextmanager
+def stubborn_job(*options, hold_limit="1min"):
+    """Yields the leader, electctl, and the process IDs of the guard, the command and its child."""
+    settings = f"{LONG_LEASE}\n[Node]\nHoldLimit={hold_limit}\n[Ready]\nProgram=run"
+    with Cluster(PROGRAMS, election=settings) as cluster:
+        leader = cluster.start()
+        with started(leader, "run", *options, "--", *JOB) as electctl:
+            guard, command, child = map(int, electctl.stdout.readline().split())
+            try:
+                yield leader, electctl, guard, command, child
+            finally:
+                if runs(child):
+                    os.kill(child, signal.SIGKILL)
+
+
+@pytest.mark.case
+def late_guard_keeps_watching():
+    """electctl sends SIGTERM in place of a late guard, which is still there if electctl is killed afterwards"""
+    with stubborn_job(hold_limit="8s") as (leader, electctl, guard, _, child):
+        os.kill(guard, signal.SIGSTOP)
+        with started(leader, "set", "jobs=off"):
+            assert electctl.stdout.readline() == b"stopping\n"
+            assert runs(guard)
+            electctl.kill()
+            eventually("the end of the child", lambda: not runs(child))
+
+
+@contextlib.contextmanager
+def frozen(process):
+    """Stops a process so that SIGCONT does not wake it, and its parent cannot collect it if it is killed."""
+    seize, interrupt = 0x4206, 0x4207
+    libc = ctypes.CDLL(None, use_errno=True)
+    for request in (seize, interrupt):
+        if libc.ptrace(request, process, None, None) != 0:
+            pytest.skip(f"needs ptrace: {os.strerror(ctypes.get_errno())}")
+    try:
+        yield
+    finally:
+        os.kill(process, signal.SIGKILL)
+        while os.WIFSTOPPED(os.waitpid(process, 0)[1]):
+            pass
+
+
+@pytest.mark.case
+def guard_is_slow_to_die():
+    """electctl kills the command itself, and does not wait until it has inherited it from the guard"""
+    with stubborn_job(hold_limit="2s") as (leader, _, guard, _, child), frozen(guard):
+        with started(leader, "set", "jobs=off"):
+            eventually("the end of the child", lambda: not runs(child))
+
+
+@pytest.mark.case
+def guard_fails_after_the_start():
+    """if the guard exits with an error, here because it cannot open /proc, electctl ends what is left"""
+    with stubborn_job("--grace", "100ms") as (_, electctl, guard, command, child):
+        resource.prlimit(guard, resource.RLIMIT_NOFILE, (3, 3))
+        os.kill(command, signal.SIGKILL)
+        assert electctl.wait(PATIENCE) == 128 + signal.SIGKILL
+        assert not runs(child)
