@@ -4,23 +4,17 @@
 import contextlib
 import ctypes
 import os
-import pathlib
 import resource
 import signal
 
 import pytest
 from commands import PROGRAMS, started
 from hosts import LONG_LEASE, PATIENCE, Cluster, eventually
+from sandbox import has_ended
 
 # The child has left the session, and only reports SIGTERM. The command's parent is the guard.
 CHILD = "trap 'echo stopping' TERM; echo $0 $1 $$; while :; do sleep 0.1; done 2>/dev/null"
 JOB = ("sh", "-c", 'setsid sh -c "$0" $PPID $$ & wait', CHILD)
-
-
-def runs(process):
-    with contextlib.suppress(OSError):
-        return pathlib.Path(f"/proc/{process}/stat").read_text().rpartition(")")[2].split()[0] != "Z"
-    return False
 
 
 @contextlib.contextmanager
@@ -34,7 +28,7 @@ def stubborn_job(*options, hold_limit="1min"):
             try:
                 yield leader, electctl, guard, command, child
             finally:
-                if runs(child):
+                if not has_ended(child):
                     os.kill(child, signal.SIGKILL)
 
 
@@ -45,9 +39,9 @@ def late_guard_keeps_watching():
         os.kill(guard, signal.SIGSTOP)
         with started(leader, "set", "jobs=off"):
             assert electctl.stdout.readline() == b"stopping\n"
-            assert runs(guard)
+            assert not has_ended(guard)
             electctl.kill()
-            eventually("the end of the child", lambda: not runs(child))
+            eventually("the end of the child", lambda: has_ended(child))
 
 
 @contextlib.contextmanager
@@ -71,7 +65,7 @@ def guard_is_slow_to_die():
     """electctl kills the command itself, and does not wait until it has inherited it from the guard"""
     with stubborn_job(hold_limit="2s") as (leader, _, guard, _, child), frozen(guard):
         with started(leader, "set", "jobs=off"):
-            eventually("the end of the child", lambda: not runs(child))
+            eventually("the end of the child", lambda: has_ended(child))
 
 
 @pytest.mark.case
@@ -81,4 +75,4 @@ def guard_fails_after_the_start():
         resource.prlimit(guard, resource.RLIMIT_NOFILE, (3, 3))
         os.kill(command, signal.SIGKILL)
         assert electctl.wait(PATIENCE) == 128 + signal.SIGKILL
-        assert not runs(child)
+        assert has_ended(child)
