@@ -168,6 +168,19 @@ import Testing
         #expect(restarts || stage.tells("n4 done"))
     }
 
+    @Test("an aborted hand-over fails every waiting transfer, so that the job can start again")
+    func abortWithRepeatedTransfers() {
+        stage.run("founded n1 n2 n3", "held n1", "ask n1 transfer n2", "advance 10ms")
+        stage.run("ask n2 transfer n3", "advance 10ms", "ask n3 set n2 priority=7", "advance 10ms")
+        stage.run("calloff n1")
+        #expect(stage["n1"].replica?.handsOver == false)
+        stage.run("advance 100ms")
+        #expect(stage["n1"].replica?.handsOver == false)
+        #expect(stage.tells("n1 refused") && stage.tells("n2 refused") && stage.tells("n3 done"))
+        stage.run("ask n2 transfer n3", "advance 10ms", "letgo n1", "advance 1s")
+        #expect(stage.leader == "n3")
+    }
+
     @Test("a transfer that is chosen cannot be refused, even if the job then fails to end")
     func abortAfterChoice() {
         stage.run("founded n1 n2 n3", "ask n1 transfer n2", "held n1", "advance 100ms")

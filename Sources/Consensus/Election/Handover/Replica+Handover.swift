@@ -25,6 +25,9 @@ extension Replica {
             case .chosenDecree: leader.abortTransition(at: now)
             }
         }
+        // An operator whose `transfer` hangs tends to repeat it. If each repetition got its own
+        // attempt, the job would stay down until the last one had failed.
+        queue.recordAbortedHandover(why)
         handover.abort()
     }
 

@@ -14,6 +14,9 @@ struct QueuedCommand: Hashable, Sendable {
     /// If set, the new list of members, which is applied instead of the command
     /// (`Request.members`).
     var members: [Member]?
+    /// Why a hand-over was aborted while this command was waiting. If the command needs a hand-over
+    /// too, it is refused for the same reason.
+    fileprivate(set) var abortedHandover: String?
 
     var id: RequestID { ask.id }
 }
@@ -118,6 +121,10 @@ struct CommandQueue: Hashable, Sendable {
     /// Sets the deadline of the transfer with which a stopping leader hands over.
     mutating func setStopDeadline(until end: Instant) {
         for index in waiting.indices where waiting[index].isStop { waiting[index].deadline = end }
+    }
+
+    mutating func recordAbortedHandover(_ why: String) {
+        for index in waiting.indices { waiting[index].abortedHandover = why }
     }
 
     mutating func forgetIncidentals() {

@@ -111,6 +111,7 @@ extension Replica {
                     continue
                 }
                 if state.leader != me, leader.isHeld {
+                    if let why = queued.abortedHandover { throw Refused(why) }
                     // The command's timeout begins only when the programs have ended.
                     queue.putBack(queued, until: now + settings.commandTimeout)
                     handover.endJob(for: .command(queued.id))
