@@ -89,6 +89,9 @@ struct JobWatch: ~Copyable {
     /// such as a filter that still writes the log.
     private static let linger = Span.seconds(1)
 
+    /// The least time that electctl leaves to the guard between two checks.
+    private static let shortestWait = Span.milliseconds(5)
+
     /// The signals that are forwarded to the command. Job control signals such as SIGTSTP are not
     /// among them, because the shell expects them to stop electctl itself.
     private static let passed =
@@ -153,7 +156,7 @@ struct JobWatch: ~Copyable {
             throw Failure(.lost, "\(why), so the command was ended")
         case .lost: throw Failure(.lost, "this host no longer leads, so the command was killed")
         case .unguarded:
-            throw Failure(.failure, "the guard process was killed, so the command was ended")
+            throw Failure(.failure, "the guard process has died, so the command was ended")
         }
     }
 
@@ -208,26 +211,36 @@ struct JobWatch: ~Copyable {
             case .run(let until):
                 try wait(until: hasStarted ? until : now + .milliseconds(1), hasStarted)
             case .end(let killAt):
-                var due = killAt + tenure.tolerance
-                if record.cause == nil {
-                    // A hand-over can wait for a guard that is late; the end of a lease cannot.
-                    let tolerance = tenure.cause == .handOver ? .seconds(1) : tenure.tolerance
-                    due = min(due, tenure.endingSince + tolerance)
-                }
-                if now < due || !hasStarted {
-                    if now >= due { Signals.send(SIGKILL, to: guardPID) }
-                    try wait(until: max(due, now + .milliseconds(5)), hasStarted)
-                } else if record.cause == nil, let cause = tenure.cause {
-                    // Spare the guard, because the command may take long to stop, and would
-                    // survive if its last watcher were killed in that time.
-                    try endAll(cause)
+                let lateAt = deadlineOfGuard(killAt: killAt)
+                if now < lateAt {
+                    try wait(until: max(lateAt, now + Self.shortestWait), hasStarted)
                 } else {
-                    // A guard that is this late may also be slow to die, so do not wait for that.
-                    Signals.send(SIGKILL, to: guardPID)
-                    try killAll()
+                    try actForLateGuard(guardPID, hasStarted: hasStarted)
                 }
             }
         }
+    }
+
+    /// The time by which the guard should have sent its next signal.
+    private func deadlineOfGuard(killAt: Instant) -> Instant {
+        let forKill = killAt + tenure.tolerance
+        guard record.cause == nil else { return forKill }
+        // A hand-over can wait for a guard that is late; the end of a lease cannot.
+        let tolerance = tenure.cause == .handOver ? .seconds(1) : tenure.tolerance
+        return min(forKill, tenure.endingSince + tolerance)
+    }
+
+    /// Sends the signal that the guard has missed.
+    private mutating func actForLateGuard(_ guardPID: Int32, hasStarted: Bool) throws(SystemError) {
+        if hasStarted, record.cause == nil, let cause = tenure.cause {
+            // Spare the guard, because the command may take long to stop, and would survive if its
+            // last watcher were killed in that time.
+            return try endAll(cause)
+        }
+        Signals.send(SIGKILL, to: guardPID)
+        guard hasStarted else { return try wait(until: .now() + Self.shortestWait, false) }
+        // A guard that is this late may also be slow to die, so do not wait for that.
+        try killAll()
     }
 
     /// Waits until no descendant is left, and ends them in time.
