@@ -6,15 +6,19 @@ import ctypes
 import os
 import resource
 import signal
+import time
 
 import pytest
 from commands import PROGRAMS, started
 from hosts import LONG_LEASE, PATIENCE, Cluster, eventually
+from readiness import Checked, call, restart, status
 from sandbox import has_ended
 
 # The child has left the session, and only reports SIGTERM. The command's parent is the guard.
 CHILD = "trap 'echo stopping' TERM; echo $0 $1 $$; while :; do sleep 0.1; done 2>/dev/null"
 JOB = ("sh", "-c", 'setsid sh -c "$0" $PPID $$ & wait', CHILD)
+# The seconds for which a restarted daemon waits for its programs.
+RECONNECT = 1
 
 
 @contextlib.contextmanager
@@ -76,3 +80,33 @@ def guard_fails_after_the_start():
         os.kill(command, signal.SIGKILL)
         assert electctl.wait(PATIENCE) == 128 + signal.SIGKILL
         assert has_ended(child)
+
+
+@contextlib.contextmanager
+def suspended(process):
+    os.kill(process, signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        os.kill(process, signal.SIGCONT)
+
+
+@pytest.mark.case
+def watchers_reconnect_too_late():
+    """a hold that a restarted electd has not granted gets no notice, so the lease page must end the command"""
+    # Neither a timer for the lease nor, with --no-wait, one for readiness wakes a watcher during the test.
+    with Checked("Program=app\nStrict=yes", election="Lease=60s\nHeartbeat=100ms") as cluster:
+        leader = cluster.start()
+        other = cluster.others(leader)[0]
+        call(leader, "SetReady", name="app", ready=True, for_ms=60_000)
+        eventually("the job may run", lambda: not status(leader).get("unready_reasons"))
+        with started(leader, "run", "--no-wait", "--", *JOB) as electctl:
+            guard, _, child = map(int, electctl.stdout.readline().split())
+            with suspended(electctl.pid), suspended(guard):
+                restart(leader)
+                call(leader, "SetReady", name="app", ready=False, for_ms=60_000)
+                time.sleep(2 * RECONNECT)
+            time.sleep(RECONNECT)
+            call(other, "SetReady", name="app", ready=True, for_ms=60_000)
+            cluster.led_by(other)
+            eventually("the end of the child", lambda: has_ended(child), within=10)

@@ -66,6 +66,8 @@ struct JobWatch: ~Copyable {
     private var tenure: Tenure
     private var page: LeasePageReader
     private var hold: Hold?
+    /// Whether electd has granted the hold on the present connection, and so will announce its end.
+    private var isHoldGranted = true
     var readiness: ReadyReporter?
     /// Whether the command is expected to end by itself, as with `--no-wait`.
     var isOneOff = false
@@ -350,6 +352,7 @@ struct JobWatch: ~Copyable {
         let now = Instant.now()
         if hold == nil, now >= claimAt {
             claimAt = now + .seconds(1)
+            isHoldGranted = false
             hold = try? Hold(socket: socket, timeout: .zero, loss: .atExpiry, isOneOff: isOneOff)
         }
         do throws(ClientError) {
@@ -357,7 +360,8 @@ struct JobWatch: ~Copyable {
                 switch notice {
                 case .letGo(let reply): tenure.letGoBy = reply.letGoBy.map { Instant($0) }
                 case .lost(let reply) where reply.epoch == tenure.epoch: tenure.lose(at: now)
-                case .held, .lost, .gap: break
+                case .held: isHoldGranted = true
+                case .lost, .gap: isHoldGranted = false
                 }
             }
         } catch {
@@ -373,9 +377,10 @@ struct JobWatch: ~Copyable {
         throws(SystemError)
     {
         let instant = min(instant, readiness?.due ?? .never)
-        // Without a connection to the daemon, poll the lease page to notice a withdrawn lease.
+        // Without a granted hold, poll the lease page to notice a withdrawn lease. A connection is
+        // not enough, because electd does not answer a call that begins while the job has to stop.
         let daemon = hold?.descriptor
-        let isBlind = daemon == nil
+        let isBlind = daemon == nil || !isHoldGranted
         try timer.arm(at: isBlind ? min(instant, .now() + .milliseconds(20)) : instant)
         let watched = [forSignals ? signals.descriptor : nil, timer.descriptor, daemon]
         waitForInput(at: watched.map { $0?.rawValue })
