@@ -51,7 +51,7 @@ struct JobWatch: ~Copyable {
     /// such as a filter that still writes the log.
     private static let linger = Span.seconds(1)
 
-    /// The least time that electctl leaves to the guard between two checks.
+    /// The minimum interval between two checks of the guard.
     private static let shortestWait = Span.milliseconds(5)
 
     /// The signals that are forwarded to the command. Job control signals such as SIGTSTP are not
