@@ -108,6 +108,7 @@ import Wire
         world.choose(decree)
         _ = world.history.published(world.hosts[0].node, slot: 1, epoch: 1)
         world.hosts[0].record = nil
+        world.hosts[0].hasFailed = true
         process.hasHeardOfFailure = true
         world.hosts[0].page.decree = decree
         world.publishedNeverExceedsDecided(0)
@@ -122,10 +123,14 @@ import Wire
         other.hosts[0].page.decree = second
         other.publishedNeverExceedsDecided(0)
         #expect(other.violation?.property == "publishedNeverExceedsDecided", "never shown before")
-        let deaf = before.detached
+        var paused = before.detached
         process.hasHeardOfFailure = false
-        deaf.publishedNeverExceedsDecided(0)
-        #expect(deaf.violation?.property == "publishedNeverExceedsDecided")
+        paused.hosts[0].page.standing = .follower
+        paused.publishedNeverExceedsDecided(0)
+        #expect(paused.violation == nil, "it cannot know of the failure yet")
+        paused.hosts[0].hasFailed = false
+        paused.publishedNeverExceedsDecided(0)
+        #expect(paused.violation?.property == "publishedNeverExceedsDecided", "no sync has failed")
     }
 
     @Test("a host without a disk may release its lease, and send nothing else")

@@ -351,13 +351,13 @@ extension World {
 
     /// R5b, learned decrees.
     ///
-    /// After a failed sync of the only whole copy, nothing is on disk. Then the process withdraws
-    /// and exits, and its page may keep the decree that it showed before.
+    /// After a failed sync of the only whole copy, nothing is on disk. The page may then keep the
+    /// decree that it showed before, but must be withdrawn once the process knows of the failure.
     func publishedNeverExceedsDecided(_ host: Int) {
         guard let decree = hosts[host].page.decree else { return }
-        if hosts[host].memory == nil, hosts[host].page.standing == .unsure,
-            hosts[host].process?.hasHeardOfFailure ?? false,
-            let shown = history.shown(hosts[host].node), shown == decree.slot
+        if hosts[host].memory == nil, hosts[host].hasFailed, let process = hosts[host].process,
+            hosts[host].page.standing == .unsure || !process.hasHeardOfFailure,
+            history.shown(hosts[host].node) == decree.slot
         {
             return
         }
