@@ -150,11 +150,26 @@ import Wire
         #expect(world.violation?.property == "durableThenSent")
     }
 
-    private func envelope(_ body: Message.Body) -> Envelope {
+    @Test("giving way is a false alarm unless the other host has sent messages in a later cluster")
+    mutating func givingWay() {
+        let root = world.decree(slot: 2, epoch: 1 << 32, leader: 2)
+        world.histories.append(GlobalHistory(root: root, parent: 0))
+        let survivor = world.hosts[2].node
+        let early = world.detached
+        early.checkGivingWay(of: 0, to: survivor)
+        #expect(early.violation?.property == "noFalseAlarm")
+        world.checkSent(2, envelope(.canvass(Canvass()), in: root.id))
+        world.checkGivingWay(of: 0, to: survivor)
+        #expect(world.violation == nil)
+        world.checkGivingWay(of: 0, to: world.hosts[1].node)
+        #expect(world.violation?.property == "noFalseAlarm")
+    }
+
+    private func envelope(_ body: Message.Body, in cluster: ClusterID? = nil) -> Envelope {
         Envelope(
             to: world.hosts[1].node,
             number: 1,
-            message: Message(cluster: nil, slot: 0, body: body)
+            message: Message(cluster: cluster, slot: 0, body: body)
         )
     }
 

@@ -16,6 +16,8 @@ struct GlobalHistory {
     private var proposed: [DecreeID: Decree] = [:]
     /// The newest write that the fenced register accepted.
     var lastWrite: ClientRequest?
+    /// The nodes that have sent messages in this cluster. Only recovered clusters record them.
+    var senders: Set<NodeID> = []
     private(set) var chosen: [Decree] = []
     /// The last slot before this cluster: 0, unless a recovery began it.
     private let before: Slot

@@ -83,13 +83,11 @@ extension World {
     }
 
     /// In every world, a host gives way only to the survivor of a later recovery, or to a host that
-    /// has joined it.
+    /// has joined it. That host may have been replaced since, so its disk proves nothing.
     func checkGivingWay(of host: Int, to survivor: NodeID) {
         if now < returnTrial?.waitsUntil ?? 0 { gaveWayEarly = true }
         let own = cluster(of: host)
-        let isLater =
-            histories.dropFirst(own + 1).contains { $0.root?.leader == survivor }
-            || hosts.contains { $0.node == survivor && cluster(of: $0.index) > own }
+        let isLater = histories.dropFirst(own + 1).contains { $0.senders.contains(survivor) }
         if !isLater { violate("noFalseAlarm", "\(hosts[host].node) gives way to \(survivor)") }
     }
 

@@ -107,6 +107,8 @@ extension World {
         let node = hosts[host].node
         failedHostsVoteNoMore(host, envelope.message)
         toldHostsVoteNoMore(host, envelope.message)
+        let own = cluster(named: envelope.message.cluster)
+        if own > 0 { histories[own].senders.insert(node) }
         guard let memory = hosts[host].memory else {
             switch envelope.message.body {
             case .hello, .inventory, .inventoryAck: if hosts[host].hasFailed { return }
@@ -117,7 +119,6 @@ extension World {
             }
             return violate("durableThenSent", "\(node) has no record, and says \(envelope.message)")
         }
-        let own = cluster(named: envelope.message.cluster)
         switch envelope.message.body {
         case .promise(let reply):
             wordIsKept(node, reply.promise.ballot, memory.record.promised, "promise")
