@@ -15,8 +15,7 @@ from trial import LEASE, expect
 
 
 def no_daemon_yet(trial):
-    for host in trial.cluster.hosts:
-        trial.start_program(host)
+    trial.start_programs()
     # A waiting program shows nothing, so there is no condition to wait for.
     time.sleep(3)
     for host in trial.cluster.hosts:
@@ -26,8 +25,7 @@ def no_daemon_yet(trial):
 def daemon_first(trial):
     """The start of released programs, whose constructors fail without electd."""
     trial.cluster.start()
-    for host in trial.cluster.hosts:
-        trial.start_program(host)
+    trial.start_programs()
 
 
 def transfer(trial):

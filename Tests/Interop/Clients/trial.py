@@ -13,6 +13,7 @@ import itertools
 import os
 import signal
 import subprocess
+import threading
 import time
 import typing
 
@@ -23,6 +24,7 @@ PROGRAMS = os.environ["ELECTD_PROGRAMS"]
 LEASE = 10
 # electd-operations(7) allows a job 2.4 s to stop with this lease.
 TIME_TO_STOP = 2.2
+STARTING = threading.Lock()
 
 
 class Line(typing.NamedTuple):
@@ -62,6 +64,21 @@ class Trial:
             self.kill_program(host)
         self._file.close()
         self.cluster.__exit__()
+
+    def start_programs(self):
+        """Starts the program on each host, and returns when all have loaded.
+
+        The rows take turns, because starting all their programs at once can take longer than `wait` allows.
+        """
+        with STARTING:
+            for host in self.cluster.hosts:
+                self.start_program(host)
+            self.wait("programs that have loaded", self._programs_sleep)
+
+    def _programs_sleep(self):
+        sessions = ",".join(str(program.pid) for program in self._programs.values())
+        listing = subprocess.run(["ps", "--format=state=", "--sid", sessions], capture_output=True, text=True)
+        return set(listing.stdout.split()) == {"S"}
 
     def start_program(self, host):
         names = {
