@@ -8,9 +8,10 @@ import Testing
 /// Removal of an observer. An observer never promises anything, so only one field of its record
 /// shows that it was a member.
 @Suite struct RemovedTests {
-    /// n2 is an observer by decree 5, and not a member by decree 6.
+    /// n2 is an observer by decree 5, not a member by decree 6, and an observer again by decree 7.
     private let with: Decree
     private let without: Decree
+    private let again: Decree
 
     init() {
         var state = ThreeVoters.decree().state
@@ -19,6 +20,9 @@ import Testing
         state = ThreeVoters.decree(6, after: with).state
         state.members.remove(at: 1)
         without = Decree(state, digest: ToyDigest.self)
+        state = ThreeVoters.decree(7, after: without).state
+        state.members = with.state.members
+        again = Decree(state, digest: ToyDigest.self)
     }
 
     /// A run of n2 that starts with this decree in its record.
@@ -57,11 +61,45 @@ import Testing
     @Test("a departing host stays if a newer decree has it as a member")
     func memberAgain() {
         var host = start(without, isRemoved: true)
-        host.hear(.decided(ThreeVoters.decree(7, after: without)), slot: 7, from: ThreeVoters.n1)
+        host.hear(.decided(again), slot: 7, from: ThreeVoters.n1)
+        host.store()
         let held = CanvassReply(durableSlot: 7, promised: .zero, freeIn: .zero, serves: false)
         for voter in without.quorum.voters { host.hear(.canvassReply(held), slot: 7, from: voter) }
         #expect(!host.events.contains(.removed) && !host.events.contains(.stopped))
         #expect(host.records.last?.decided?.slot == 7)
+    }
+
+    @Test("a removal that waits for the disk is void if a newer decree has the host as a member")
+    func memberAgainBeforeTheWrite() {
+        var host = start(with)
+        host.hear(.decided(without), slot: 6, from: ThreeVoters.n1)
+        host.hear(.decided(again), slot: 7, from: ThreeVoters.n1)
+        host.store()
+        #expect(host.records.last?.decided?.slot == 7)
+        host.store()
+        #expect(!host.events.contains(.removed))
+        host.pass(.seconds(60))
+        #expect(host.said.contains { $0.isCanvass }, "an observer without a leader keeps asking")
+    }
+
+    @Test("a host that is removed, made a voter and removed during one write waits for a majority")
+    func removedTwiceBeforeTheWrite() {
+        var host = start(with)
+        var state = again.state
+        state.members[1].role = .voter
+        let voting = Decree(state, digest: ToyDigest.self)
+        state = ThreeVoters.decree(8, after: voting).state
+        state.members.remove(at: 1)
+        let last = Decree(state, digest: ToyDigest.self)
+        for decree in [without, voting, last] {
+            host.hear(.decided(decree), slot: decree.slot, from: ThreeVoters.n1)
+        }
+        host.store()
+        host.store()
+        #expect(!host.events.contains(.removed))
+        let held = CanvassReply(durableSlot: 8, promised: .zero, freeIn: .zero, serves: false)
+        for voter in last.quorum.voters { host.hear(.canvassReply(held), slot: 8, from: voter) }
+        #expect(host.events.contains(.removed))
     }
 
     /// A founder that has promised its vote, and has no decree.
@@ -101,8 +139,8 @@ import Testing
 
     @Test("a founder that lost its disk while the cluster was founded asks for its place")
     func foundedWithOldKey() {
-        let again = NodeID(name: ThreeVoters.n2.name, key: PublicKey(words: (9, 9, 9, 9)))
-        for (node, isRemoved) in [(again, false), (NodeID(name: "n9", key: again.key), true)] {
+        let anew = NodeID(name: ThreeVoters.n2.name, key: PublicKey(words: (9, 9, 9, 9)))
+        for (node, isRemoved) in [(anew, false), (NodeID(name: "n9", key: anew.key), true)] {
             var host = LoneHost(founder(node), role: .observer)
             host.cluster = with.cluster
             host.hear(.decided(with), slot: 5, from: ThreeVoters.n1)

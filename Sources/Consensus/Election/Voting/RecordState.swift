@@ -101,6 +101,8 @@ struct RecordState: Hashable, Sendable {
         events.append(Waiting(item: event, after: id))
     }
 
+    mutating func drop(_ event: Event) { events.removeAll { $0.item == event } }
+
     func holdsMessage(where isWanted: (Envelope) -> Bool) -> Bool {
         messages.contains { isWanted($0.item) }
     }

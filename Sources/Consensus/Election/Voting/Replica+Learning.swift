@@ -41,6 +41,8 @@ extension Replica {
         if isMember(me) || !joining.wasMember {
             if phase == .departing {
                 abandonBallots()
+                // `removed` may have switched this timer off.
+                candidate.contactRetry.asked(next: now + settings.lease)
                 finishStopping(at: now)
             }
         } else if phase == .departing || (isExpected && mayHaveVoted) {
@@ -105,6 +107,9 @@ extension Replica {
         }
         voter.open(decree.slot + 1, &recordState)
         recordState.changed(.decided)
+        // A removal by an older decree may still be waiting for the disk. Cancel it, because the
+        // new decree may list this host again (R22, leaving).
+        recordState.drop(.removed)
         if founding.end() { recordState.changed(.origin) }
         leader.dropInheritedLease()
         candidate.decreeLearned(decree)
