@@ -182,16 +182,16 @@ clean-root: ## README's commands in a minimal Debian 12 and 13; needs root (an h
 
 hung-disk: root deb $(VENV)/ready ## in a virtual machine whose root disk hangs, the job must end in time; needs root; PACKAGE=
 	@Packaging/need.sh $(GUEST_NEEDS)
-	$(PYTHON) Tests/Systemd/hung_disk.py $(PACKAGE)
+	$(PYTHON) Tests/Runs/hung_disk.py $(PACKAGE)
 
 power-cut: root deb $(VENV)/ready ## a virtual machine loses power during changes, and must keep those it has confirmed; needs root; CUTS=4
 	@Packaging/need.sh $(GUEST_NEEDS)
-	$(PYTHON) Tests/Systemd/power_cut.py $(CUTS)
+	$(PYTHON) Tests/Runs/power_cut.py $(CUTS)
 
 bus-recordings: root deb $(VENV)/ready ## record again the traffic of systemd 252 and 257 that `make test` replays; needs root
 	@Packaging/need.sh iproute2 mmdebstrap strace systemd-container
 	@$(PYTHON) -m pip install --quiet jeepney==0.9.0
-	for suite in bookworm trixie; do ELECTD_LAB_SUITE=$$suite $(PYTHON) Tests/Systemd/record_bus.py || exit 1; done
+	for suite in bookworm trixie; do ELECTD_LAB_SUITE=$$suite $(PYTHON) Tests/Runs/record_bus.py || exit 1; done
 
 old-release: needs ## the packages of earlier releases into dist/old/, to test upgrades
 	Packaging/old-release.sh
@@ -204,17 +204,17 @@ test-all: lint test test-long explore placements simulate proof model-small test
 
 chaos: root $(DAEMON) $(VENV)/ready ## random faults on five daemons, and programs that check the promises; MINUTES=10 SEED=
 	@Packaging/need.sh python3 iproute2 nftables e2fsprogs util-linux
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Tests/Root/chaos.py $(or $(MINUTES),10) $(SEED)
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Tests/Runs/chaos.py $(or $(MINUTES),10) $(SEED)
 
 long-run: root deb $(VENV)/ready ## random faults on three machines with systemd, and one breaks for good: the job must run once; MINUTES=10 SEED=
 	@Packaging/need.sh iproute2 mmdebstrap systemd-container
-	$(PYTHON) Tests/Systemd/long_run.py
+	$(PYTHON) Tests/Runs/long_run.py
 
 turnover: $(DAEMON) $(VENV)/ready ## ephemeral members join, stop, crash and return, until none of the first is left; MINUTES=10 SEED=
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Tests/Root/turnover.py $(or $(MINUTES),10) $(SEED)
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Tests/Runs/turnover.py $(or $(MINUTES),10) $(SEED)
 
 steady: $(DAEMON) $(VENV)/ready ## hand-overs, requests and restarts: memory and descriptors must not grow; MINUTES=60
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Tests/Root/steady.py $(or $(MINUTES),60)
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Tests/Runs/steady.py $(or $(MINUTES),60)
 
 ##@ Measurements
 

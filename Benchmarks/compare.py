@@ -7,17 +7,20 @@ Exits with 1 if this build fails a trial.
 """
 
 import concurrent.futures
+import importlib
 import inspect
 import subprocess
 import sys
 from collections.abc import Callable
 
-import outages
-from hosts import Failed
-from machine import need
-from outages import PROGRAMS, Setting
+from harness.machine import need
+from harness.outages import Setting
+from harness.paths import PROGRAMS, ROOT
+from harness.waiting import Failed
 
-# The cases that take a setting.
+# This program runs cases in place of pytest: those of outages.py that take a setting.
+sys.path.append(str(ROOT / "Tests/Root"))
+outages = importlib.import_module("outages")
 TRIALS = [
     function
     for _, function in inspect.getmembers(outages, lambda member: hasattr(member, "pytestmark"))

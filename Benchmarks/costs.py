@@ -13,12 +13,11 @@ import statistics
 import sys
 import time
 
-from fleet import fleet, status
-from hosts import eventually
-from lab import Machine
-from network_watch import Answers
-from ready_cases import everywhere
-from setup_cases import follow_readme, fresh_hosts, serves
+from harness.systemd.fleet import everywhere, fleet, status
+from harness.systemd.lab import Machine
+from harness.systemd.network_watch import Answers
+from harness.systemd.setting_up import follow_readme, fresh_hosts, serves
+from harness.waiting import eventually
 
 KEEPALIVED = """vrrp_script check {
     script "/usr/bin/systemctl is-active systemd-journald"

@@ -12,10 +12,11 @@ import statistics
 import sys
 import time
 
-from hosts import Cluster, Host, eventually, free_ports
-from leases import lease_of
-from machine import memory_disk
-from membership import configure, found
+from harness.electctl import lease_of
+from harness.hosts import Cluster, Host, free_ports
+from harness.machine import memory_disk
+from harness.membership import configure, found
+from harness.waiting import eventually
 
 
 def leading(hosts: list[Host]) -> Host | None:

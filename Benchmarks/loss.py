@@ -14,8 +14,10 @@ import random
 import sys
 import time
 
-from leases import PROGRAMS, job_on_three_hosts, lease_of, lose, silence
-from machine import need
+from harness.electctl import lease_of
+from harness.machine import need
+from harness.outages import job_on_three_hosts, lose, silence
+from harness.paths import PROGRAMS
 
 SILENCES = 20
 SET_UP = 2.0

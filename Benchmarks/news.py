@@ -7,7 +7,6 @@ electd has the settings of `electctl create`, and Serf its defaults. Each host w
 """
 
 import contextlib
-import os
 import signal
 import statistics
 import subprocess
@@ -15,10 +14,11 @@ import sys
 import threading
 import time
 
-from hosts import Cluster, eventually, free_ports
-from membership import configure, found
+from harness.hosts import Cluster, free_ports
+from harness.membership import configure, found
+from harness.paths import PROGRAMS
+from harness.waiting import eventually
 
-PROGRAMS = os.environ["ELECTD_PROGRAMS"]
 ROUNDS = 7
 
 

@@ -17,13 +17,12 @@ import statistics
 import sys
 import time
 
-from address_cases import has
-from fleet import fleet, package, status
-from hosts import Failed, eventually
-from lab import NETWORK, Lab
-from network_watch import GET, Answers
-from ready_cases import everywhere
-from recipes import follow
+from harness.systemd.addresses import has
+from harness.systemd.fleet import everywhere, fleet, package, status
+from harness.systemd.following import follow
+from harness.systemd.lab import NETWORK, Lab
+from harness.systemd.network_watch import GET, Answers
+from harness.waiting import Failed, eventually
 
 PACKAGES = ("nginx", "curl", "pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents")
 SITE = "server {\n    listen 80;\n    return 200 up;\n}\n"

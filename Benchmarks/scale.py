@@ -18,9 +18,12 @@ import time
 from collections.abc import Callable
 
 from crowd import leading
-from hosts import Cluster, Failed, Host, eventually, free_ports
-from machine import command
-from membership import ask, configure, found
+
+from harness.electctl import does
+from harness.hosts import Cluster, Host, free_ports
+from harness.machine import command
+from harness.membership import configure, found
+from harness.waiting import Failed, eventually
 
 ELECTION = "Lease=2s\nHeartbeat=200ms"
 # Every join makes all daemons work, and they share one machine.
@@ -118,7 +121,7 @@ def measure(cluster: Cluster) -> tuple[float, float]:
     print(f"  idle      {idle / 1e3:.1f} kB/s, {idle / followers:.0f} B/s for each follower")
     print(f"  leader    {share:.1%} of a core, {private_kilobytes(leader)} kB of private memory")
 
-    label = statistics.median(cost(lambda: ask(leader, "set", "n3", f"label=v={turn}"), idle) for turn in range(3))
+    label = statistics.median(cost(lambda: does(leader, "set", "n3", f"label=v={turn}"), idle) for turn in range(3))
     print(f"  label     {label / 1e3:.1f} kB, {label / followers:.0f} B for each follower")
 
     restarted = hosts[3:][:RESTARTS_MAX]

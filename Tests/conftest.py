@@ -13,16 +13,12 @@ import pytest
 
 CLONE_NEWNS, CLONE_NEWUSER, CLONE_NEWNET = 0x20000, 0x10000000, 0x40000000
 
+pytest.register_assert_rewrite("harness")
+
 
 def pytest_configure():
     # Like Ctrl-C, SIGTERM unwinds the case and its fixtures, which remove their daemons, mounts and machines.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-
-
-def pytest_ignore_collect(collection_path):
-    """Leaves out the files without cases, because some are programs that would start when they are imported."""
-    if collection_path.suffix == ".py" and "\n@pytest.mark." not in collection_path.read_text():
-        return True
 
 
 @pytest.hookimpl(tryfirst=True)

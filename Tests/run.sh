@@ -65,7 +65,7 @@ swift_suites() { # FOLDER [OPTION...]; reads the beginnings of the names of test
 pattern() { sed 's/[.()]/[&]/g; s/^/^/' | paste -sd '|'; }
 
 python_suites() {
-    grep -l ^@pytest.mark.case Tests/Loopback/*.py | while read -r file; do
+    find Tests/Loopback -maxdepth 1 -name '*.py' ! -name conftest.py | sort | while read -r file; do
         echo "${file#Tests/} .venv/bin/python -B -m pytest $file --junitxml"
     done
 }

@@ -8,8 +8,10 @@ import time
 
 import electd
 import pytest
-from lease_page import boottime
-from servers import SERVERS, Site, ask, eventually, example, expect, free_port, running
+
+from harness.interop.servers import SERVERS, Site, ask, example, free_port, running
+from harness.lease_page import boottime
+from harness.waiting import eventually, expect
 
 
 class Backend(http.server.ThreadingHTTPServer):

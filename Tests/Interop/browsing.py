@@ -2,85 +2,16 @@
 """The page in a real browser, driven by WebDriver."""
 
 import asyncio
-import base64
-import contextlib
-import http.client
-import json
 import os
-import pathlib
 import signal
 import subprocess
 
 import electd.aio
 import pytest
-from servers import SERVERS, Site, ask, eventually, example, expect, free_port, running
 
-
-class Browser:
-    """Headless Chromium."""
-
-    def __init__(self, port):
-        self.port = port
-        arguments = ["--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage"]
-        # Without a GPU, the moving bar would keep a processor busy.
-        arguments.append("--force-prefers-reduced-motion")
-        arguments.append("--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1")
-        options = {"goog:chromeOptions": {"args": arguments, "binary": "/usr/bin/chromium"}}
-        options["acceptInsecureCerts"] = True
-        self._path = ""
-        session = self._call("session", capabilities={"alwaysMatch": options})
-        self._path = f"/{session['sessionId']}"
-
-    def _call(self, verb, method="POST", **parameters):
-        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=120)
-        path = "/session" + self._path + ("" if verb == "session" else f"/{verb}")
-        connection.request(method, path, json.dumps(parameters) if method == "POST" else None)
-        value = json.loads(connection.getresponse().read())["value"]
-        connection.close()
-        expect(not (isinstance(value, dict) and value.get("error")), f"{verb}: {value}")
-        return value
-
-    def open(self, url):
-        self._call("url", url=url)
-
-    def run(self, script):
-        """Runs a script, and returns its result."""
-        return self._call("execute/sync", script=script, args=[])
-
-    def text(self, selector):
-        return self.run(f"return document.querySelector('{selector}')?.textContent")
-
-    def command(self, name, **parameters):
-        """A command of the DevTools protocol."""
-        return self._call("goog/cdp/execute", cmd=name, params=parameters)
-
-    def show(self, width, is_dark=False):
-        """Sets the width and the colour scheme. The height is that of the whole page."""
-        size = {"width": width, "deviceScaleFactor": 1, "mobile": width < 600}
-        for height in (800, None):
-            height = height or self.run("return document.documentElement.scrollHeight")
-            self.command("Emulation.setDeviceMetricsOverride", height=height, **size)
-        scheme = {"name": "prefers-color-scheme", "value": "dark" if is_dark else "light"}
-        self.command("Emulation.setEmulatedMedia", features=[scheme])
-
-    def picture(self, path):
-        data = self.command("Page.captureScreenshot")["data"]
-        pathlib.Path(path).write_bytes(base64.b64decode(data))
-
-    def close(self):
-        self._call("session", "DELETE")
-
-
-@contextlib.contextmanager
-def browser(site):
-    port = free_port()
-    with running("chromedriver", f"--port={port}", log=site.cluster.directory / "driver.log"):
-        eventually("chromedriver", lambda: ask(port, "/status"))
-        one = Browser(port)
-        try:
-            yield one
-        finally:
-            one.close()
+from harness.interop.browser import chromium
+from harness.interop.servers import SERVERS, Site, ask, example, free_port, running
+from harness.waiting import eventually, expect
 
 
 def pictures(one, name):
@@ -96,7 +27,7 @@ def pictures(one, name):
 @pytest.mark.case
 def the_page_follows_by_itself():
     """the page shows the next leader without a reload, fits a phone, and loads nothing from other hosts"""
-    with Site() as site, browser(site) as one:
+    with Site() as site, chromium(site) as one:
         watched = site.cluster.others(site.leader)[0]
         one.open(f"http://127.0.0.1:{site.port(watched)}/")
         one.run("window.isTheSame = true")
@@ -123,7 +54,7 @@ def the_page_follows_by_itself():
 def the_page_shows_names_as_text():
     """HTML in a label is shown as text, and a name of 63 bytes fits"""
     long = "a-name-of-63-bytes." + 44 * "x"
-    with Site(names=["db1", "db2", long]) as site, browser(site) as one:
+    with Site(names=["db1", "db2", long]) as site, chromium(site) as one:
         evil = "<script>window.isHit = true</script><img src=x onerror='window.isHit = true'>"
         code, text = site.leader.electctl("set", site.leader.name, f"label=note={evil}")
         expect(code == 0, f"electctl set: {text}")
@@ -142,7 +73,7 @@ def the_page_shows_names_as_text():
 @pytest.mark.case
 def the_page_shows_each_outage():
     """healthy, one host down, no quorum and a hung electd each look different, and nothing old is shown as true"""
-    with Site(election="Lease=3s", names=["db1", "db2", "db3"]) as site, browser(site) as one:
+    with Site(election="Lease=3s", names=["db1", "db2", "db3"]) as site, chromium(site) as one:
         host, (second, third) = site.leader, site.cluster.others(site.leader)
         address = f"http://127.0.0.1:{site.port(host)}/"
 
@@ -179,7 +110,7 @@ def the_page_shows_each_outage():
 @pytest.mark.case
 def the_page_shows_readiness():
     """a statement from Python reaches the page and the metric of the alert"""
-    with Site(election="Lease=3s\n[Ready]\nProgram=app") as site, browser(site) as one:
+    with Site(election="Lease=3s\n[Ready]\nProgram=app") as site, chromium(site) as one:
         host = site.cluster.others(site.leader)[0]
         for other in site.cluster.others(host):
             expect(electd.set_ready("app", duration=600, socket=other.socket), "a listed name does not count")
@@ -197,7 +128,7 @@ def the_page_shows_readiness():
 @pytest.mark.case
 def the_page_gives_each_reason():
     """each change of the leader has its true reason, on the page of the new leader and of a follower"""
-    with Site(election="Lease=2s\n[Ready]\nProgram=app") as site, browser(site) as one:
+    with Site(election="Lease=2s\n[Ready]\nProgram=app") as site, chromium(site) as one:
         cluster = site.cluster
 
         def set_ready(host, is_ready=True):
@@ -267,7 +198,7 @@ def the_page_gives_each_reason():
 @pytest.mark.case
 def the_page_works_behind_nginx():
     """behind nginx with TLS the page gets its events, and connects again after electd-http was away"""
-    with Site(election="Lease=3s") as site, browser(site) as one:
+    with Site(election="Lease=3s") as site, chromium(site) as one:
         host, port, place = site.leader, free_port(), site.cluster.directory
         make = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=t -keyout key -out cert"
         subprocess.run(make.split(), cwd=place, check=True, capture_output=True)

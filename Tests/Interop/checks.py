@@ -12,17 +12,13 @@ import threading
 import time
 
 import pytest
-from servers import ROOT, SERVERS, Site, ask, eventually, expect
+
+from harness.interop.servers import SERVERS, Site, ask, table
+from harness.paths import ROOT
+from harness.waiting import eventually, expect
 
 PROMTOOL = SERVERS / "usr" / "bin" / "promtool"
 MONITORING = ROOT / "Packaging" / "monitoring"
-
-
-def table(name):
-    """The rows of a table in electd-http(8), each with its paths."""
-    page = (ROOT / "man" / "electd-http.8.adoc").read_text()
-    rows = re.search(rf"// begin {name}\n(.*)// end {name}", page, re.S).group(1)
-    return [(row.split("|")[1].split(), row) for row in rows.splitlines() if row.startswith("|/")]
 
 
 @pytest.mark.case

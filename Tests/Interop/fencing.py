@@ -11,9 +11,11 @@ import time
 
 import electd
 import pytest
-from hosts import Cluster, Failed
-from machine import Network
-from servers import SERVERS, eventually, expect, running
+
+from harness.hosts import Cluster
+from harness.interop.servers import SERVERS, running
+from harness.machine import Network
+from harness.waiting import Failed, eventually, expect
 
 # The fence of README.md and the write that it protects, in one statement.
 WRITE = """WITH fenced AS (UPDATE fence SET epoch = {epoch} WHERE epoch <= {epoch} RETURNING epoch)

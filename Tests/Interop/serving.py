@@ -12,21 +12,11 @@ import struct
 import threading
 import time
 
-import pytest
-from servers import CONTAINER, Site, eventually, expect
-
 import electd
+import pytest
 
-
-@contextlib.contextmanager
-def response(port, request):
-    """Sends a request line. Gives the head of the response in lower case, and a file with the rest."""
-    with socket.create_connection(("127.0.0.1", port), 30) as one, one.makefile("rb") as lines:
-        one.sendall(f"{request}\r\n\r\n".encode())
-        head = b""
-        while (line := lines.readline()).strip():
-            head += line
-        yield head.decode().lower(), lines
+from harness.interop.servers import CONTAINER, Site, response
+from harness.waiting import eventually, expect
 
 
 def next_event(lines):

@@ -18,13 +18,14 @@ import threading
 import time
 
 import pytest
-from servers import CONTAINER, Site, eventually, expect
 
-import browsing
-import machine
-import rows
-import watching
-from lease_page import boottime
+from harness import machine
+from harness.interop import rows
+from harness.interop.browser import chromium
+from harness.interop.prometheus import Prometheus, all_up
+from harness.interop.servers import CONTAINER, Site
+from harness.lease_page import boottime
+from harness.waiting import eventually, expect
 
 LEASE = 3
 RETURN = 15
@@ -193,11 +194,11 @@ def main():
     with site, contextlib.ExitStack() as stack:
         for host in site.cluster.hosts:
             stack.callback(machine.command, "umount", "-l", str(host.runtime))
-        host, port, prometheus = site.leader, site.port(site.leader), watching.Prometheus(site)
+        host, port, prometheus = site.leader, site.port(site.leader), Prometheus(site)
         stack.enter_context(prometheus.running())
-        browser = stack.enter_context(browsing.browser(site))
+        browser = stack.enter_context(chromium(site))
         browser.open(f"http://127.0.0.1:{port}/")
-        eventually("Prometheus", lambda: watching.all_up(prometheus))
+        eventually("Prometheus", lambda: all_up(prometheus))
         table = Table(site, prometheus)
         stack.callback(table.show)
         for inside, columns in ((CONTAINER, {"container": stopped}), ((), ON_THE_HOST)):

@@ -6,58 +6,14 @@ import json
 import subprocess
 import threading
 import time
-import urllib.parse
 
 import electd
-import pages
 import pytest
-from servers import ROOT, SERVERS, Site, ask, eventually, example, expect, free_port, running
 
-MONITORING = ROOT / "Packaging" / "monitoring"
-
-
-class Prometheus:
-    """Scrapes the hosts of a site each second."""
-
-    def __init__(self, site):
-        self.port = free_port()
-        self._directory = site.cluster.directory / "prometheus"
-        self._directory.mkdir()
-        rules = (MONITORING / "electd.rules.yml").read_text()
-        (self._directory / "electd.rules.yml").write_text(rules)
-        text = "global: {scrape_interval: 1s, evaluation_interval: 1s}\n" + example("scrape_configs:")
-        for number, port in enumerate(site.ports.values(), 1):
-            text = text.replace(f"10.0.0.{number}:7378", f"127.0.0.1:{port}")
-        (self._directory / "prometheus.yml").write_text(text)
-
-    def running(self):
-        return running(
-            SERVERS / "usr/bin/prometheus",
-            f"--config.file={self._directory}/prometheus.yml",
-            f"--storage.tsdb.path={self._directory}/data",
-            f"--web.listen-address=127.0.0.1:{self.port}",
-            log=self._directory / "log",
-        )
-
-    def ask(self, path, **parameters):
-        answer = ask(self.port, f"/api/v1/{path}?{urllib.parse.urlencode(parameters)}")
-        # While Prometheus starts, it answers 503 without JSON.
-        return json.loads(answer[2]) if answer and answer[0] != 503 else None
-
-    def value(self, expression):
-        """The values of an expression by instance."""
-        reply = self.ask("query", query=expression)
-        expect(reply and reply["status"] == "success", f"{expression}: {reply}")
-        return {one["metric"].get("instance"): one["value"][1] for one in reply["data"]["result"]}
-
-    def alerts(self, state="firing"):
-        """The names of the alerts in this state, and their instances."""
-        alerts = self.ask("alerts")["data"]["alerts"]
-        return {
-            (one["labels"]["alertname"], one["labels"].get("instance"))
-            for one in alerts
-            if one["state"] == state
-        }
+from harness import pages
+from harness.interop.prometheus import MONITORING, Prometheus, all_up
+from harness.interop.servers import SERVERS, Site, running
+from harness.waiting import eventually, expect
 
 
 def job_on(host):
@@ -97,11 +53,6 @@ def prometheus_fires_an_alert():
             eventually("the alert", lambda: name in prometheus.alerts(), within=90)
             print(f"   the alert fires {time.monotonic() - began:.0f} s after the stop", flush=True)
             expect(not any("NoLeader" in one[0] for one in prometheus.alerts()), "no leader?")
-
-
-def all_up(prometheus):
-    reply = prometheus.ask("query", query="up == 1")
-    return reply["data"]["result"] if reply else []
 
 
 def board_is_answered(prometheus):

@@ -23,7 +23,7 @@ staticcheck=$(command -v go-staticcheck || echo staticcheck)
 status=0
 unformatted=$(gofmt -d Clients Tests)
 [ -z "$unformatted" ] || { echo "$unformatted"; status=1; }
-for module in Clients/Go Tests/Interop/Clients; do
+for module in Clients/Go Tests/Harness/Programs; do
     (cd $module && go vet ./... && "$staticcheck" ./...) || status=1
 done
 eslint --format unix --ext .js,.mjs Clients Tests || status=1

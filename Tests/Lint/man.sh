@@ -315,7 +315,7 @@ section man/electd.8 SIGNALS | tags | tr -s ' ' '\n' | sed '/^$/d' >"$work/page"
 code Daemon | sed -n 's/.*signalNumbers = \[\(.*\)\]/\1/p' | tr -d ' ' | tr , '\n' >"$work/code"
 same "man/electd.8: signals"
 
-python3 -B Tests/Lint/socket_page.py >"$work/said" 2>&1 || echo "socket_page.py fails" >>"$work/said"
+PYTHONPATH=Tests/Harness python3 -B Tests/Lint/socket_page.py >"$work/said" 2>&1 || echo "socket_page.py fails" >>"$work/said"
 silent "man/electd-socket.7, docs/socket-api: methods and errors"
 
 columns docs/monitoring kinds 1 >"$work/page"

@@ -1,14 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Prints each difference between the two pages about the socket and the interfaces in Sources/API/Control."""
 
-import pathlib
 import re
-import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "Tests/Harness"))
-
-import pages  # noqa: E402
+from harness import pages
+from harness.paths import ROOT
 
 PAGE = pages.read("electd-socket.7", "socket-api")
 # Every Varlink service declares these errors, but electd never sends them.

@@ -5,25 +5,25 @@ The programs are those in .build/debug, or in $ELECTD_PROGRAMS.
 """
 
 import asyncio
-import os
 import sys
 import threading
 
 import pytest
 import varlink
 
-from hosts import LONG_LEASE, PATIENCE, ROOT, Cluster, Failed, eventually
-from lease_page import boottime
+from harness.hosts import LONG_LEASE, Cluster
+from harness.lease_page import boottime
+from harness.paths import PROGRAMS
+from harness.waiting import PATIENCE, Failed, eventually, expect
 
 HAS_ASYNCVARLINK = sys.version_info >= (3, 11)
 if HAS_ASYNCVARLINK:
     import asyncvarlink
     from asyncvarlink.serviceinterface import InterfaceNotFound, VarlinkServiceInterface
-    from typed_client import Electd, connected
+
+    from harness.typed_client import Electd, connected
 
 needs_asyncvarlink = pytest.mark.skipif(not HAS_ASYNCVARLINK, reason="asyncvarlink needs Python 3.11")
-
-PROGRAMS = os.environ.get("ELECTD_PROGRAMS", ROOT / ".build" / "debug")
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -41,11 +41,6 @@ def opened(host, interface="io.electd"):
 
 def within(coroutine):
     return asyncio.run(asyncio.wait_for(coroutine, PATIENCE))
-
-
-def expect(is_so, what):
-    if not is_so:
-        raise Failed(what)
 
 
 def error_of(call):

@@ -4,8 +4,10 @@
 import time
 
 import pytest
-from hosts import eventually
-from readiness import Checked, call, says
+
+from harness.readiness import Checked, says
+from harness.socket_calls import call
+from harness.waiting import eventually
 
 
 def start_app(cluster, host):

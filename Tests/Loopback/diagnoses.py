@@ -15,10 +15,12 @@ from concurrent.futures import ThreadPoolExecutor
 from fnmatch import fnmatchcase
 
 import pytest
-from commands import started
-from hosts import LONG_LEASE, Cluster, Failed, eventually
-from inventories import ADDRESS, PROGRAMS, attended
-from switch_files import write
+
+from harness.electctl import started
+from harness.hosts import LONG_LEASE, Cluster
+from harness.paths import PROGRAMS
+from harness.switch_files import ADDRESS, attended, write
+from harness.waiting import Failed, eventually
 
 NAMES = ["db1", "db2", "db3"]
 SHORT_LEASE = "Lease=3s\nHeartbeat=200ms"

@@ -5,9 +5,12 @@ import hashlib
 import subprocess
 
 import pytest
-from commands import PROGRAMS, does
-from hosts import PATIENCE, Cluster, free_ports
-from injection import injecting
+
+from harness.electctl import does
+from harness.hosts import Cluster, free_ports
+from harness.injection import injecting
+from harness.paths import PROGRAMS
+from harness.waiting import PATIENCE
 
 EIO = "Input/output error"
 RECOVER = "recover --yes --keep n1"

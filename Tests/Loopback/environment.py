@@ -7,8 +7,10 @@ import subprocess
 import sys
 
 import pytest
-from hosts import PATIENCE, ROOT
-from injection import injecting
+
+from harness.injection import injecting
+from harness.paths import ROOT
+from harness.waiting import PATIENCE
 
 HARNESS = ROOT / "Tests/Harness"
 
@@ -37,7 +39,7 @@ def run_cases(directory, under=(), **bodies):
     """Runs pytest, as this project sets it up, on one case for each body. Its report is `report.xml`."""
     for file in ("pytest.ini", "Tests/conftest.py"):
         shutil.copy(ROOT / file, directory)
-    text = "import commands, os, pytest, signal, time\n"
+    text = "import os, pytest, signal, time\nfrom harness.electctl import alone\n"
     text += "".join(f"@pytest.mark.case\ndef {name}(request):\n    {body}\n" for name, body in bodies.items())
     (directory / "sample.py").write_text(text)
     command = [*under, sys.executable, "-B", "-m", "pytest", "sample.py", "--capture=no", "--junitxml=report.xml"]
@@ -49,7 +51,7 @@ def run_cases(directory, under=(), **bodies):
 def a_hanging_case_is_cleaned_up(tmp_path, ending):
     """the daemon and its files are removed, and its log is printed"""
     note = "open('paths', 'w').write(f'/proc/{host.process.pid} {host.directory}')"
-    done = run_cases(tmp_path, hangs=f"with commands.alone() as host: {note}; {ending}; time.sleep(600)")
+    done = run_cases(tmp_path, hangs=f"with alone() as host: {note}; {ending}; time.sleep(600)")
     assert done.returncode in (pytest.ExitCode.TESTS_FAILED, pytest.ExitCode.INTERRUPTED), done
     assert "journal of n1:" in done.stdout
     assert [pathlib.Path(path).exists() for path in (tmp_path / "paths").read_text().split()] == [False, False]

@@ -6,22 +6,20 @@ failure, and so is a test whose example does not exist.
 """
 
 import json
-import os
 import pathlib
 import re
 import sqlite3
 import subprocess
 import time
 
-import pages
 import pytest
-import swift_program
-import world
-from hosts import ROOT, Failed, eventually
 
-PROGRAMS = os.environ.get("ELECTD_PROGRAMS", str(ROOT / ".build/debug"))
+from harness import pages, swift_program, world
+from harness.paths import PROGRAMS, ROOT
+from harness.waiting import Failed, eventually, expect
+
 MACHINES = "Tests/Systemd/example_cases.py"
-CLIENTS = "Tests/Interop/Clients/client_rows.py"
+CLIENTS = "Tests/Harness/harness/clients/client_rows.py"
 NEWCOMER = ("Tests/Systemd/setup_cases.py", "def newcomer_follows_the_readme")
 
 # Examples that another test runs, or that cannot be run. Each has the file of that test and a text in it that
@@ -65,7 +63,7 @@ for page, beginning in [
     ("migrating", "# /"),
     ("migrating", "systemctl "),
 ]:
-    ELSEWHERE[page, beginning] = ("Tests/Systemd/following.py", f'"{page}"')
+    ELSEWHERE[page, beginning] = ("Tests/Harness/harness/systemd/following.py", f'"{page}"')
 # Other examples that need a real systemd.
 for page, beginning in [
     ("electd-operations.7", "electctl ok-to-stop "),
@@ -101,11 +99,6 @@ def text(page, beginning):
     if not found:
         raise Failed(f"{page} has no example that begins with '{beginning}'")
     return "\n".join(found)
-
-
-def expect(condition, sentence):
-    if not condition:
-        raise Failed(sentence)
 
 
 def expect_fit(example, output):

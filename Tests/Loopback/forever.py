@@ -9,8 +9,10 @@ import signal
 
 import electd
 import pytest
-from commands import alone, configure, does, findings, started
-from hosts import LONG_LEASE, PATIENCE, eventually
+
+from harness.electctl import alone, configure, does, findings, started
+from harness.hosts import LONG_LEASE
+from harness.waiting import PATIENCE, eventually
 
 LISTED = f"{LONG_LEASE}\n[Ready]\nProgram=run"
 JOB = "echo start; exec sleep 600"

@@ -9,8 +9,10 @@ import subprocess
 import time
 
 import pytest
-from commands import PROGRAMS, expect
-from hosts import PATIENCE, Cluster, eventually, free_ports
+
+from harness.hosts import Cluster, free_ports
+from harness.paths import PROGRAMS
+from harness.waiting import PATIENCE, eventually, expect
 
 
 @contextlib.contextmanager

@@ -12,9 +12,13 @@ import subprocess
 import time
 
 import pytest
-from hosts import LONG_LEASE, PATIENCE, Cluster, eventually
-from injection import injecting
-from readiness import PROGRAMS, says, status
+
+from harness.hosts import LONG_LEASE, Cluster
+from harness.injection import injecting
+from harness.paths import PROGRAMS
+from harness.readiness import says
+from harness.socket_calls import status
+from harness.waiting import PATIENCE, eventually
 
 USER = pwd.getpwuid(os.geteuid()).pw_name
 # Each of these leaves the process group of the check. They sleep for a time that no other program uses.

@@ -22,11 +22,13 @@ import time
 import unittest
 import unittest.mock
 
+import electd
 import pytest
-from hosts import EXPIRING_LEASE, LONG_LEASE, PATIENCE, ROOT, Cluster, bound_socket, eventually
-from module import PROGRAMS, electd, expect
-
 from electd import aio
+
+from harness.hosts import EXPIRING_LEASE, LONG_LEASE, Cluster, bound_socket
+from harness.paths import PROGRAMS, ROOT
+from harness.waiting import PATIENCE, eventually, expect
 
 raises = unittest.TestCase().assertRaises
 forks = multiprocessing.get_context("fork")

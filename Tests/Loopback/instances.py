@@ -5,7 +5,8 @@ import os
 import subprocess
 
 import pytest
-from setting_up import PROGRAMS
+
+from harness.paths import PROGRAMS
 
 
 @pytest.mark.case

@@ -24,8 +24,10 @@ import time
 import electd.aio
 import pytest
 from electd._lock import WorkerLock
-from hosts import LONG_LEASE, PATIENCE, ROOT, Cluster, eventually, free_ports
-from module import PROGRAMS
+
+from harness.hosts import LONG_LEASE, Cluster, free_ports
+from harness.paths import PROGRAMS, ROOT
+from harness.waiting import PATIENCE, eventually
 
 forks = multiprocessing.get_context("fork")
 

@@ -9,8 +9,9 @@ import re
 import shutil
 
 import pytest
-from hosts import eventually
-from setting_up import new_hosts, refused, reinstall, run, set_up, start
+
+from harness.setting_up import new_hosts, refused, reinstall, run, set_up, start
+from harness.waiting import eventually
 
 
 def advised(said):

@@ -9,8 +9,11 @@ import subprocess
 import time
 
 import pytest
-from hosts import EXPIRING_LEASE, LONG_LEASE, Cluster, eventually
-from readiness import CHECK, PROGRAMS, Checked, expect, restart, set_check
+
+from harness.hosts import EXPIRING_LEASE, LONG_LEASE, Cluster
+from harness.paths import PROGRAMS
+from harness.readiness import CHECK, Checked, restart, set_check
+from harness.waiting import eventually, expect
 
 
 def members(host, *options):

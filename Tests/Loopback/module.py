@@ -12,13 +12,13 @@ import sys
 import tempfile
 import threading
 
-import lease_page
-import pytest
-from hosts import LONG_LEASE, PATIENCE, ROOT, Cluster, Failed, eventually
-
 import electd
+import pytest
 
-PROGRAMS = os.environ.get("ELECTD_PROGRAMS", ROOT / ".build" / "debug")
+from harness import lease_page
+from harness.hosts import LONG_LEASE, Cluster
+from harness.paths import PROGRAMS, ROOT
+from harness.waiting import PATIENCE, Failed, eventually, expect
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -27,11 +27,6 @@ def shared_cluster():
     with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
         leader = cluster.start()
         yield cluster
-
-
-def expect(is_so, what):
-    if not is_so:
-        raise Failed(what)
 
 
 def transfer(to):

@@ -9,10 +9,14 @@ import signal
 import time
 
 import pytest
-from commands import PROGRAMS, started
-from hosts import LONG_LEASE, PATIENCE, Cluster, eventually
-from readiness import Checked, call, restart, status
-from sandbox import has_ended
+
+from harness.electctl import started
+from harness.hosts import LONG_LEASE, Cluster
+from harness.paths import PROGRAMS
+from harness.processes import has_ended
+from harness.readiness import Checked, restart
+from harness.socket_calls import call, status
+from harness.waiting import PATIENCE, eventually
 
 # The child has left the session, and only reports SIGTERM. The command's parent is the guard.
 CHILD = "trap 'echo stopping' TERM; echo $0 $1 $$; while :; do sleep 0.1; done 2>/dev/null"

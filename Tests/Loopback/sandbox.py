@@ -10,22 +10,18 @@ import subprocess
 import types
 
 import electd
-import pages
 import pytest
-from commands import PROGRAMS, started
-from hosts import PATIENCE, eventually
+
+from harness import pages
+from harness.electctl import started
+from harness.paths import PROGRAMS
+from harness.processes import has_ended
+from harness.waiting import PATIENCE, eventually
 
 
 def shell(script, **variables):
     environment = {**os.environ, "PATH": f"{PROGRAMS}:{os.environ['PATH']}", **variables}
     return subprocess.run(["sh", "-c", script], env=environment, capture_output=True, text=True, timeout=2 * PATIENCE)
-
-
-def has_ended(pid):
-    try:
-        return "(zombie)" in pathlib.Path(f"/proc/{pid}/status").read_text()
-    except (FileNotFoundError, ProcessLookupError):
-        return True
 
 
 @contextlib.contextmanager

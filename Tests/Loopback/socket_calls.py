@@ -2,17 +2,17 @@
 """The calls of electd-socket(7) and docs/socket-api.adoc, with real daemons."""
 
 import json
-import os
 import socket
 import subprocess
 import time
 
 import pytest
-from hosts import LONG_LEASE, PATIENCE, ROOT, Cluster, eventually, free_ports
 
-import pages
+from harness import pages
+from harness.hosts import LONG_LEASE, Cluster, free_ports
+from harness.paths import PROGRAMS
+from harness.waiting import PATIENCE, eventually
 
-PROGRAMS = os.environ.get("ELECTD_PROGRAMS", str(ROOT / ".build/debug"))
 PAGE = pages.read("electd-socket.7", "socket-api")
 
 

@@ -4,9 +4,11 @@
 import os
 
 import pytest
-from hosts import eventually
-from inventories import ADDRESS, all_say, attended, install
-from readiness import Checked, status
+
+from harness.readiness import Checked
+from harness.socket_calls import status
+from harness.switch_files import ADDRESS, all_say, attended, install
+from harness.waiting import eventually
 
 YES = 0
 NO = 3

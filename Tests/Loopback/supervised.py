@@ -15,9 +15,10 @@ import tempfile
 import time
 
 import pytest
-from hosts import LONG_LEASE, ROOT, Cluster, Failed, eventually, free_ports
 
-PROGRAMS = os.environ.get("ELECTD_PROGRAMS", ROOT / ".build" / "debug")
+from harness.hosts import LONG_LEASE, Cluster, free_ports
+from harness.paths import PROGRAMS
+from harness.waiting import Failed, eventually
 
 
 class Manager:

@@ -9,9 +9,12 @@ import threading
 import time
 
 import pytest
-from hosts import LONG_LEASE, ROOT, Cluster, eventually
 
-PROGRAMS = os.environ.get("ELECTD_PROGRAMS", ROOT / ".build" / "debug")
+from harness.hosts import LONG_LEASE, Cluster
+from harness.paths import PROGRAMS
+from harness.switch_files import directory, write
+from harness.waiting import eventually
+
 ABORTED = "app.service did not stop"
 STEPPED_DOWN = "so its guard does"
 DAY = 86_400
@@ -22,18 +25,6 @@ def leading(hold_limit="1s"):
     """A new cluster and its leader. The directory of electd-switch does not exist yet."""
     with Cluster(PROGRAMS, election=f"{LONG_LEASE}\n[Node]\nHoldLimit={hold_limit}") as cluster:
         yield cluster, cluster.start()
-
-
-def directory(host):
-    return host.runtime.with_name(f"{host.runtime.name}-switch")
-
-
-def write(host, name, text=""):
-    """Replaces a file atomically, as electd-switch does."""
-    directory(host).mkdir(exist_ok=True)
-    draft = directory(host) / f"{name}.new"
-    draft.write_text(text)
-    return draft.rename(directory(host) / name)
 
 
 def await_missing_switch(host):

@@ -8,13 +8,14 @@ import shutil
 import subprocess
 import time
 
-import pages
 import pytest
 import yaml
-from fleet import package
-from hosts import ROOT
-from lab import command
-from site_lab import LEASE, Site, install_job, roles, shell, status, wait_until
+
+from harness import pages
+from harness.paths import ROOT
+from harness.systemd.fleet import package
+from harness.systemd.lab import command
+from harness.systemd.site_lab import LEASE, Site, install_job, roles, shell, status, wait_until
 
 pytestmark = pytest.mark.timeout(1200)
 PAGE = pages.read("ansible")

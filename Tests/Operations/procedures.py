@@ -10,11 +10,12 @@ import re
 import shutil
 import time
 
-import pages
 import pytest
-from fleet import next_release, package
-from hosts import ROOT
-from site_lab import LEASE, Site, install_job, roles, shell, status, wait_until
+
+from harness import pages
+from harness.paths import ROOT
+from harness.systemd.fleet import next_release, package
+from harness.systemd.site_lab import LEASE, Site, install_job, roles, shell, status, wait_until
 
 OPERATIONS = pages.read("electd-operations.7", "autoscaling", "ansible")
 UPGRADE = (ROOT / "UPGRADING.md").read_text()

@@ -4,10 +4,13 @@
 import contextlib
 
 import pytest
-from commands import PROGRAMS, alone, does, expect, findings, hears, result, started
-from containers import unshared
-from hosts import Cluster, eventually
-from machine import Network, command
+
+from harness.electctl import alone, does, findings, hears, result, started
+from harness.hosts import Cluster
+from harness.machine import Network, command
+from harness.paths import PROGRAMS
+from harness.processes import unshared
+from harness.waiting import eventually, expect
 
 
 @pytest.mark.case

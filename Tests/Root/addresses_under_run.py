@@ -8,10 +8,13 @@ import os
 import signal
 
 import pytest
-from commands import PROGRAMS, does, expect, hears, result, started
-from containers import unshared
-from hosts import Cluster, eventually
-from machine import Network, command
+
+from harness.electctl import does, hears, result, started
+from harness.hosts import Cluster
+from harness.machine import Network, command
+from harness.paths import PROGRAMS
+from harness.processes import unshared
+from harness.waiting import eventually, expect
 
 HOLD = f"{PROGRAMS}/electctl hold-address --interface eth0"
 

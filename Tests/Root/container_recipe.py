@@ -10,10 +10,12 @@ import signal
 import subprocess
 import tempfile
 
-import pages
 import pytest
-from hosts import ROOT, eventually
-from machine import Network, command, need
+
+from harness import pages
+from harness.machine import Network, command, need
+from harness.paths import ROOT
+from harness.waiting import eventually
 
 # Podman keeps everything in the directory of the test, and needs no systemd.
 ENGINE = """[containers]

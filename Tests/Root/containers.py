@@ -7,24 +7,17 @@ import pathlib
 import signal
 
 import pytest
-from commands import PROGRAMS, alone, does, ends_with_the_lease, expect, hears, result, started
-from hosts import ROOT, Cluster, eventually
-from lease_page import boottime
-from machine import command, fill, memory_disk, need
+
+from harness.electctl import alone, does, ends_with_the_lease, hears, result, started
+from harness.hosts import Cluster
+from harness.lease_page import boottime
+from harness.machine import command, fill, memory_disk, need
+from harness.paths import PROGRAMS, ROOT
+from harness.processes import unshared
+from harness.waiting import eventually, expect
 
 READER = """#include "lease.h"
 int main(void) { struct electd_lease l; electd_lease_open(&l, 0); printf("%d", !!electd_lease_epoch(&l, 0)); }"""
-
-
-def unshared(*options, setup="true"):
-    """The words that run a command in new namespaces, after a line of shell."""
-    need("unshare")
-    words = ["unshare", "--kill-child", *options, "sh", "-c", f'{setup} && exec "$@"', "sh"]
-    try:
-        command(*words, "true")
-    except OSError as error:
-        pytest.skip(str(error))
-    return words
 
 
 @pytest.mark.case

@@ -3,13 +3,14 @@
 cannot keep, and reports the error."""
 
 import contextlib
-import os
 
 import pytest
-from hosts import Cluster, Failed, eventually
-from machine import Disk, fill, memory_disk
 
-PROGRAMS = os.environ["ELECTD_PROGRAMS"]
+from harness.electctl import hand_over
+from harness.hosts import Cluster
+from harness.machine import Disk, fill, memory_disk
+from harness.paths import PROGRAMS
+from harness.waiting import Failed, eventually
 
 
 @contextlib.contextmanager
@@ -34,18 +35,6 @@ def says(host, *sentences):
     for sentence in sentences:
         if sentence not in host.journal:
             raise Failed(f"{host.name} does not say {sentence!r}: {host.journal[-300:]}")
-
-
-def hand_over(giver, taker, allowed=(0,)):
-    """Hands leadership over as soon as the taker is ready. Exit status 5 means that it lags behind."""
-
-    def asked():
-        done = giver.electctl("transfer", "--to", taker.name)
-        return done if done[0] != 5 else None
-
-    code, text = eventually(f"the transfer to {taker.name}", asked)
-    if code not in allowed:
-        raise Failed(f"electctl transfer exits with {code}: {text}")
 
 
 @pytest.mark.case

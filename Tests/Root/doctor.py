@@ -2,29 +2,19 @@
 """`electctl doctor` finds faults of the network, names the host or the firewall rule, and reports nothing
 that is not a fault."""
 
-import json
 import os
 
 import pytest
-from hosts import Failed, eventually
-from machine import command, need
-from networks import three_hosts
-from users import someone
 
-# These findings depend on the test machine and its load, not on the hosts.
-NOISE = {"slow-disk", "late-loop", "way-long", "clock-stoppable", "process-root", "process-privileges"}
+from harness.electctl import NOISE, doctor, same
+from harness.machine import command, need
+from harness.outages import three_hosts
+from harness.processes import someone
+from harness.waiting import Failed, eventually
+
 NOISE |= {"process-expendable"}
 # The clusters of the tests have no MaxVoters=.
 NOISE |= {"configuration-default"}
-
-
-def doctor(host, inside=None, more=()):
-    """The findings of the doctor: the sentence for each word."""
-    words = [*(host.inside if inside is None else inside)]
-    _, text = host.electctl("doctor", "--json", *more, inside=words)
-    parts = json.loads(text.splitlines()[0])["examinations"]
-    found = {one["word"]: one["sentence"] for part in parts for one in part["findings"]}
-    return {word: sentence for word, sentence in found.items() if word not in NOISE}
 
 
 def rules(network, index, policy, *lines):
@@ -33,11 +23,6 @@ def rules(network, index, policy, *lines):
     table = ["flush ruleset", "table inet own {", "chain input {", first, *lines, "}", "}", ""]
     given = "\n".join(table)
     command(*network.inside[index], "nft", "-f", "-", given=given)
-
-
-def same(found, *words):
-    if set(found) != set(words):
-        raise Failed(f"the doctor finds {found} instead of {words}")
 
 
 @pytest.mark.case

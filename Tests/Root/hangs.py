@@ -7,9 +7,10 @@ import re
 import time
 
 import pytest
-from commands import alone, does, expect, findings, hears, restart, started
-from hosts import eventually
-from machine import Disk, need
+
+from harness.electctl import alone, does, findings, hears, restart, started
+from harness.machine import Disk, need
+from harness.waiting import eventually, expect
 
 # Root may lock any amount, unless it gives up this capability.
 LIMITED = ["prlimit", "--memlock=0", "setpriv", "--bounding-set=-ipc_lock"]

@@ -8,9 +8,12 @@ import subprocess
 import time
 
 import pytest
-from commands import does, expect, findings
-from hosts import Cluster, eventually
-from releases import PROGRAMS, old_cluster
+
+from harness.electctl import does, findings
+from harness.hosts import Cluster
+from harness.paths import PROGRAMS
+from harness.releases import old_cluster
+from harness.waiting import eventually, expect
 
 
 @contextlib.contextmanager

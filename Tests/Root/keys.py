@@ -2,17 +2,17 @@
 """The cluster key is replaced, or rotated, while the cluster runs."""
 
 import contextlib
-import os
 import shutil
 import signal
 
 import pytest
-from commands import does, result, started
-from hosts import Cluster, Failed, eventually, free_ports
-from lease_page import boottime
-from writes import call
 
-PROGRAMS = os.environ["ELECTD_PROGRAMS"]
+from harness.electctl import does, result, started
+from harness.hosts import Cluster, free_ports
+from harness.lease_page import boottime
+from harness.paths import PROGRAMS
+from harness.socket_calls import call
+from harness.waiting import Failed, eventually
 
 
 def replace_the_key(cluster):

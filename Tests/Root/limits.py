@@ -7,26 +7,12 @@ import socket
 import threading
 
 import pytest
-from hosts import Cluster, Failed, Host, eventually
-from machine import Quota
-from membership import Readers
 
-PROGRAMS = os.environ["ELECTD_PROGRAMS"]
-
-
-def leads_on(leader, epoch, nanoseconds=2_000_000_000):
-    """Checks that the leader renews its lease for that long without a gap."""
-    until = leader.page().written_at + nanoseconds
-
-    def look():
-        page = leader.page()
-        if page is None:
-            return False
-        if not page.leads(page.seen_at) or page.epoch != epoch:
-            raise Failed(f"{leader.name} no longer leads")
-        return page.written_at > until
-
-    eventually(f"{leader.name} renews its lease", look)
+from harness.hosts import Cluster, Host
+from harness.machine import Quota
+from harness.membership import Readers, leads_on
+from harness.paths import PROGRAMS
+from harness.waiting import Failed, eventually
 
 
 @pytest.mark.case

@@ -6,7 +6,8 @@ import pathlib
 import subprocess
 
 import pytest
-from hosts import ROOT
+
+from harness.paths import ROOT
 
 PROGRAMS = pathlib.Path(os.environ["ELECTD_PROGRAMS"])
 FIGURE = "cold start of an empty cluster"

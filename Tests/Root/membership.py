@@ -2,96 +2,15 @@
 """Changes of the members: hosts join, leave, move and are replaced, while a thread reads all lease pages."""
 
 import contextlib
-import json
-import os
-import threading
 
 import pytest
-from hosts import Cluster, Failed, eventually
-from lease_page import boottime
-from machine import Network, command
 
-PROGRAMS = os.environ["ELECTD_PROGRAMS"]
-
-
-class Readers(threading.Thread):
-    """Reads all lease pages all the time, and notes two leaders at once and the time without a leader."""
-
-    def __init__(self, hosts):
-        super().__init__(daemon=True)
-        self._hosts = hosts
-        self._is_over = False
-        self._lock = threading.Lock()
-        self.looks = 0
-        self.overlap = None
-        self.longest_gap = 0
-        self.longest_look = 0
-
-    def _leading(self):
-        pages = [(host.name, host.page()) for host in self._hosts]
-        return {(name, page.epoch) for name, page in pages if page and page.leads(page.seen_at)}
-
-    def run(self):
-        before, seen = set(), None
-        while not self._is_over:
-            began = boottime()
-            now = self._leading()
-            moment = boottime()
-            # A host that led in both rounds also led while the other pages were read.
-            both = before & now
-            if len(both) > 1:
-                self.overlap = both
-            with self._lock:
-                self.longest_look = max(self.longest_look, moment - began)
-                if now and seen is not None:
-                    self.longest_gap = max(self.longest_gap, moment - seen)
-                self.looks += 1
-            if now:
-                seen = moment
-            before = now
-
-    def __enter__(self):
-        self.start()
-        return self
-
-    def __exit__(self, *_):
-        self._is_over = True
-        self.join()
-
-    def judge(self, *hosts):
-        """Checks the time since the last call: no two hosts led at once, and the time without a leader was
-        within promise 4 of electd(7).
-
-        `hosts` are all present members. The bound is the longest that any of them calculates, because each
-        knows the round trips of other voters and its own disk. The bound is extended by twice the longest
-        look, because a look can be late at both ends of the time without a leader."""
-        if self.is_alive():
-            # The first of these looks may have begun before this call, but not the second.
-            looks = self.looks
-            eventually("two more looks", lambda: self.looks > looks + 1)
-        with self._lock:
-            gap, look = self.longest_gap, self.longest_look
-            self.longest_gap, self.longest_look = 0, 0
-        promise = max(map(promised, hosts)) + 2 * look
-        if self.overlap:
-            raise Failed(f"these hosts led at the same time: {sorted(self.overlap)}")
-        if gap > promise:
-            raise Failed(
-                f"no host led for {gap / 1e6:.0f} ms, but the limit is {promise / 1e6:.0f} ms for "
-                + ", ".join(host.name for host in hosts)
-            )
-
-    def check(self, *hosts):
-        """Does the same after the end, and checks that there were enough looks for a result."""
-        self.judge(*hosts)
-        if self.looks < 1000:
-            raise Failed(f"only {self.looks} looks were taken")
-
-
-def promised(host):
-    """The longest time without a leader that this host calculates, in nanoseconds."""
-    bounds = json.loads(ask(host, "timing", "--json"))["bounds"]
-    return next(bound["ns"] for bound in bounds if bound["name"] == "failover")
+from harness.electctl import does
+from harness.hosts import Cluster
+from harness.machine import Network, command
+from harness.membership import Readers, configure, found, wait_for
+from harness.paths import PROGRAMS
+from harness.waiting import Failed, eventually
 
 
 def join(host, *others):
@@ -99,36 +18,6 @@ def join(host, *others):
     addresses = " ".join(other.endpoint for other in others)
     configure(host, f"[Cluster]\nJoin={addresses}")
     host.start()
-
-
-def configure(host, more):
-    """Writes the configuration of a host, and appends these lines."""
-    host.write_configuration()
-    with host.configuration.open("a") as file:
-        file.write(f"{more}\n")
-
-
-def found(*hosts):
-    """Prepares and starts the hosts that form a new cluster."""
-    members = [f"{host.name}={host.endpoint}" for host in hosts]
-    for host in hosts:
-        code, text = host.init(members)
-        if code != 0:
-            raise Failed(f"electctl init of {host.name} exits with {code}: {text}")
-        host.start()
-
-
-def ask(host, *words):
-    """Runs an `electctl` command that has to succeed, and returns its output."""
-    code, text = host.electctl(*words)
-    if code != 0:
-        raise Failed(f"electctl {' '.join(words)} on {host.name} exits with {code}: {text}")
-    return text
-
-
-def wait_for(host, what, look):
-    """Waits until `look` accepts the members that this host knows."""
-    return eventually(what, lambda: look(host.status()["members"]), within=60)
 
 
 def count(members, role):
@@ -166,7 +55,7 @@ def grows_to_seven_and_shrinks_to_one():
             while len(left) > 1:
                 gone = left.pop(0)
                 force = ["--force", "--yes"] if len(left) == 2 else []
-                ask(left[-1], "remove", gone.name, *force)
+                does(left[-1], "remove", gone.name, *force)
                 status = gone.ended()
                 if status != 77:
                     raise Failed(f"{gone.name} exits with {status}: {gone.journal[-300:]}")
@@ -242,7 +131,7 @@ def two_hosts_and_a_witness():
                         stays = next(host for host in pair if host is not lost)
                         if (leader is lost) != leads:
                             to = lost if leads else stays
-                            ask(stays, "transfer", "--wait", "--to", to.name)
+                            does(stays, "transfer", "--wait", "--to", to.name)
                             cluster.agreed()
                         epoch = stays.page().epoch
                         lost.kill()
@@ -298,7 +187,7 @@ def thirty_observers():
             voters, observers = cluster.hosts[:3], cluster.hosts[3:]
             found(*voters)
             leader = cluster.agreed(voters)
-            ask(leader, "set", "auto-promote=no")
+            does(leader, "set", "auto-promote=no")
             with Readers(cluster.hosts) as readers:
                 for host in observers:
                     join(host, *voters)

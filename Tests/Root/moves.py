@@ -1,18 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """Hosts that get other addresses at the same time find each other."""
 
-import os
 import time
 
 import pytest
-from hosts import Cluster, Host, eventually
-from machine import Network, need
 
-PROGRAMS = os.environ["ELECTD_PROGRAMS"]
-
-
-def knows_leader(host: Host) -> bool:
-    return bool((page := host.page()) and page.holds(page.seen_at))
+from harness.hosts import Cluster
+from harness.machine import Network, need
+from harness.membership import knows_leader
+from harness.paths import PROGRAMS
+from harness.waiting import eventually
 
 
 def start_on_any_address(cluster: Cluster) -> None:

@@ -5,28 +5,19 @@ All lease pages are on one machine and share its clock. So the tests can check t
 leader leads only after the old lease has ended.
 """
 
-import contextlib
-import os
 import signal
 import time
 
-import lease_page
 import pytest
-from disks import hand_over
-from hosts import Cluster, Failed, eventually
-from lease_page import boottime
-from machine import Network
 
-PROGRAMS = os.environ["ELECTD_PROGRAMS"]
-
-
-@contextlib.contextmanager
-def three_hosts(family=4):
-    """A cluster of three hosts with a leader, and the leader's index among them."""
-    with Network(3, family) as network:
-        with Cluster(PROGRAMS, network.endpoints, network.inside) as cluster:
-            leader = cluster.start()
-            yield network, cluster, leader, cluster.hosts.index(leader)
+from harness import lease_page
+from harness.electctl import hand_over
+from harness.hosts import Cluster
+from harness.lease_page import boottime
+from harness.machine import Network
+from harness.outages import three_hosts
+from harness.paths import PROGRAMS
+from harness.waiting import Failed, eventually
 
 
 def succession(cluster, old, others=None):

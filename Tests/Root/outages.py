@@ -6,37 +6,23 @@ Each trial raises `Failed` if it sees its fault. Its control removes the one con
 """
 
 import contextlib
-import dataclasses
-import os
 import subprocess
 import sys
 import time
 from collections.abc import Iterator
 
 import pytest
-from doctor import doctor, same
-from hosts import Cluster, Failed, Host, eventually
-from leases import Job, lease_of, ran_once, silence
-from machine import Network, endpoint, memory_disk
-from membership import ask, configure, wait_for
-from moves import knows_leader
 
-PROGRAMS = os.environ["ELECTD_PROGRAMS"]
+from harness.electctl import doctor, does, lease_of, same
+from harness.hosts import Cluster, Host
+from harness.machine import Network, endpoint, memory_disk
+from harness.membership import configure, knows_leader, wait_for
+from harness.outages import NARROW, Job, Setting, label, ran_once, silence
+from harness.waiting import Failed, eventually
+
 # The job survives a silence of 1.4 s. The trials use half of that, and leave the rest to a busy machine.
 ELECTION = "Lease=3s\nHeartbeat=200ms"
 SILENCE = 0.7
-NARROW = "rate 2mbit burst 3000 latency 20ms"
-
-
-@dataclasses.dataclass(frozen=True)
-class Setting:
-    programs: str = PROGRAMS
-    family: int = 4
-    is_control: bool = False
-
-    @property
-    def everywhere(self) -> str:
-        return "0.0.0.0:7377" if self.family == 4 else "[::]:7377"
 
 
 @contextlib.contextmanager
@@ -63,15 +49,9 @@ def surviving_job(cluster: Cluster) -> Iterator[None]:
 def lead_from_first(cluster: Cluster) -> Host:
     first = cluster.hosts[0]
     if cluster.start() is not first:
-        ask(first, "transfer", "--to", first.name)
+        does(first, "transfer", "--to", first.name)
     eventually(f"{first.name} leads", lambda: cluster.agreed() is first)
     return first
-
-
-def label(leader: Host, names: list[str], kilobytes: int) -> None:
-    """Makes the decree longer by so much for each of these members."""
-    for name in names if kilobytes else []:
-        ask(leader, "set", name, *(f"label=l{number}={'x' * 240}" for number in range(4 * kilobytes)))
 
 
 def switch_off(setting: Setting, network: Network, index: int, addresses: list[str]) -> None:
@@ -192,7 +172,7 @@ def dead_address_is_named(setting: Setting) -> None:
         network.run(0, "ip link set eth1 down")
         # Linux removes the IPv6 addresses of a link that is down.
         same(doctor(leader), "way-dead-address", *(["address-absent"] if setting.family == 6 else []))
-        is_counted = 'electd_packets_unsent_total{cause="no_route"} 0' not in ask(leader, "metrics")
+        is_counted = 'electd_packets_unsent_total{cause="no_route"} 0' not in does(leader, "metrics")
         if not is_counted or f"cannot send to {endpoint(network.second[1])}: " not in leader.journal:
             raise Failed(f"failed sends are not counted and named: {leader.journal[-300:]}")
 
@@ -205,7 +185,7 @@ def decree_on_narrow_link(setting: Setting) -> None:
         leader = lead_from_first(cluster)
         label(leader, [host.name for host in cluster.hosts], 1 if setting.is_control else 4)
         with network.limited(2, NARROW, is_uplink=False):
-            ask(leader, "set", cluster.hosts[1].name, "priority=200")
+            does(leader, "set", cluster.hosts[1].name, "priority=200")
             epoch = leader.page().epoch
             leader.kill()
             cluster.agreed(cluster.others(leader), above=epoch)
@@ -219,7 +199,7 @@ def decrees_on_narrow_uplink(setting: Setting) -> None:
         label(leader, [host.name for host in cluster.hosts], 0 if setting.is_control else 4)
         with surviving_job(cluster), network.limited(0, NARROW, is_uplink=True):
             for priority in (90, 91):
-                ask(leader, "set", cluster.hosts[1].name, f"priority={priority}", "--timeout", "20s")
+                does(leader, "set", cluster.hosts[1].name, f"priority={priority}", "--timeout", "20s")
             slot = leader.status()["decree"]
             eventually("all have the decree", lambda: all(host.status()["decree"] >= slot for host in cluster.hosts))
 
@@ -277,7 +257,7 @@ def carrier_lost(setting: Setting) -> None:
     with hosts(setting, 3) as (network, cluster):
         leader = lead_from_first(cluster)
         # Only this lease is too short for a neighbour request that is repeated after a second.
-        ask(leader, "set", "lease=2s")
+        does(leader, "set", "lease=2s")
         time.sleep(3)
         for name in ("ipv4/conf/all/arp", "ipv6/conf/all/ndisc"):
             network.run(0, f"tee /proc/sys/net/{name}_evict_nocarrier", given="0")
@@ -336,7 +316,7 @@ def candidates_behind_small_mtu(setting: Setting) -> None:
         leader = lead_from_first(cluster)
         label(leader, [leader.name], 4)
         for host in cluster.hosts[1:3]:
-            ask(leader, "set", host.name, "priority=200")
+            does(leader, "set", host.name, "priority=200")
         slot = leader.status()["decree"]
         eventually("all have the decree", lambda: all(host.status()["decree"] >= slot for host in cluster.hosts))
         for index in [] if setting.is_control else [1, 2]:
@@ -380,7 +360,7 @@ def mute_member(setting: Setting) -> None:
             network.filter(2, "output", "udp sport 7377 drop")
             wait_for(leader, "it is down", lambda members: not members[2]["up"])
         for priority in range(90, 95):
-            ask(leader, "set", mute.name, f"priority={priority}")
+            does(leader, "set", mute.name, f"priority={priority}")
             slot = leader.status()["decree"]
             eventually("it has the decree", lambda slot=slot: mute.status()["decree"] >= slot, within=5)
         cluster.agreed()

@@ -1,33 +1,22 @@
 # SPDX-License-Identifier: Apache-2.0
 """Hosts of this release and of an earlier one in one cluster."""
 
-import contextlib
 import os
 import pathlib
-import shutil
 import signal
 import subprocess
 import tempfile
 
 import pytest
-from commands import does, expect
-from hosts import ROOT, Cluster, Failed, eventually, free_ports
-from lease_page import boottime
-from results import blank, has_left, names, status
-from setting_up import run, set_up
-from writes import call
 
-PROGRAMS = os.environ["ELECTD_PROGRAMS"]
-
-
-def unpack(release, directory):
-    """Unpacks the programs of an earlier release into the directory."""
-    packages = sorted((ROOT / "dist/old" / release).glob("electd_*.deb"))
-    if not packages:
-        pytest.skip(f"there is no package of {release}; run 'make old-release'")
-    subprocess.run(["dpkg-deb", "-x", packages[-1], directory / "package"], check=True)
-    for name in ("sbin/electd", "bin/electctl"):
-        shutil.copy(directory / "package/usr" / name, directory)
+from harness.electctl import does
+from harness.hosts import Cluster, free_ports
+from harness.lease_page import boottime
+from harness.paths import PROGRAMS
+from harness.releases import old_cluster, unpack
+from harness.setting_up import blank, has_left, run, set_up
+from harness.socket_calls import call, names, status
+from harness.waiting import Failed, eventually, expect
 
 
 def restarted_with(programs, cluster):
@@ -137,15 +126,6 @@ def readiness_among_old_hosts():
                 raise Failed("the host that is not ready leads")
             if any("cannot read a message" in host.journal for host in cluster.hosts):
                 raise Failed("a host cannot read the messages of the other release")
-
-
-@contextlib.contextmanager
-def old_cluster(election):
-    """Three hosts of release 0.2.0 that have not been started."""
-    with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
-        unpack("176cabd3", pathlib.Path(name))
-        with Cluster(name, election=election) as cluster:
-            yield cluster
 
 
 @pytest.mark.case

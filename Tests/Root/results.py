@@ -2,21 +2,21 @@
 """A command takes effect at most once and its result is true, even if replies are lost or the leader changes."""
 
 import contextlib
-import os
-import pathlib
 import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from commands import does, expect
-from hosts import Cluster, Failed, eventually
-from linearizability import Outcome
-from machine import Network
-from setting_up import own_paths, reinstall, run, set_up
-from writes import Recorder, call
 
-PROGRAMS = os.environ["ELECTD_PROGRAMS"]
+from harness.checkers.linearizability import Outcome
+from harness.electctl import does
+from harness.hosts import Cluster
+from harness.machine import Network
+from harness.paths import PROGRAMS
+from harness.setting_up import blank, has_left, run, set_up
+from harness.socket_calls import call, names, status
+from harness.waiting import Failed, eventually, expect
+from harness.writes import Recorder
 
 
 @contextlib.contextmanager
@@ -42,14 +42,6 @@ def losing(network, cluster, hosts, which=""):
     finally:
         for index in indexes:
             network.unfilter(index)
-
-
-def status(host):
-    return call(host, "GetStatus")["parameters"]["status"]
-
-
-def names(host):
-    return [member["name"] for member in status(host)["members"]]
 
 
 def says_unknown(message):
@@ -152,14 +144,6 @@ def write_during(cluster, recorder, change, place, delay):
     return write
 
 
-def blank(host, programs=PROGRAMS):
-    """Prepares a host for `create` or `join`, which then keep all files in the directory of the host."""
-    reinstall(host)
-    host.programs = pathlib.Path(programs)
-    host.inside = [*host.inside, *own_paths(host)]
-    host.configuration.write_text("[Election]\nLease=5s\nHeartbeat=200ms\n")
-
-
 def three_voters_and(cluster, options):
     """Creates a cluster of three voters, which the other hosts join with these options. Returns those hosts."""
     for host in cluster.hosts:
@@ -169,14 +153,6 @@ def three_voters_and(cluster, options):
         set_up(host, "join" if index < 3 else f"join {options}", token)
     cluster.agreed()
     return cluster.hosts[3:]
-
-
-def has_left(host, done):
-    """Checks that `leave` has succeeded, that the daemon has exited, and that the state and the key are set aside."""
-    expect(done.returncode == 0, f"leave on {host.name} exits with {done.returncode}: {done.stderr}")
-    expect(host.ended() == 77, host.journal)
-    files = [file.name for file in (*host.state.iterdir(), *host.directory.glob("cluster.key*"))]
-    expect(files and all(".left." in name for name in files), files)
 
 
 @pytest.mark.case

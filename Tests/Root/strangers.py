@@ -3,7 +3,6 @@
 
 import contextlib
 import os
-import re
 import socket
 import statistics
 import subprocess
@@ -11,10 +10,13 @@ import sys
 import time
 
 import pytest
-from hosts import Cluster, Failed, eventually
-from limits import leads_on
 
-PROGRAMS = os.environ["ELECTD_PROGRAMS"]
+from harness.hosts import Cluster
+from harness.membership import leads_on
+from harness.paths import PROGRAMS
+from harness.processes import resident
+from harness.waiting import Failed, eventually
+
 RATE = 100_000
 
 # Sends `rate` datagrams a second for ten seconds, and prints how many it has sent. They differ in length and
@@ -73,12 +75,6 @@ def garbage_datagrams():
             raise Failed(f"{leader.name} does not say that datagrams were dropped")
         if sent < 9 * RATE:
             pytest.skip(f"this machine has sent only {sent} datagrams in ten seconds")
-
-
-def resident(process):
-    """The resident memory of a process, in bytes."""
-    with open(f"/proc/{process}/status") as status:
-        return int(re.search(r"VmRSS:\s+(\d+)", status.read())[1]) << 10
 
 
 class Program:

@@ -13,26 +13,18 @@ import subprocess
 import tempfile
 
 import pytest
-from hosts import LONG_LEASE, Cluster, Failed, eventually
-from limits import leads_on
-from machine import need
-from strangers import resident
 
-PROGRAMS = os.environ["ELECTD_PROGRAMS"]
+from harness.hosts import LONG_LEASE, Cluster
+from harness.membership import leads_on
+from harness.paths import PROGRAMS
+from harness.processes import resident, someone
+from harness.waiting import Failed, eventually
+
 # The number of connections that electd accepts from one user.
 LIMIT = 2048
 WATCHERS = 1000
 # How much more memory electd may need for each watcher, in bytes.
 COST = 8 << 10
-
-
-def someone():
-    """The user `nobody`, which exists on nearly every system and owns no files."""
-    need("setpriv")
-    try:
-        return pwd.getpwnam("nobody")
-    except KeyError:
-        pytest.skip("needs the user 'nobody'")
 
 
 def become(user):

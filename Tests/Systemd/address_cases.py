@@ -6,14 +6,14 @@ import statistics
 import time
 
 import pytest
-from fleet import expect, fleet, page
-from hosts import Failed, eventually
-from network_watch import Answers, Holders
+
+from harness.systemd.addresses import ADDRESS, UNIT, address, has, there_alone
+from harness.systemd.fleet import fleet, page
+from harness.systemd.network_watch import Answers
+from harness.waiting import eventually, expect
 
 pytestmark = pytest.mark.order(30)
 
-ADDRESS = "10.88.0.100"
-UNIT = f"electd-address@{ADDRESS}-24.service"
 UNIT_V6 = "electd-address@fd88::100-64.service"
 
 # A job of the leader that needs the address from its start to its end.
@@ -27,47 +27,9 @@ WantedBy=electd-leader.target
 """
 
 
-def has(machine, address=ADDRESS):
-    return f" {address}/" in machine.run("ip", "-o", "addr", "show").stdout
-
-
-def there_alone(leader, machines=None, address=ADDRESS):
-    """Waits until the address is on that machine and on no other."""
-
-    def look():
-        return [m for m in machines or fleet.machines if has(m, address)] == [leader]
-
-    try:
-        eventually(f"{address} is on {leader.name} alone", look, within=10)
-    except Failed as failed:
-        said = leader.run("systemctl", "status", "-n", "20", UNIT).stdout
-        raise Failed(f"{failed}: {said}") from None
-
-
 def client_asks(address):
     """The answers that the fourth machine gets from an address."""
     return Answers(fleet.client, address)
-
-
-@contextlib.contextmanager
-def address(*units):
-    """Enables the address on every machine, yields the leader and the holders, and checks them at the end."""
-    leader = fleet.ready()
-    units = units or (UNIT,)
-    for machine in (*fleet.machines, fleet.client):
-        # The machines of the lab have only IPv4 addresses, so add an IPv6 address.
-        own = machine.address.replace("10.88.0.", "fd88::")
-        machine.run("ip", "addr", "replace", f"{own}/64", "dev", "eth0", "nodad", check=True)
-    for machine in fleet.machines:
-        machine.run("systemctl", "enable", "--now", *units)
-    try:
-        there_alone(leader)
-        with Holders(fleet.machines, ADDRESS) as holders:
-            yield leader, holders
-    finally:
-        for machine in fleet.machines:
-            machine.run("systemctl", "disable", "--now", *units)
-            machine.run("systemctl", "reset-failed")
 
 
 def hand_over(heir):

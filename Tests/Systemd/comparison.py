@@ -7,8 +7,10 @@ The machine's own systemd lists the settings, so a new one needs a value here be
 import re
 
 import pytest
-from fleet import expect, fleet
-from unit_cases import UNITS, soon, transferred
+
+from harness.systemd.fleet import fleet
+from harness.systemd.units import UNITS, soon, transferred
+from harness.waiting import expect
 
 pytestmark = pytest.mark.order(190)
 

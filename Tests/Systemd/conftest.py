@@ -3,19 +3,22 @@
 
 import contextlib
 
-import container_cases
-import crashes
-import named
 import pytest
-import services
-from fleet import expect, fleet
-from ready_cases import everywhere, service_network
+
+from harness.systemd import named
+from harness.systemd.fleet import everywhere, fleet
+from harness.systemd.readiness import service_network
+from harness.waiting import expect
 
 PACKAGES = {
     "plain": (),
-    "services": services.PACKAGES,
-    "crashes": crashes.PACKAGES,
-    "recipes": ("haproxy", "keepalived", "redis-server", "curl", "nginx-light", *container_cases.PACKAGES),
+    "services": (
+        *("postgresql", "postgresql-common", "redis-server", "nginx", "cron", "uuid-runtime"),
+        *("postfix", "mosquitto", "memcached", "at", "vsftpd"),
+        *("openssh-server", "openvpn", "libpam-systemd"),
+    ),
+    "crashes": ("postgresql", "nginx-light", "isc-dhcp-server", "exim4-base", "exim4-daemon-light", "slapd"),
+    "recipes": ("haproxy", "keepalived", "redis-server", "curl", "nginx-light", "podman", "crun", "busybox-static"),
     "firewalls": ("firewalld", "ufw"),
     "keepalived": ("keepalived",),
 }

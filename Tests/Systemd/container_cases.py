@@ -5,16 +5,16 @@ import contextlib
 import time
 
 import pytest
-import ticks
-from fleet import expect, fleet, page
-from following import follow
-from hosts import eventually
-from lease_page import boottime
-from ready_cases import afresh, everywhere
+
+from harness.lease_page import boottime
+from harness.systemd import ticks
+from harness.systemd.fleet import everywhere, fleet, page
+from harness.systemd.following import follow
+from harness.systemd.readiness import afresh
+from harness.waiting import eventually, expect
 
 pytestmark = [pytest.mark.services(lab="recipes"), pytest.mark.order(20)]
 
-PACKAGES = ("podman", "crun", "busybox-static")
 
 # The worst case: as process 1 without a handler, this job ignores SIGTERM. It logs in the format of ticks.py.
 JOB = """echo "$ELECTD_EPOCH" >/data/epoch

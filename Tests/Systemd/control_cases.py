@@ -5,12 +5,13 @@ import re
 import time
 
 import pytest
-import ticks
-from fleet import expect, fleet, status
-from hosts import eventually
-from job_cases import job, runs_on
-from lease_page import boottime
-from ready_cases import DROP_IN
+
+from harness.lease_page import boottime
+from harness.systemd import ticks
+from harness.systemd.fleet import fleet, status
+from harness.systemd.jobs import job, runs_on
+from harness.systemd.readiness import DROP_IN
+from harness.waiting import eventually, expect
 
 pytestmark = pytest.mark.order(150)
 

@@ -3,16 +3,17 @@
 
 import time
 
-import effects
 import pytest
-from example_cases import example
-from fleet import expect, fleet, page
-from services import add, is_on, write
-from unit_cases import everywhere, soon
+
+from harness.pages import example
+from harness.systemd import effects
+from harness.systemd.fleet import everywhere, fleet, page
+from harness.systemd.services import add, is_on, write
+from harness.systemd.units import soon
+from harness.waiting import expect
 
 pytestmark = [pytest.mark.services(lab="crashes"), pytest.mark.timeout(1800)]
 
-PACKAGES = ("postgresql", "nginx-light", "isc-dhcp-server", "exim4-base", "exim4-daemon-light", "slapd")
 PROBES = {name: effects.process(name) for name in ("nginx", "dhcpd", "exim4", "slapd")}
 PROBES["postgres"] = effects.postgresql_write
 

@@ -10,8 +10,9 @@ import socket
 import time
 
 import pytest
-from fleet import expect, fleet, page, says_unreachable, status
-from hosts import eventually
+
+from harness.systemd.fleet import fleet, page, says_unreachable, status
+from harness.waiting import eventually, expect
 
 pytestmark = pytest.mark.order(10)
 

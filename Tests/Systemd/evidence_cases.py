@@ -5,24 +5,27 @@ import contextlib
 import time
 
 import pytest
-import ticks
-from fleet import expect, fleet, page
-from job_cases import WANTED
-from lease_page import boottime
-from ready_cases import afresh, configured
-from restart_cases import REPORT, instances, is_silent
-from unit_cases import (
+
+from harness.lease_page import boottime
+from harness.systemd import ticks
+from harness.systemd.fleet import everywhere, fleet, page
+from harness.systemd.jobs import WANTED
+from harness.systemd.readiness import afresh, configured
+from harness.systemd.units import (
     INSTALL,
+    REPORT,
     TICKS,
     doctor_says,
-    everywhere,
     findings,
     installed,
+    instances,
+    is_silent,
     is_ticking,
     prints,
     soon,
     transferred,
 )
+from harness.waiting import expect
 
 pytestmark = pytest.mark.order(177)
 

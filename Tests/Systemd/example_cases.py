@@ -4,16 +4,13 @@
 import re
 
 import pytest
-from fleet import expect, fleet
-from hosts import eventually
 
-import pages
+from harness import pages
+from harness.pages import example
+from harness.systemd.fleet import fleet
+from harness.waiting import eventually, expect
 
 pytestmark = pytest.mark.order(130)
-
-
-def example(page, beginning):
-    return next(t for p, t in pages.examples() if p == page and t.startswith(beginning))
 
 
 def does(machine, script):

@@ -9,10 +9,12 @@ import tempfile
 import time
 
 import pytest
-from fleet import expect, fleet, page
-from following import follow, removed_afterwards
-from hosts import eventually
-from ready_cases import all_ready, configured, everywhere
+
+from harness.paths import TEST_PROGRAMS
+from harness.systemd.fleet import everywhere, fleet, page
+from harness.systemd.following import follow, removed_afterwards
+from harness.systemd.readiness import all_ready, configured
+from harness.waiting import eventually, expect
 
 pytestmark = [pytest.mark.services(lab="recipes"), pytest.mark.order(10)]
 
@@ -41,7 +43,7 @@ def notify_scripts_that_fail():
 def cloud():
     """Runs the mock at 10.0.0.4, and yields its directory."""
     with tempfile.TemporaryDirectory() as name:
-        script = pathlib.Path(__file__).with_name("cloud_api.py")
+        script = TEST_PROGRAMS / "cloud_api.py"
         words = ["ip", "netns", "exec", fleet.client.namespace, sys.executable, "-B", script, "10.0.0.4", name]
         with subprocess.Popen(words) as mock:
             try:

@@ -4,9 +4,10 @@
 import re
 
 import pytest
-from ready_cases import everywhere
-from recovery_cases import electctl
-from setup_cases import fresh_hosts
+
+from harness.systemd.daemon import electctl
+from harness.systemd.fleet import everywhere
+from harness.systemd.setting_up import fresh_hosts
 
 pytestmark = pytest.mark.services(lab="firewalls")
 

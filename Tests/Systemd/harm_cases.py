@@ -8,13 +8,14 @@ import signal
 import time
 
 import pytest
-import ticks
-from address_cases import there_alone
-from example_cases import example
-from fleet import expect, fleet, page, status
-from job_cases import WANTED, runs_on
-from package_cases import earlier_release
-from unit_cases import (
+
+from harness.pages import example
+from harness.systemd import ticks
+from harness.systemd.addresses import there_alone
+from harness.systemd.fleet import everywhere, fleet, page, status
+from harness.systemd.jobs import WANTED, runs_on
+from harness.systemd.releases import earlier_release
+from harness.systemd.units import (
     INSTALL,
     ONESHOT,
     STORE,
@@ -22,7 +23,6 @@ from unit_cases import (
     UNITS,
     cut_off,
     doctor_says,
-    everywhere,
     findings,
     installed,
     is_promoted,
@@ -31,6 +31,7 @@ from unit_cases import (
     soon,
     transferred,
 )
+from harness.waiting import expect
 
 pytestmark = pytest.mark.order(180)
 

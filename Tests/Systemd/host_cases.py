@@ -9,41 +9,21 @@ import tempfile
 import time
 
 import pytest
-from example_cases import example
-from fleet import expect, fleet, status
-from hosts import ROOT, eventually
-from unit_cases import soon
+
+from harness.pages import example
+from harness.paths import ROOT
+from harness.systemd.daemon import KEY, follower, moved, says
+from harness.systemd.fleet import fleet, status
+from harness.systemd.units import soon
+from harness.waiting import eventually, expect
 
 pytestmark = pytest.mark.order(110)
 
-KEY = "/etc/electd/cluster.key"
 CONFIGURATION = "/etc/electd/electd.conf"
-
-
-def says(machine):
-    """The line that `systemctl status electd` shows."""
-    return machine.show("electd.service", "StatusText")["StatusText"]
-
-
-def follower():
-    """A follower and the leader."""
-    leader = fleet.ready()
-    return fleet.others(leader)[0], leader
 
 
 def reload_units(machine):
     machine.run("systemctl", "daemon-reload", check=True)
-
-
-@contextlib.contextmanager
-def moved(machine, path):
-    """Moves a file away until the block ends, and yields a function that brings it back earlier."""
-    away = f"/root/away{path.replace('/', '-')}"
-    machine.run("mv", path, away, check=True)
-    try:
-        yield lambda: machine.run("mv", away, path, check=True)
-    finally:
-        machine.run("sh", "-c", f"[ ! -e {away} ] || mv {away} {path}")
 
 
 @contextlib.contextmanager

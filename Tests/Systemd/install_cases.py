@@ -4,10 +4,11 @@
 import re
 
 import pytest
-from fleet import DIST, expect, fleet, status
-from hosts import ROOT, eventually
-from setup_cases import UNITS, follow_readme, fresh_hosts, job_began_once, serves
 
+from harness.paths import ROOT
+from harness.systemd.fleet import DIST, fleet, status
+from harness.systemd.setting_up import UNITS, follow_readme, fresh_hosts, job_began_once, serves
+from harness.waiting import eventually, expect
 
 pytestmark = pytest.mark.order(60)
 

@@ -7,15 +7,16 @@ import re
 import tempfile
 import time
 
-import pages
 import pytest
-from address_cases import there_alone
-from fleet import DIST, expect, fleet, next_release, package
-from hosts import ROOT
-from job_cases import runs_on
-from network_watch import Holders
-from ready_cases import everywhere
-from unit_cases import UNITS, prints, soon
+
+from harness import pages
+from harness.paths import ROOT
+from harness.systemd.addresses import there_alone
+from harness.systemd.fleet import DIST, everywhere, fleet, next_release, package
+from harness.systemd.jobs import runs_on
+from harness.systemd.network_watch import Holders
+from harness.systemd.units import UNITS, prints, soon
+from harness.waiting import expect
 
 pytestmark = pytest.mark.order(190)
 

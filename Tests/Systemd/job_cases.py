@@ -4,69 +4,18 @@
 The unit of the job has only the lines that an administrator has to write: ExecStart= and WantedBy=.
 """
 
-import contextlib
 import json
 import time
 
 import pytest
-import ticks
-from fleet import expect, fleet, page
-from hosts import Failed, eventually
-from lease_page import boottime
+
+from harness.lease_page import boottime
+from harness.systemd import ticks
+from harness.systemd.fleet import fleet, page
+from harness.systemd.jobs import UNIT, WANTED, handing_over, hold_limit, job, runs_on
+from harness.waiting import eventually, expect
 
 pytestmark = pytest.mark.order(140)
-
-UNIT = "/etc/systemd/system/ticking.service"
-WANTED = "WantedBy=electd-leader.target"
-
-
-@contextlib.contextmanager
-def job(units=None, **words):
-    """Enables the job on every host, yields the leader, and checks at the end that no two hosts ran it at once.
-
-    `units` has the text of further units, by name.
-    """
-    leader = fleet.ready()
-    files = {"ticking.service": ticks.unit("ticking", WANTED, **words), **(units or {})}
-    for machine in fleet.machines:
-        machine.write(ticks.PROGRAM, ticks.SCRIPT)
-        for name, text in files.items():
-            machine.write(f"/etc/systemd/system/{name}", text)
-        enabled = [name for name, text in files.items() if "[Install]" in text]
-        machine.run("systemctl", "enable", "--now", *enabled, check=True)
-    began = boottime()
-    try:
-        runs_on(leader)
-        eventually(
-            "the job in the list of the guard",
-            lambda: "ticking" in leader.run("cat", "/run/electd-switch/units").stdout,
-        )
-        yield leader
-        ticks.never_at_once(fleet.machines, began)
-    finally:
-        for machine in fleet.machines:
-            machine.run("systemctl", "disable", *enabled)
-            machine.run("systemctl", "--no-block", "stop", *files)
-            machine.run("systemctl", "kill", "-s", "KILL", *files)
-            machine.run("systemctl", "stop", *files)
-            for name in files:
-                machine.run("rm", "-rf", f"/etc/systemd/system/{name}", f"/etc/systemd/system/{name}.d")
-            machine.run("systemctl", "daemon-reload")
-            machine.run("systemctl", "reset-failed")
-
-
-def runs_on(leader, unit="ticking.service", machines=None, within=10):
-    """Waits until a unit runs only on the leader."""
-
-    def look():
-        return [m for m in machines or fleet.machines if m.is_active(unit)] == [leader]
-
-    try:
-        eventually(f"{unit} runs on {leader.name} alone", look, within=within)
-    except Failed as failed:
-        said = leader.journal("-u", "electd-switch", "-u", "electd-guard", "-n", "20")
-        shown = leader.run("systemctl", "status", "-n", "10", unit).stdout
-        raise Failed(f"{failed}: {shown}\n{said}") from None
 
 
 # The job runs only on the leader.
@@ -170,26 +119,6 @@ def slow_helpers():
         expect({*helpers, "timed", "ticking"} <= ended, f"only {ended} have run")
 
 
-@contextlib.contextmanager
-def hold_limit(limit):
-    """Changes HoldLimit= on all hosts until the block ends."""
-    path = "/etc/electd/electd.conf"
-    fleet.ready()
-    good = {m.name: (m.root / path[1:]).read_text() for m in fleet.machines}
-
-    def write(more):
-        for machine in fleet.machines:
-            machine.write(path, good[machine.name] + more)
-            machine.run("systemctl", "reload", "electd.service")
-            machine.run("systemctl", "restart", "electd-switch.service")
-
-    write(f"\n[Node]\nHoldLimit={limit}\n")
-    try:
-        yield
-    finally:
-        write("")
-
-
 @pytest.mark.case
 def called_off():
     """a transfer that would wait longer than HoldLimit= is refused and names the unit, and the job runs again"""
@@ -209,30 +138,6 @@ def killed_at_the_limit():
         epoch = page(leader).epoch
         leader.run("systemctl", "stop", "electd.service", check=True)
         runs_on(fleet.agreed(fleet.others(leader), above=epoch))
-
-
-@contextlib.contextmanager
-def handing_over(giver, taker, unit="ticking.service"):
-    """Runs the block during a transfer that waits for the job."""
-    asked = None
-
-    def begun():
-        nonlocal asked
-        # The command is refused while the taker still lags behind.
-        if not asked or asked.poll():
-            asked = giver.start("electctl", "transfer", "--to", taker.name)
-        return not permitted(giver)
-
-    try:
-        eventually("the job is told to stop", begun)
-        yield
-    finally:
-        asked.wait()
-    runs_on(taker, unit)
-
-
-def permitted(machine):
-    return machine.run("test", "-e", "/run/electd-switch/permitted").returncode == 0
 
 
 @pytest.mark.case

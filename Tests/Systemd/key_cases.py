@@ -2,9 +2,10 @@
 """The cluster key under systemd, which passes the key file to the daemon only when it starts."""
 
 import pytest
-from fleet import expect, fleet, page, status
-from host_cases import KEY, follower, moved, says
-from hosts import eventually
+
+from harness.systemd.daemon import KEY, follower, moved, says
+from harness.systemd.fleet import fleet, page, status
+from harness.waiting import eventually, expect
 
 pytestmark = pytest.mark.order(120)
 

@@ -5,25 +5,13 @@ import json
 import time
 
 import pytest
-from fleet import expect, fleet, page, says_unreachable
-from hosts import eventually
-from lease_page import boottime
+
+from harness.lease_page import boottime
+from harness.systemd.daemon import led_since, said_at
+from harness.systemd.fleet import fleet, page, says_unreachable
+from harness.waiting import eventually, expect
 
 pytestmark = pytest.mark.order(20)
-
-
-def led_since(machine):
-    """When the machine logged that it leads, in microseconds of the clock that all machines share."""
-    return said_at(machine, f"leader elected: {machine.name} (this host)", "-u", "electd")
-
-
-def said_at(machine, beginning, *matches):
-    """The time of the last journal entry that begins like this."""
-    text = machine.run("journalctl", *matches, "-b", "-o", "json", "-n", "50", "--no-pager").stdout
-    entries = [json.loads(line) for line in text.splitlines()]
-    found = [e for e in entries if str(e["MESSAGE"]).startswith(beginning)]
-    expect(found, f"{machine.name} does not say {beginning!r}")
-    return int(found[-1]["__MONOTONIC_TIMESTAMP"])
 
 
 @pytest.mark.case

@@ -4,13 +4,15 @@
 import time
 
 import pytest
-import ticks
-from fleet import expect, fleet, page
-from job_cases import WANTED
-from lease_page import boottime
-from outcome_cases import NEIGHBOURS
-from ready_cases import afresh, all_ready, says
-from unit_cases import INSTALL, ONESHOT, cut_off, everywhere, installed, is_ticking, prints, soon
+
+from harness.lease_page import boottime
+from harness.systemd import ticks
+from harness.systemd.fleet import everywhere, fleet, page
+from harness.systemd.jobs import WANTED
+from harness.systemd.outcomes import NEIGHBOURS
+from harness.systemd.readiness import afresh, all_ready, says
+from harness.systemd.units import INSTALL, ONESHOT, cut_off, installed, is_ticking, prints, soon
+from harness.waiting import expect
 
 pytestmark = pytest.mark.order(178)
 

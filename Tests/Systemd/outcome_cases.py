@@ -1,51 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 """Generated services meet generated events. outcomes.txt has the expected result, and the job's own log decides."""
 
-import contextlib
 import itertools
 import os
-import pathlib
 import random
-import time
 
 import pytest
-import ticks
-from fleet import expect, fleet, page
-from lease_page import boottime
-from ready_cases import afresh
-from unit_cases import INSTALL, TICKS, installed, is_ticking, soon
+
+from harness.systemd.outcomes import EVENTS, TYPES, check_outcome
 
 pytestmark = pytest.mark.order(175)
 
-MOVE_AFTER = 4
-SIGNAL = "kill -{} $(systemctl show -P MainPID app)"
-EVENTS = {
-    "crash": SIGNAL.format("KILL"),
-    # The job exits with 0 after SIGTERM. It dies of SIGHUP, which systemd also calls a success.
-    "clean-exit": SIGNAL.format("TERM"),
-    "signal": SIGNAL.format("HUP"),
-    "stop": "systemctl stop app",
-    "dependency-stop": f"systemctl stop db; sleep {MOVE_AFTER + 2}; ! systemctl is-active db && systemctl start db",
-    "dependency-glitch": "touch /run/once; kill -KILL $(systemctl show -P MainPID db)",
-    "dependency-failure": "touch /run/broken; kill -KILL $(systemctl show -P MainPID db)",
-    "reload": "systemctl daemon-reload; systemctl daemon-reexec",
-    "shutdown": "systemctl start slow; systemctl --no-block poweroff",
-}
-TYPES = {
-    "simple": f"ExecStart={TICKS} app",
-    "notify": f"NotifyAccess=all\nExecStart=sh -c 'systemd-notify --ready; exec {TICKS} app'",
-    "forking": f"PIDFile=/run/app.pid\nExecStart=sh -c '{TICKS} app & echo $$! >/run/app.pid'",
-    "oneshot": f"ExecStart={TICKS} app",
-}
 RESTARTS = ("unset", "no", "on-failure", "always")
 DEPENDENCIES = ("Wants", "Requires", "Requisite", "BindsTo", "PartOf")
-
-NEIGHBOURS = {
-    "db.service": "[Service]\nExecStartPre=sh -c '! rm /run/once && test ! -e /run/broken'\nExecStart=sleep infinity\n"
-    "Restart=on-failure\n[Install]\nWantedBy=multi-user.target\n",
-    # It delays the stop of electd in a shutdown, but must not delay the failover.
-    "slow.service": "[Unit]\nAfter=multi-user.target\n[Service]\nExecStart=sleep infinity\nExecStop=sleep 80\n",
-}
 
 
 def pairwise(seed):
@@ -67,50 +34,8 @@ def pairwise(seed):
     return [pytest.param(case, id="-".join(case), marks=[pytest.mark.ci] * (case in sample)) for case in chosen]
 
 
-def expected(case):
-    for line in pathlib.Path(__file__).with_name("outcomes.txt").read_text().splitlines():
-        *patterns, result = (word.split(",") for word in line.split())
-        if line[0] != "#" and all(some == ["*"] or value in some for value, some in zip(case, patterns, strict=True)):
-            return result
-    raise LookupError(case)
-
-
-def outcome(leader, since):
-    now = boottime()
-    time.sleep(0.5)
-    for run in ticks.runs(fleet.machines, now):
-        return "moves" if run.host != leader.name else "restarts" if run.begin > since else "continues"
-    return "down"
-
-
 @pytest.mark.case
 @pytest.mark.parametrize("case", pairwise(int(os.environ.get("SEED", "1"))))
 def outcome_of(case):
     """the service continues, restarts, moves or stays down as the table says"""
     check_outcome(case)
-
-
-def check_outcome(case, observer=contextlib.nullcontext):
-    """`observer(leader)` is a context that lasts from the event until its result."""
-    event, kind, restart, dependency = case
-    rule = "" if restart == "unset" else f"Restart={restart}\n"
-    unit = f"[Unit]\n{dependency}=db.service\nAfter=db.service\n[Service]\nType={kind}\n{TYPES[kind]}\n{rule}{INSTALL}"
-    wanted = expected(case)
-    with installed(NEIGHBOURS | {"app.service": unit}, switch=f"MoveAfter={MOVE_AFTER}s", waits=False) as leader:
-        try:
-            is_ticking(leader, "app")
-            soon("the job runs", lambda: leader.run("electctl", "job").returncode == 0)
-            since, epoch = boottime(), page(leader).epoch
-            with observer(leader):
-                leader.run("sh", "-ec", EVENTS[event], check=True)
-                if wanted != ["moves"]:
-                    time.sleep(MOVE_AFTER + 2)
-                soon(f"the job {wanted}", lambda: outcome(leader, since) in wanted)
-            expect("moves" in wanted or page(leader).epoch == epoch, "the leader has changed")
-        finally:
-            leader.run("rm", "-f", "/run/once", "/run/broken")
-            if event == "shutdown":
-                leader.cut()
-                leader.boot()
-    if "moves" in wanted:
-        afresh()

@@ -1,26 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
 """The packages are installed, upgraded and removed."""
 
-import contextlib
 import shutil
 import sys
 import tempfile
 import time
 
 import pytest
-import ticks
-from fleet import DIST, expect, fleet, next_release, package, page, says_unreachable
-from hosts import eventually
-from job_cases import UNIT, WANTED, runs_on
-from lab import command
+
+from harness.systemd import ticks
+from harness.systemd.fleet import fleet, next_release, package, page, says_unreachable
+from harness.systemd.jobs import UNIT, WANTED, runs_on
+from harness.systemd.lab import command
+from harness.systemd.releases import earlier_release, purge
+from harness.waiting import eventually, expect
 
 pytestmark = pytest.mark.order(200)
-
-
-def purge(machine, name="electd"):
-    """Removes a package with all its files."""
-    machine.run("dpkg", "-P", name, check=True)
-    machine.run("systemctl", "daemon-reload", check=True)
 
 
 def is_running(machine):
@@ -120,26 +115,6 @@ def http_service():
             machine.run("ip", "addr", "del", f"{LATE}/24", "dev", "eth0")
             machine.run("rm", "-f", "/etc/default/electd-http")
             purge(machine, "electd-http")
-
-
-@contextlib.contextmanager
-def earlier_release(commit):
-    """Installs an earlier release on all machines, set up for hosts without polkit, and yields the leader."""
-    old = package("electd", DIST / "old" / commit, "old-release")
-    fleet.ready()
-    for machine in fleet.machines:
-        machine.run("systemctl", "stop", "job.service")
-        purge(machine)
-        fleet.install(machine, old)
-        machine.run("systemctl", "mask", "--now", "polkit.service", check=True)
-        machine.run("systemctl", "enable", "--now", "electd-switch-root.socket", check=True)
-    try:
-        yield fleet.ready()
-    finally:
-        for machine in fleet.machines:
-            fleet.install(machine)
-            machine.run("systemctl", "unmask", "polkit.service")
-            machine.run("systemctl", "disable", "--now", "electd-switch-root.socket")
 
 
 @pytest.mark.case

@@ -1,82 +1,29 @@
 # SPDX-License-Identifier: Apache-2.0
 """Readiness under systemd: the checker, the carrier of an address, failing units, and a systemd that hangs."""
 
-import contextlib
 import os
 import signal
 import time
 
 import pytest
-from address_cases import there_alone
-from fleet import expect, fleet, page, status
-from hosts import eventually
-from lab import command
-from network_watch import Holders
+
+from harness.systemd.addresses import there_alone
+from harness.systemd.fleet import everywhere, fleet, page, status
+from harness.systemd.network_watch import Holders
+from harness.systemd.readiness import (
+    ADDRESS,
+    DROP_IN,
+    UNIT,
+    afresh,
+    all_ready,
+    cable,
+    configured,
+    says,
+    service_network,
+)
+from harness.waiting import eventually, expect
 
 pytestmark = pytest.mark.order(70)
-
-ADDRESS = "10.0.0.100"
-UNIT = f"electd-address@{ADDRESS}-24.service"
-DROP_IN = "/etc/electd/electd.conf.d/ready.conf"
-
-
-def everywhere(script, machines=None):
-    for machine in machines or fleet.machines:
-        machine.run("sh", "-ec", script, check=True)
-
-
-def says(machine, text):
-    def look():
-        time.sleep(0.2)
-        return text in " ".join(status(machine).get("unready_reasons", []))
-
-    eventually(f"{machine.name} says '{text}'", look)
-
-
-def all_ready():
-    eventually("all hosts are ready", lambda: not any(status(m).get("unready") for m in fleet.machines))
-    return fleet.agreed()
-
-
-def afresh():
-    """Restarts electd, which then has forgotten the failures of its host."""
-    everywhere("systemctl restart electd-switch electd")
-    return all_ready()
-
-
-def cable(machine, state):
-    command("ip", "-n", machine.lab.switch, "link", "set", f"{machine.name}s", state)
-
-
-@contextlib.contextmanager
-def service_network():
-    """Gives all machines an eth1 in 10.0.0.0/24, on a second switch."""
-    link = ("ip", "-n", fleet.client.lab.switch, "link")
-    machines = (*fleet.machines, fleet.client)
-    command(*link, "add", "br1", "up", "type", "bridge")
-    try:
-        for number, machine in enumerate(machines, 1):
-            peer = ("peer", "name", "eth1", "netns", machine.namespace)
-            command(*link, "add", f"{machine.name}s", "master", "br1", "up", "type", "veth", *peer)
-            everywhere(f"ip address add 10.0.0.{number}/24 dev eth1; ip link set eth1 up", [machine])
-        for machine in machines:
-            eventually("a carrier", lambda m=machine: "state UP" in m.run("ip", "link", "show", "eth1").stdout)
-        yield
-    finally:
-        for name in ("br1", *(f"{machine.name}s" for machine in machines)):
-            command(*link, "del", name, check=False)
-
-
-@contextlib.contextmanager
-def configured(text):
-    try:
-        for machine in fleet.machines:
-            machine.write(DROP_IN, text)
-        everywhere("systemctl reload electd; systemctl restart electd-switch")
-        yield all_ready()
-    finally:
-        everywhere(f"rm {DROP_IN}")
-        afresh()
 
 
 @pytest.mark.case

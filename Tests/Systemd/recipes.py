@@ -13,14 +13,16 @@ import statistics
 import time
 
 import pytest
-from address_cases import has, there_alone
-from example_cases import example
-from fleet import expect, fleet, page, status
-from following import CURRENT, follow, removed_afterwards
-from hosts import ROOT, eventually
-from lab import command
-from network_watch import GET, Answers, Holders
-from ready_cases import ADDRESS, UNIT, afresh, all_ready, cable, configured, everywhere, says
+
+from harness.pages import example
+from harness.paths import ROOT
+from harness.systemd.addresses import has, there_alone
+from harness.systemd.fleet import everywhere, fleet, page, status
+from harness.systemd.following import CURRENT, follow, removed_afterwards
+from harness.systemd.lab import command
+from harness.systemd.network_watch import GET, Answers, Holders
+from harness.systemd.readiness import ADDRESS, UNIT, afresh, all_ready, cable, configured, says
+from harness.waiting import eventually, expect
 
 pytestmark = pytest.mark.services(lab="recipes")
 

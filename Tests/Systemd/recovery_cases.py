@@ -7,10 +7,12 @@ import shutil
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from effects import Effects, process
-from fleet import DIST, expect, fleet, package, status
-from hosts import eventually
-from setup_cases import purge
+
+from harness.systemd.daemon import electctl
+from harness.systemd.effects import Effects, process
+from harness.systemd.fleet import DIST, fleet, package, status
+from harness.systemd.setting_up import purge
+from harness.waiting import eventually, expect
 
 pytestmark = pytest.mark.order(50)
 
@@ -23,12 +25,6 @@ def install(machine, old=False):
     shutil.copy(machine.root / "usr/bin/sleep", machine.root / "usr/local/bin/the-one-job")
     machine.write("/etc/systemd/system/one-job.service", JOB)
     machine.run("systemctl", "enable", "one-job", check=True)
-
-
-def electctl(machine, line, token=None, code=0):
-    done = machine.run("electctl", *line.split(), given=token)
-    expect(done.returncode == code, lambda: f"{machine.name}: {line}: {done}\n{machine.journal('-n', '30')}")
-    return done.stdout + done.stderr
 
 
 def advice(said):

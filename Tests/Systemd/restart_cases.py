@@ -5,42 +5,34 @@ import itertools
 import time
 
 import pytest
-import ticks
-from fleet import expect, fleet, page
-from hosts import eventually
-from job_cases import WANTED, hold_limit, job, permitted, runs_on
-from lease_page import boottime
-from ready_cases import afresh
-from unit_cases import (
+
+from harness.lease_page import boottime
+from harness.systemd import ticks
+from harness.systemd.fleet import everywhere, fleet, page
+from harness.systemd.jobs import WANTED, hold_limit, job, permitted, runs_on
+from harness.systemd.readiness import afresh
+from harness.systemd.units import (
     INSTALL,
     ONESHOT,
+    REPORT,
     TICKS,
     doctor_says,
-    everywhere,
     installed,
+    instances,
+    is_silent,
     is_ticking,
     prints,
     soon,
     transferred,
 )
+from harness.waiting import eventually, expect
 
 pytestmark = pytest.mark.order(170)
 
-REPORT = "cat /run/electd-switch/report"
 GREETER = {
     "greet.socket": f"[Socket]\nListenStream=127.0.0.1:7001\nAccept=yes\n{INSTALL}",
     "greet@.service": "[Service]\nExecStart=/bin/echo hello\nStandardOutput=socket\n",
 }
-
-
-def instances(**services):
-    """A member that only stands for its instances, as postgresql.service does. These have no Restart= of electd."""
-    files = {
-        "db.service": f"[Unit]\nWants={' '.join(f'db@{name}.service' for name in services)}\n"
-        f"{ONESHOT}ExecStart=/bin/true\n{INSTALL}",
-        "db@.service": ticks.unit("%i", more="PartOf=db.service"),
-    }
-    return files | {f"db@{name}.service.d/own.conf": f"[Service]\n{lines}\n" for name, lines in services.items()}
 
 
 def script(start, stop=":"):
@@ -55,13 +47,6 @@ def crash(machine, *units):
 def change_port(machine, name, port):
     machine.run("sed", "-i", f"s/:[0-9]*$/:{port}/", f"/etc/systemd/system/{name}.socket", check=True)
     machine.run("systemctl", "daemon-reload", check=True)
-
-
-def is_silent(machine, *names, seconds=3):
-    since = boottime()
-    time.sleep(seconds)
-    ticked = {run.name for run in ticks.runs([machine], since)} & set(names)
-    expect(not ticked, lambda: f"{ticked} ran: {machine.journal('-n', '30')}")
 
 
 @pytest.mark.case

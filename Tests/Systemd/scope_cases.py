@@ -2,8 +2,10 @@
 """A job whose main process moves itself into a scope, as that of a snap does."""
 
 import pytest
-from fleet import expect, fleet
-from unit_cases import INSTALL, TICKS, cut_off, doctor_says, installed, is_ticking, prints, transferred
+
+from harness.systemd.fleet import fleet
+from harness.systemd.units import INSTALL, TICKS, cut_off, doctor_says, installed, is_ticking, prints, transferred
+from harness.waiting import expect
 
 pytestmark = pytest.mark.order(161)
 

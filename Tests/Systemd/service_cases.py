@@ -6,12 +6,13 @@ import time
 from subprocess import DEVNULL, PIPE, Popen
 
 import pytest
-from address_cases import UNIT as ADDRESS
-from address_cases import address, there_alone
-from fleet import expect, fleet, package, page
-from hosts import eventually
-from machine import Disk
-from ready_cases import all_ready, configured, everywhere
+
+from harness.machine import Disk
+from harness.systemd.addresses import UNIT as ADDRESS
+from harness.systemd.addresses import address, there_alone
+from harness.systemd.fleet import everywhere, fleet, package, page
+from harness.systemd.readiness import all_ready, configured
+from harness.waiting import eventually, expect
 
 pytestmark = pytest.mark.order(100)
 

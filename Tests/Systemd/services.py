@@ -5,45 +5,19 @@ import pathlib
 import statistics
 import time
 
-import effects
 import pytest
-import recipes
-from example_cases import example
-from fleet import expect, fleet, page
-from hosts import Failed
-from leader_cases import led_since
-from unit_cases import INSTALL, UNITS, cut_off, doctor_says, everywhere, findings, installed, prints, soon, transferred
+
+from harness.pages import example
+from harness.systemd import effects, following
+from harness.systemd.daemon import led_since
+from harness.systemd.fleet import everywhere, fleet, page
+from harness.systemd.services import add, is_on, write
+from harness.systemd.units import INSTALL, UNITS, cut_off, doctor_says, findings, installed, prints, soon, transferred
+from harness.waiting import expect
 
 pytestmark = [pytest.mark.services(lab="services"), pytest.mark.timeout(1800)]
 
-PACKAGES = (
-    *("postgresql", "postgresql-common", "redis-server", "nginx", "cron", "uuid-runtime"),
-    *("postfix", "mosquitto", "memcached", "at", "vsftpd"),
-    *("openssh-server", "openvpn", "libpam-systemd"),
-)
 ADDRESS = "10.88.0.100"
-
-
-def write(files):
-    for machine in fleet.machines:
-        for name, text in files.items():
-            machine.write(str(pathlib.Path(UNITS, name)), text)
-
-
-def add(units):
-    everywhere(example("electd-switch.8", "systemctl disable ").replace("postgresql.service", units))
-
-
-def is_on(leader, watch):
-    rounds = watch.rounds + 2
-
-    def look():
-        return watch.rounds >= rounds and all(place == [leader.name] for place in watch.places.values())
-
-    try:
-        soon(f"everything is on {leader.name}", look, within=60)
-    except Failed as failed:
-        raise Failed(f"{failed}: {watch.places}\n{findings(leader)}{leader.journal('-n', '40')}") from None
 
 
 def longest_start(machine, since):
@@ -182,8 +156,8 @@ def named_services():
         echo unixsocket /run/redis/redis.sock >>/etc/redis/redis.conf
         systemctl restart cron
     """)
-    recipes.follow("Redis", fleet.machines)
-    fleet.agreed().run("sh", "-c", recipes.CURRENT, check=True)
+    following.follow("Redis", fleet.machines)
+    fleet.agreed().run("sh", "-c", following.CURRENT, check=True)
     own = f"electd-address@{ADDRESS}-24 timed.timer redis-primary redis-replica"
     everywhere(f"systemctl enable --now {own}")
     packaged = "postgresql.service nginx.service cron.service uuidd.socket"

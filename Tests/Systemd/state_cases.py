@@ -5,10 +5,11 @@ import contextlib
 import time
 
 import pytest
-from fleet import expect, fleet, page, status
-from hosts import eventually
-from job_cases import WANTED
-from ready_cases import configured, everywhere
+
+from harness.systemd.fleet import everywhere, fleet, page, status
+from harness.systemd.jobs import WANTED
+from harness.systemd.readiness import configured
+from harness.waiting import eventually, expect
 
 pytestmark = pytest.mark.order(90)
 

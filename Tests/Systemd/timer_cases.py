@@ -5,8 +5,10 @@ import contextlib
 import time
 
 import pytest
-from fleet import expect, fleet, page
-from unit_cases import INSTALL, cut_off, doctor_says, everywhere, installed, prints, soon, transferred
+
+from harness.systemd.fleet import everywhere, fleet, page
+from harness.systemd.units import INSTALL, cut_off, doctor_says, installed, prints, soon, transferred
+from harness.waiting import expect
 
 pytestmark = pytest.mark.order(176)
 

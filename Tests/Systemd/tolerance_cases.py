@@ -7,11 +7,12 @@ import signal
 import time
 
 import pytest
-from address_cases import there_alone
-from fleet import expect, fleet, page, status
-from hosts import Failed, eventually
-from network_watch import Holders
-from ready_cases import ADDRESS, UNIT, afresh, all_ready, cable, configured, everywhere, says, service_network
+
+from harness.systemd.addresses import there_alone
+from harness.systemd.fleet import everywhere, fleet, page, status
+from harness.systemd.network_watch import Holders
+from harness.systemd.readiness import ADDRESS, UNIT, afresh, all_ready, cable, configured, says, service_network
+from harness.waiting import Failed, eventually, expect
 
 pytestmark = pytest.mark.order(80)
 

@@ -1,107 +1,33 @@
 # SPDX-License-Identifier: Apache-2.0
 """Units that pull others in, leave something behind, promote a service, or are needed by the host."""
 
-import contextlib
-import json
-import pathlib
 import time
 
 import pytest
-import ticks
-from fleet import expect, fleet, page
-from hosts import eventually
-from job_cases import WANTED, handing_over, runs_on
-from lease_page import boottime
-from package_cases import earlier_release
+
+from harness.systemd import ticks
+from harness.systemd.fleet import everywhere, fleet, page
+from harness.systemd.jobs import WANTED, handing_over, runs_on
+from harness.systemd.releases import earlier_release
+from harness.systemd.units import (
+    INSTALL,
+    ONESHOT,
+    STORE,
+    TICKS,
+    UNITS,
+    cut_off,
+    doctor_says,
+    findings,
+    installed,
+    is_promoted,
+    is_ticking,
+    prints,
+    soon,
+    transferred,
+)
+from harness.waiting import expect
 
 pytestmark = pytest.mark.order(160)
-
-UNITS = "/etc/systemd/system"
-CONFIGURATION = "/etc/electd/electd.conf"
-ONESHOT = "[Service]\nType=oneshot\nRemainAfterExit=yes\n"
-INSTALL = f"[Install]\n{WANTED}\n"
-TICKS = f"/usr/bin/perl {ticks.PROGRAM}"
-
-
-def everywhere(script):
-    for machine in fleet.machines:
-        machine.run("sh", "-ec", script, check=True)
-
-
-@contextlib.contextmanager
-def installed(files, switch="", waits=True):
-    """Writes files, enables and starts their units on every host, and yields the leader.
-
-    A relative name is below /etc/systemd/system. `switch` is added to [Switch] of electd.conf. At the end, no two
-    hosts may have ticked at once.
-    """
-    leader = fleet.ready()
-    units = " ".join(name for name in files if "/" not in name and "@." not in name)
-    enabled = " ".join(name for name, text in files.items() if "[Install]" in text)
-    restart = "systemctl restart electd-switch" if switch else ":"
-    before = {}
-    for machine in fleet.machines:
-        own = {ticks.PROGRAM: ticks.SCRIPT, **files}
-        own[CONFIGURATION] = machine.file(CONFIGURATION).read_text() + f"[Switch]\n{switch}\n"
-        for name, text in own.items():
-            path = str(pathlib.Path(UNITS, name))
-            file = machine.file(path)
-            before[file] = file.read_text() if file.exists() else None
-            machine.write(path, text)
-    began = boottime()
-    try:
-        everywhere(f"{restart}; systemctl enable --now {'' if waits else '--no-block'} {enabled}")
-        yield leader
-        ticks.never_at_once(fleet.machines, began)
-    finally:
-        for machine in fleet.machines:
-            machine.plug_in()
-            machine.run("sh", "-c", f"systemctl disable {enabled}; systemctl stop {units}")
-        for file, text in before.items():
-            if text is not None:
-                file.write_text(text)
-                continue
-            file.unlink()
-            if file.parent.suffix == ".d" and not any(file.parent.iterdir()):
-                file.parent.rmdir()
-        everywhere(f"systemctl daemon-reload; rm -f /run/electd-switch/undo/*; {restart}")
-
-
-def findings(machine):
-    """What `electctl doctor` says about units: `word: sentence` on each line."""
-    groups = json.loads(machine.run("electctl", "doctor", "--json").stdout)["examinations"]
-    found = [one for group in groups if group["group"] == "units" for one in group["findings"]]
-    return "".join(f"{one['word']}: {one['sentence']}\n" for one in found)
-
-
-def soon(what, look, within=15):
-    """Like `eventually`, for a look that starts processes."""
-    return eventually(what, lambda: look() or time.sleep(0.1), within=within)
-
-
-def doctor_says(machine, text):
-    soon(f"the doctor of {machine.name} says {text!r}", lambda: text in findings(machine))
-
-
-def prints(machine, command, text):
-    soon(f"{command} on {machine.name} prints {text!r}", lambda: text in machine.run("sh", "-c", command).stdout)
-
-
-def is_ticking(machine, *names):
-    since = boottime()
-    soon(f"{names} tick on {machine.name}", lambda: set(names) <= {run.name for run in ticks.runs([machine], since)})
-
-
-def transferred(leader):
-    heir = fleet.others(leader)[0]
-    fleet.transfer(heir)
-    return heir
-
-
-def cut_off(leader):
-    epoch = page(leader).epoch
-    leader.pull_out()
-    return fleet.agreed(fleet.others(leader), above=epoch)
 
 
 SHELL = {
@@ -237,31 +163,6 @@ def gate_in_etc():
         runs_on(transferred(leader), "srv-data.mount")
         everywhere("systemctl stop srv-data.mount")
     soon("the gate is gone", lambda: not (follower.root / gate[1:]).exists())
-
-
-# A service that runs everywhere and starts as a replica. It ticks while it is the primary.
-STORE = {
-    "/usr/local/bin/store": f"""
-        trap '{TICKS} primary & primary=$!' USR1
-        trap 'kill $primary' USR2
-        systemd-notify --ready
-        sleep infinity &
-        while :; do wait; done
-    """,
-    "store.service": "[Service]\nType=notify\nNotifyAccess=all\nExecStart=/bin/sh /usr/local/bin/store\n"
-    "Restart=always\n[Install]\nWantedBy=multi-user.target\n",
-    "/usr/local/bin/before-demotion": "",
-    "promote.service": f"[Unit]\nWants=store.service\nAfter=store.service\n{ONESHOT}"
-    f"ExecStart=/bin/sh -c 'pgrep -f [t]icks.primary || systemctl kill --kill-whom=main -s USR1 store'\n"
-    "ExecStop=/bin/sh /usr/local/bin/before-demotion\n"
-    f"ExecStop=/bin/sh -c 'systemctl kill --kill-whom=main -s USR2 store; pidwait -f [t]icks.primary; :'\n{INSTALL}",
-}
-
-
-def is_promoted(machine):
-    is_ticking(machine, "primary")
-    prints(machine, "cat /run/electd-switch/undo/*", "finished")
-    return machine.show("store", "MainPID")
 
 
 @pytest.mark.case

@@ -8,12 +8,14 @@ import signal
 import subprocess
 import tempfile
 
-import client_rows as rows
-import installing
 import pytest
-import swift_program
-from hosts import Cluster, Failed
-from trial import Trial
+
+from harness import swift_program
+from harness.clients import client_rows as rows
+from harness.clients import installing
+from harness.clients.trial import Trial
+from harness.hosts import Cluster
+from harness.waiting import Failed
 
 # The situations cut hosts off with a firewall.
 pytestmark = pytest.mark.usefixtures("own_namespaces")

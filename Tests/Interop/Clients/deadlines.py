@@ -13,12 +13,14 @@ import sys
 import time
 
 import electd
-import installing
 import pytest
-import swift_program
-from commands import started
-from hosts import LONG_LEASE, PATIENCE, Cluster, eventually, free_ports
-from trial import PROGRAMS
+
+from harness import swift_program
+from harness.clients import installing
+from harness.electctl import started
+from harness.hosts import LONG_LEASE, Cluster, free_ports
+from harness.paths import PROGRAMS, TEST_PROGRAMS
+from harness.waiting import PATIENCE, eventually
 
 LEASE = 3
 # The time that the libraries give work to stop while its host keeps the leadership.
@@ -28,12 +30,12 @@ LONGEST_STOP = 30
 @pytest.fixture(scope="module")
 def commands(tmp_path_factory):
     directory = tmp_path_factory.mktemp("probes")
-    swift_source = (installing.HERE / "probe/main.swift").read_text()
+    swift_source = (TEST_PROGRAMS / "probe/main.swift").read_text()
     return {
-        "Python": [sys.executable, "-B", installing.HERE / "probe/main.py"],
+        "Python": [sys.executable, "-B", TEST_PROGRAMS / "probe/main.py"],
         "Swift": [swift_program.build(swift_source, directory / "swift", PROGRAMS)],
-        "Go": installing.go_program(directory / "go", installing.HERE / "probe/main.go"),
-        "Node": installing.node_program(directory / "node", installing.HERE / "probe/main.mjs"),
+        "Go": installing.go_program(directory / "go", TEST_PROGRAMS / "probe/main.go"),
+        "Node": installing.node_program(directory / "node", TEST_PROGRAMS / "probe/main.mjs"),
     }
 
 
@@ -43,7 +45,7 @@ def host(monkeypatch):
     endpoints = [f"127.0.0.1:{port}" for port in free_ports(1)]
     with Cluster(PROGRAMS, endpoints, election=f"Lease={LEASE}s\nHeartbeat=100ms") as cluster:
         cluster.prepare()
-        monkeypatch.setattr("hosts.LONGEST_POLL_INTERVAL", 0.02)
+        monkeypatch.setattr("harness.waiting.LONGEST_POLL_INTERVAL", 0.02)
         monkeypatch.setenv("ELECTD_SOCKET", str(cluster.hosts[0].socket))
         monkeypatch.setenv("PYTHONPATH", str(installing.python_package()))
         monkeypatch.setenv("TMPDIR", str(cluster.directory))

@@ -10,9 +10,12 @@ import contextlib
 import os
 import subprocess
 
-import pages
 import pytest
-from hosts import LONG_LEASE, PATIENCE, ROOT, Cluster, eventually
+
+from harness import pages
+from harness.hosts import LONG_LEASE, Cluster
+from harness.paths import ROOT
+from harness.waiting import PATIENCE, eventually
 
 MANIFEST = """// swift-tools-version: 6.3
 import PackageDescription

@@ -5,7 +5,7 @@ import Linux
 /// UDP ports that no other test takes, even while their daemons are down.
 ///
 /// They lie below the ports that the kernel assigns by itself. A block belongs to the test that has
-/// bound its first port. `Tests/Harness/hosts.py` follows the same rule.
+/// bound its first port. `Tests/Harness/harness/hosts.py` follows the same rule.
 final class PortBlock {
     let ports: Range<UInt16>
     private let claim: UDPSocket

@@ -1,0 +1,246 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The rows of the table: each published listing as it is printed, with the job of trial.py as its work.
+
+A new client needs one more entry in `CURRENT` and in `ENDINGS`.
+"""
+
+import dataclasses
+import pathlib
+import re
+import subprocess
+import sys
+import textwrap
+import typing
+
+import pytest
+
+from harness import pages, swift_program
+from harness.clients import installing, situations
+from harness.clients.trial import TIME_TO_STOP
+from harness.paths import PROGRAMS, ROOT, TEST_PROGRAMS
+from harness.waiting import expect
+
+# Debian's gevent, eventlet and APScheduler belong to Debian's Python.
+PYTHON = "/usr/bin/python3"
+MODULE = ROOT / "Clients/Python"
+
+
+@dataclasses.dataclass(frozen=True)
+class Row:
+    name: str
+    # Gets a path for its files, and returns the command of the program.
+    build: typing.Callable[[pathlib.Path], list]
+    # The name for `Program=`.
+    program: str | None = "app"
+    outlasts_a_restart: bool = True
+    # A web server, which keeps answering on the socket `http` after its work has ended.
+    is_server: bool = False
+    # Whether work that ignores the request to stop costs only a child process.
+    outlasts_an_overrun: bool = False
+    time_to_stop: float = TIME_TO_STOP
+    hold_limit: int | None = None
+    situations: dict = dataclasses.field(default_factory=situations.ALL.copy)
+
+
+def listing(page, beginning):
+    [found] = [text for name, text in pages.examples() if name == page and text.startswith(beginning)]
+    return found
+
+
+def with_work(text, pattern, work):
+    text, count = re.subn(pattern, lambda _: work, text, flags=re.S | re.M)
+    expect(count == 1, f"the listing has no function {pattern}")
+    return text
+
+
+def python(*parts, module=None):
+    module = module or installing.python_package()
+    return ["env", f"PYTHONPATH={module}:{TEST_PROGRAMS}", PYTHON, "-Bc", "\n".join(parts)]
+
+
+def loop_of_the_docstring(source):
+    loop = re.search(r"(?m)^    with electd.Hold\(.*:\n(        .*\n)+", source)[0]
+    return "import electd, signal, threading\n" + textwrap.dedent(loop)
+
+
+GEVENT = "import gevent.monkey; gevent.monkey.patch_all()"
+EVENTLET = "import eventlet; eventlet.monkey_patch()"
+THREAD = "from job import start, stop"
+# The import is slow, and must not count as a gap of the job.
+SCHEDULER = "import apscheduler.schedulers.background; from job import start_scheduler as start, stop_scheduler as stop"
+HOLD = """
+import electd
+with electd.Hold(program="app") as hold:
+    for held in hold:
+        start(held.epoch)
+        hold.next()
+        stop()
+        hold.let_go()
+"""
+LEADING = """
+import asyncio, electd.aio, job
+async def main():
+    async with electd.aio.leading(job.work_in_a_task, program="app"):
+        await asyncio.Event().wait()
+asyncio.run(main())
+"""
+PYTHON_WORK = r"^(async )?def work\(.*?\n\n"
+LEAD = with_work(listing("README.md", "import electd"), PYTHON_WORK, "from job import work_in_a_thread as work\n")
+
+
+def web_server(path, files, *arguments):
+    path.mkdir()
+    for name, text in files.items():
+        (path / name).write_text(text)
+    return ["env", f"PYTHONPATH={installing.python_package()}:{TEST_PROGRAMS}:{path}", sys.executable, "-Bm", *arguments]
+
+
+def in_uvicorn(path):
+    example = installing.example("Python", "fastapi")
+    files = {"web.py": with_work(example, PYTHON_WORK, "from job import work_in_a_task as work\n")}
+    return web_server(path, files, "uvicorn", "--uds=http", "web:app")
+
+
+def in_gunicorn(*options):
+    files = {
+        "gunicorn.conf.py": installing.example("Python", "post_worker_init"),
+        "myapp.py": "from job import work_in_a_thread as work\nfrom wsgiref.simple_server import demo_app as app\n",
+    }
+    arguments = ["--workers=4", "--bind=unix:http", *options, "myapp:app"]
+    return lambda path: web_server(path, files, "gunicorn", f"--config={path}/gunicorn.conf.py", *arguments)
+
+
+def under_run(_):
+    return [*listing("README.md", "electctl run --forever ").split()[:-1], PYTHON, "-B", TEST_PROGRAMS / "job.py"]
+
+
+def in_go(path):
+    source = path.with_suffix(".go")
+    source.write_text(with_work(installing.example("Go", "func main"), r"^func work\(.*?^}", "var work = Work"))
+    return installing.go_program(path, source, TEST_PROGRAMS / "job.go")
+
+
+def in_node(path):
+    text = installing.example("Node", "function work")
+    text = with_work(text, r"^async function work\(.*?^}", f'import {{ work }} from "{TEST_PROGRAMS}/job.mjs";')
+    source = path.with_suffix(".mjs")
+    source.write_text(with_work(text, r"^await lead.*", installing.example("Node", "SIGTERM")))
+    return installing.node_program(path, source)
+
+
+# `start` and `stop` for Swift. Like those for Python, they fail unless they are called in turns.
+SWIFT_JOB = f"""
+import ElectClient
+import Glibc
+
+var job: UnsafeMutablePointer<FILE>?
+var process: pid_t = 0
+func start(_ epoch: UInt64) {{
+    precondition(job == nil, "started twice")
+    job = popen("echo $$; ELECTD_EPOCH=\\(epoch) exec {PYTHON} -B {TEST_PROGRAMS}/job.py", "r")
+    var line = [CChar](repeating: 0, count: 32)
+    fgets(&line, 32, job)
+    process = atoi(line)
+}}
+func startUnlessRunning(_ epoch: UInt64) {{ if job == nil {{ start(epoch) }} }}
+func stop() {{
+    kill(process, SIGTERM)
+    pclose(job!)
+    job = nil
+}}
+"""
+SWIFT_HOLD = """
+var hold = Hold(program: "app")
+while let notice = try hold.next() {
+    switch notice {
+    case .held(let reply): startUnlessRunning(reply.epoch)
+    case .letGo, .lost: stop(); hold.letGo()
+    case .gap: break
+    }
+}
+"""
+
+
+def in_swift(path):
+    example = listing("ElectClient.md", "import ElectClient\n\ntry await").removeprefix("import ElectClient")
+    example = with_work(example, r"^    while true.*?^    }", "try await Job(epoch: epoch).run()")
+    source = (TEST_PROGRAMS / "job.swift").read_text() + f"func example() async throws {{{example}}}"
+    return [swift_program.build(source, path, PROGRAMS)]
+
+
+CURRENT = [
+    Row("run", under_run, program="run"),
+    Row("threads", lambda _: python(LEAD)),
+    Row("asyncio", lambda _: python(LEADING)),
+    Row("gevent", lambda _: python(GEVENT, LEAD)),
+    Row("Hold-eventlet", lambda _: python(EVENTLET, THREAD, HOLD)),
+    Row("Hold-APScheduler", lambda _: python(SCHEDULER, HOLD)),
+    Row("Hold-Swift", lambda path: [swift_program.build(SWIFT_JOB + SWIFT_HOLD, path, PROGRAMS)]),
+    Row("Swift", in_swift),
+    Row("Go", in_go, outlasts_a_restart=False),
+    Row("Node", in_node, outlasts_a_restart=False),
+]
+
+
+def ending(name, build, situations=situations.ENDINGS, **traits):
+    """A row of the second table. Its times are short, because one situation waits for all of `HoldLimit=`."""
+    return Row(name, build, time_to_stop=0.5, hold_limit=3, situations=situations, **traits)
+
+
+WITH_WORKERS = {"situations": situations.WORKERS, "is_server": True, "outlasts_an_overrun": True}
+ENDINGS = [
+    ending("run", under_run, program="run", outlasts_an_overrun=True),
+    ending("threads", lambda _: python(LEAD)),
+    ending("eventlet", lambda _: python(EVENTLET, LEAD), situations.SIGNALS),
+    ending("uvicorn", in_uvicorn, is_server=True),
+    ending("gunicorn", in_gunicorn("--preload"), **WITH_WORKERS),
+    ending("gunicorn-gevent", in_gunicorn("--worker-class=gevent"), **WITH_WORKERS),
+    ending("Swift", in_swift),
+    ending("Go", in_go),
+    ending("Node", in_node),
+]
+
+RELEASES = ["d1de0b7", "d4ef23d", "176cabd3", "d61960b2", "3569cfdd"]
+
+
+def git(*words):
+    done = subprocess.run(["git", "-C", ROOT, *words], capture_output=True)
+    if done.returncode != 0:
+        pytest.skip(f"needs the history of the repository: {done.stderr.decode().strip()}")
+    return done.stdout
+
+
+def earlier():
+    """The documented loops of earlier releases. Releases with the same loop share a row."""
+
+    def row(name, build):
+        return Row(name, build, program=None, situations=situations.RELEASED)
+
+    def with_its_module(release, loop):
+        def build(path):
+            path.mkdir()
+            subprocess.run(["tar", "-xC", path], input=git("archive", f"{release}:Clients/Python"), check=True)
+            return python(THREAD, loop, module=path)
+
+        return row(f"module-{release}", build)
+
+    def with_todays_module(release, loop):
+        return row(f"Python-{release}", lambda _: python(THREAD, loop))
+
+    def with_todays_library(release, loop):
+        return row(f"Swift-{release}", lambda path: [swift_program.build(SWIFT_JOB + loop, path, PROGRAMS)])
+
+    modules, programs = [], {}
+    for release in RELEASES:
+        source = git("show", f"{release}:Sources/ElectClient/Hold.swift").decode()
+        loop = re.search(r"(?s)/// ```swift\n(.*?)/// ```", source)[1].replace("/// ", "")
+        programs[loop] = with_todays_library(release, loop)
+        if release != RELEASES[0]:  # it had no module for Python
+            loop = loop_of_the_docstring(git("show", f"{release}:Clients/Python/electd/__init__.py").decode())
+            programs[loop] = with_todays_module(release, loop)
+            modules.append(with_its_module(release, loop))
+    readme = git("show", "3569cfdd:Clients/Python/README.md").decode()
+    [tasks] = re.findall(r"(?s)```python\n(import asyncio.*?)```", readme)
+    main = "import job; asyncio.run(lead(job.work_until_cancelled))"
+    programs[tasks] = row("asyncio-3569cfdd", lambda _: python(tasks, main))
+    return [*modules, *programs.values()]

@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Installs the packages of Clients outside the checkout, with the commands of their READMEs."""
+
+import atexit
+import functools
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+
+from harness.paths import ROOT
+from harness.waiting import Failed
+
+
+def example(language, part):
+    """The code block of a client's README that contains this text."""
+    blocks = re.findall(r"(?s)```\w+\n(.*?)```", (ROOT / "Clients" / language / "README.md").read_text())
+    [found] = [block for block in blocks if part in block]
+    return found
+
+
+def run(script, directory, **variables):
+    environment = {**os.environ, **variables}
+    done = subprocess.run(["sh", "-ec", script], cwd=directory, env=environment, capture_output=True, text=True)
+    if done.returncode != 0:
+        raise Failed(f"{script}: {done.stdout}{done.stderr}")
+
+
+def lasting_directory():
+    directory = pathlib.Path(tempfile.mkdtemp(dir="/var/tmp"))
+    atexit.register(shutil.rmtree, directory)
+    return directory
+
+
+@functools.cache
+def python_package():
+    """Returns the directory for `PYTHONPATH`."""
+    directory = lasting_directory()
+    shutil.copytree(ROOT / "Clients/Python", directory / "Clients/Python")
+    command = example("Python", "pip install").strip()
+    run(f"'{sys.executable}' -m {command} --no-index --no-build-isolation --target installed", directory)
+    return directory / "installed"
+
+
+def go_program(directory, *sources):
+    """Builds these files in a new module, and returns the command."""
+    shutil.copytree(ROOT / "Clients/Go", directory / "third_party/electd")
+    for source in sources:
+        shutil.copy(source, directory)
+    script = f"go mod init app\n{example('Go', 'go mod')}go build"
+    run(script, directory, GOCACHE=f"{ROOT}/.build-outside/go", CGO_ENABLED="0", GOPROXY="off")
+    return [directory / "app"]
+
+
+@functools.cache
+def node_project():
+    directory = lasting_directory()
+    (directory / "package.json").write_text("{}")
+    (directory / ".npmrc").write_text("offline=true\naudit=false\nupdate-notifier=false\ncache=cache\n")
+    run(example("Node", "npm install").replace("path/to/electd", f"'{ROOT}'"), directory)
+    return directory
+
+
+def node_program(directory, source):
+    """Puts this file into a new project, and returns the command."""
+    shutil.copytree(node_project(), directory)
+    return ["node", shutil.copy(source, directory)]

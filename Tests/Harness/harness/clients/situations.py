@@ -1,0 +1,240 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The columns of the table. Each begins with a job that works on `trial.leader`, apart from the first."""
+
+import contextlib
+import json
+import os
+import shutil
+import signal
+import socket
+import threading
+import time
+
+import electd
+
+from harness.clients.trial import LEASE
+from harness.waiting import expect
+
+
+def no_daemon_yet(trial):
+    trial.start_programs()
+    # A waiting program shows nothing, so there is no condition to wait for.
+    time.sleep(3)
+    for host in trial.cluster.hosts:
+        host.start()
+
+
+def daemon_first(trial):
+    """The start of released programs, whose constructors fail without electd."""
+    trial.cluster.start()
+    trial.start_programs()
+
+
+def transfer(trial):
+    trial.wait("a transfer", lambda: trial.leader.electctl("transfer")[0] == 0)
+    trial.wait_for_job("works", above=trial.epoch)
+
+
+def cut(trial):
+    with trial.cut_off(trial.leader):
+        trial.wait_for_job("works", above=trial.epoch)
+
+
+def short_cut(trial):
+    """The lease is renewed after the program was told to stop."""
+    with trial.cut_off(trial.leader):
+        trial.wait_for_job("stops")
+    line = trial.wait_for_job("works")
+    expect(line.epoch == trial.epoch, f"the job continues as {line}")
+
+
+def cut_and_transfer(trial):
+    """A transfer must not overtake a job that is still stopping after an early notice."""
+    with trial.cut_off(trial.leader):
+        trial.wait_for_job("stops")
+    transfer(trial)
+
+
+def killed_daemon(trial):
+    trial.leader.kill()
+    trial.wait_for_job("works", above=trial.epoch)
+    trial.leader.start()
+
+
+def hung_daemon(trial):
+    trial.leader.send(signal.SIGSTOP)
+    trial.wait_for_job("works", above=trial.epoch)
+    trial.leader.send(signal.SIGCONT)
+
+
+def restarted_daemons(trial):
+    """As in an upgrade. A standby that is told to stop exits, because it has no job."""
+    known, epoch = len(trial.lines()), trial.epoch
+    for host in [trial.leader, *trial.cluster.others(trial.leader)]:
+        host.send(signal.SIGUSR1)
+        host.ended()
+        host.start()
+        trial.settle()
+    expect(trial.epoch == epoch, "the leadership has moved")
+    has_stopped = any(line.state == "stops" for line in trial.lines()[known:])
+    expect(not (has_stopped and trial.row.outlasts_a_restart), "the job was stopped")
+
+
+def slow_restart_and_transfer(trial):
+    """A transfer must not overtake a job that was told to stop while electd was away."""
+    trial.leader.send(signal.SIGUSR1)
+    trial.leader.ended()
+    trial.wait_for_job("stops")
+    trial.leader.start()
+    move_on(trial)
+
+
+def restart_in_a_transfer(trial):
+    """The restart closes the connection of a program that is busy with stopping its job."""
+    operator = threading.Thread(target=trial.leader.electctl, args=("transfer",))
+    operator.start()
+    trial.wait_for_job("stops")
+    trial.leader.send(signal.SIGUSR1)
+    trial.leader.ended()
+    trial.leader.start()
+    move_on(trial)
+    operator.join()
+
+
+def lost_page_and_transfer(trial):
+    """A service manager removes the runtime directory after a crash, while the job is still stopping."""
+    trial.leader.kill()
+    shutil.rmtree(trial.leader.runtime)
+    trial.leader.start()
+    move_on(trial)
+
+
+def move_on(trial):
+    """Asks for a transfer as early as possible, unless the leadership has already left."""
+
+    def has_moved():
+        with contextlib.suppress(electd.Unreachable):
+            role = electd.leader(socket=trial.leader.socket).role
+            return role == "follower" or (role == "leader" and trial.leader.electctl("transfer")[0] == 0)
+
+    trial.wait("a transfer", has_moved)
+    trial.wait_for_job("works", above=trial.epoch)
+
+
+def killed_program(trial):
+    trial.kill_program(trial.leader)
+    trial.wait_for_job("works", above=trial.epoch)
+
+
+@contextlib.contextmanager
+def takeover(trial):
+    """Another host is ready before the block, and must run the job after it."""
+
+    def is_ready(host):
+        # The file is cheap to poll, but may lag. A new leader also needs a moment to learn who is not ready.
+        if "unready_reasons" in json.loads((host.runtime / "status.json").read_text()):
+            return False
+        statuses = (electd.status(socket=one.socket) for one in (host, trial.leader))
+        return all("unready_reasons" not in one and host.name not in one.get("unready", []) for one in statuses)
+
+    trial.keep_a_standby()
+    trial.wait("a host that is ready", lambda: any(map(is_ready, trial.cluster.others(trial.leader))))
+    yield
+    line = trial.wait_for_job("works", above=trial.epoch)
+    expect(line.host != trial.leader.name, f"the job has stayed on {line.host}")
+
+
+def expect_a_clean_up(trial):
+    expect(any((line.epoch, line.state) == (trial.epoch, "ended") for line in trial.lines()), "the job was cut short")
+
+
+def expect_an_answer(trial):
+    with socket.socket(socket.AF_UNIX) as client:
+        client.settimeout(LEASE)
+        client.connect(str(trial.leader.directory / "http"))
+        client.sendall(b"GET /docs HTTP/1.0\r\n\r\n")
+        expect(b" 200 " in client.recv(100), "the web server does not answer")
+
+
+def work_ends(trial, order, status):
+    with contextlib.nullcontext() if trial.row.is_server else trial.program_exits(status), takeover(trial):
+        trial.order(order)
+    if trial.row.is_server:
+        expect_an_answer(trial)
+
+
+def work_fails(trial):
+    work_ends(trial, "fail", 1)
+    expect("the job has failed" in trial.output(trial.leader), "the failure is not reported")
+
+
+def work_returns(trial):
+    work_ends(trial, "return", 0)
+
+
+def step_in_a_thread(trial):
+    with takeover(trial):
+        trial.order("step")
+        trial.wait_for_job("steps")
+        transfer(trial)
+    expect_a_clean_up(trial)
+
+
+def work_ignores(trial, fault):
+    with contextlib.nullcontext() if trial.row.outlasts_an_overrun else trial.program_exits(75), takeover(trial):
+        trial.order("ignore")
+        trial.wait_for_job("ignores")
+        fault(trial)
+
+
+def signalled_program(trial, number):
+    with trial.program_exits(0, -number) as program, takeover(trial):
+        program.send_signal(number)
+    expect_a_clean_up(trial)
+
+
+def killed_worker(trial):
+    """Its siblings get the lock, but must leave the job to another host."""
+    with takeover(trial):
+        os.kill(trial.lines()[-1].process, signal.SIGKILL)
+    expect_an_answer(trial)
+
+
+# For an election and the start of a job on a busy machine. It is well below the lease, so that a planned move
+# cannot pass by waiting for an expiry.
+SLACK = 4
+
+# Each situation with the longest time for which the job may run nowhere. The restart comes early, so that the other
+# columns also show that the client has claimed the leadership again, and has stated again that it is ready.
+ALL = {
+    "no daemon yet": (no_daemon_yet, SLACK),
+    "transfer": (transfer, SLACK),
+    "restart": (restarted_daemons, SLACK),
+    # After a restart, a hand-over also waits for the time that KeepHold had allowed before it.
+    "transfer after it": (transfer, LEASE / 2 + SLACK),
+    "cut": (cut, LEASE / 2 + SLACK),
+    "short cut": (short_cut, SLACK),
+    "cut, transfer": (cut_and_transfer, SLACK),
+    "restart in transfer": (restart_in_a_transfer, LEASE / 2 + SLACK),
+    "slow restart, transfer": (slow_restart_and_transfer, LEASE / 2 + SLACK),
+    "hung daemon": (hung_daemon, LEASE / 2 + SLACK),
+    "killed daemon": (killed_daemon, LEASE + SLACK),
+    "lost page, transfer": (lost_page_and_transfer, LEASE + SLACK),
+    "killed program": (killed_program, SLACK),
+}
+# The ways in which the work or its program ends, for the clients that supervise the work.
+ENDINGS = {
+    "no daemon yet": ALL["no daemon yet"],
+    "step in a thread": (step_in_a_thread, SLACK),
+    "fails": (work_fails, SLACK),
+    "returns": (work_returns, SLACK),
+    "ignores a transfer": (lambda trial: work_ignores(trial, transfer), SLACK),
+    "SIGTERM": (lambda trial: signalled_program(trial, signal.SIGTERM), SLACK),
+    "Ctrl-C": (lambda trial: signalled_program(trial, signal.SIGINT), SLACK),
+    # This comes last, because the former leader's grant to itself lasts for up to another lease (R8, voter guard).
+    # Meanwhile it refuses heartbeats, and a refusal does not tell the new leader that the host is ready again.
+    "ignores a cut": (lambda trial: work_ignores(trial, cut), LEASE / 2 + SLACK),
+}
+SIGNALS = {name: ENDINGS[name] for name in ("no daemon yet", "SIGTERM", "Ctrl-C")}
+WORKERS = {"no daemon yet": ALL["no daemon yet"], "killed worker": (killed_worker, SLACK), **ENDINGS}
+RELEASED = {"daemon first": (daemon_first, SLACK), "transfer": ALL["transfer"]}

@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The examples of the manual, of the guides, of README.md and of ElectClient's first page, as a reader copies them."""
+
+import json
+import re
+
+from harness import pages
+from harness.paths import ROOT
+
+
+def sources():
+    """The files of the manual, and then those of the guides."""
+    return [path for directory in ("man", "docs") for path in sorted((ROOT / directory).glob("*.adoc"))]
+
+
+def read(*names):
+    """The text of these pages, one after the other. A name is that of the file, such as `electd.7` or `sidecar`."""
+    paths = {path.stem: path for path in sources()}
+    return "\n".join(paths[name].read_text() for name in names)
+
+
+def examples():
+    """Each example with its page, in the order of the text: `(page, text)`."""
+    found = []
+    for path in sources():
+        found += [(path.stem, block) for block in listings(path.read_text())]
+    found += [("README.md", block) for block in indented((ROOT / "README.md").read_text())]
+    library = (ROOT / "Sources/API/ElectClient/ElectClient.docc/ElectClient.md").read_text()
+    blocks = re.findall(r"^```\w+\n(.*?)^```$", library, re.MULTILINE | re.DOTALL)
+    return found + [("ElectClient.md", block) for block in blocks]
+
+
+def listings(text):
+    """The code blocks of AsciiDoc: the lines between two lines of four hyphens."""
+    return re.findall(r"(?ms)^----\n(.*?)^----$", text)
+
+
+def exchanges(text):
+    """The calls in a text about the socket, each with its reply. Omitted objects and arrays are empty."""
+    pairs = [block[2:].split("\n< ") for block in listings(text) if block.startswith("> ")]
+    return [(json.loads(call), json.loads(re.sub(r"(?<=[{\[])\.\.\.", "", reply))) for call, reply in pairs]
+
+
+def indented(text):
+    """The code blocks of Markdown: lines that are indented by four spaces, after an empty line."""
+    blocks = re.findall(r"(?<=\n\n)((?:    .*\n|\n(?=    ))+)", text)
+    return [re.sub(r"(?m)^    ", "", block) for block in blocks]
+
+
+def fits(example, output):
+    """Whether the output has each line of an example, in this order. Numbers may differ.
+
+    `...` at the end of a line stands for any text."""
+    lines = iter([words(line) for line in folded(output)])
+    for line in folded(example):
+        wanted, dots, _ = words(line).partition("...")
+        if not any(line.startswith(wanted) if dots else line == wanted for line in lines):
+            return False
+    return True
+
+
+def folded(text):
+    """The lines of a text. A line that was wrapped for a narrow page is one again."""
+    return [line for line in re.sub(r"\n {9}(?=\S)", " ", text).split("\n") if line.strip()]
+
+
+def words(line):
+    """A line with 0 for every number, duration and identity."""
+    line = re.sub(r"\b[0-9a-f]{12}\b", "0", line)
+    line = re.sub(r"\d{4}-\d\d-\d\dT[\d:]*Z", "0", line)
+    line = re.sub(r"\d+(\.\d+)?", "0", line)
+    line = re.sub(r"\b0 ?(d|h|min|s|ms|us)\b( 0(h|min|s|ms|us)\b)*", "0s", line)
+    return re.sub(r"\s+", " ", line).strip()
+
+
+def example(page, beginning):
+    return next(t for p, t in pages.examples() if p == page and t.startswith(beginning))

@@ -1,0 +1,43 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Observes processes, and starts them as another user or in other namespaces."""
+
+import pathlib
+import pwd
+import re
+
+import pytest
+
+from harness.machine import command, need
+
+
+def has_ended(pid):
+    try:
+        return "(zombie)" in pathlib.Path(f"/proc/{pid}/status").read_text()
+    except (FileNotFoundError, ProcessLookupError):
+        return True
+
+
+def unshared(*options, setup="true"):
+    """The words that run a command in new namespaces, after a line of shell."""
+    need("unshare")
+    words = ["unshare", "--kill-child", *options, "sh", "-c", f'{setup} && exec "$@"', "sh"]
+    try:
+        command(*words, "true")
+    except OSError as error:
+        pytest.skip(str(error))
+    return words
+
+
+def resident(process):
+    """The resident memory of a process, in bytes."""
+    with open(f"/proc/{process}/status") as status:
+        return int(re.search(r"VmRSS:\s+(\d+)", status.read())[1]) << 10
+
+
+def someone():
+    """The user `nobody`, which exists on nearly every system and owns no files."""
+    need("setpriv")
+    try:
+        return pwd.getpwnam("nobody")
+    except KeyError:
+        pytest.skip("needs the user 'nobody'")

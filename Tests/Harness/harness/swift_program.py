@@ -1,0 +1,25 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Compiles a small program against the ElectClient of a debug build, which is much faster than building a package."""
+
+import pathlib
+import subprocess
+
+import pytest
+
+from harness.paths import ROOT
+from harness.waiting import Failed
+
+
+def build(source, program, programs):
+    """Compiles the text `source` into the file `program`, and returns that. `programs` is the build's directory."""
+    archive = pathlib.Path(programs, "lib_ElectClientArchive.a").resolve()
+    if not archive.exists():
+        pytest.skip(f"needs {archive}, which 'make test' builds")
+    program.with_suffix(".swift").write_text(source)
+    swift = subprocess.check_output([ROOT / "Packaging/swift.sh"], text=True).strip()
+    imports = subprocess.check_output([ROOT / "Packaging/import-flags.sh"], text=True).split()
+    command = [f"{swift}c", *imports, "-o", program, program.with_suffix(".swift"), archive]
+    built = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
+    if built.returncode != 0:
+        raise Failed(built.stderr)
+    return program

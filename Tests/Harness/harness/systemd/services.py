@@ -1,0 +1,31 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Debian's own services as leader units."""
+
+import pathlib
+
+from harness.pages import example
+from harness.systemd.fleet import everywhere, fleet
+from harness.systemd.units import UNITS, findings, soon
+from harness.waiting import Failed
+
+
+def write(files):
+    for machine in fleet.machines:
+        for name, text in files.items():
+            machine.write(str(pathlib.Path(UNITS, name)), text)
+
+
+def add(units):
+    everywhere(example("electd-switch.8", "systemctl disable ").replace("postgresql.service", units))
+
+
+def is_on(leader, watch):
+    rounds = watch.rounds + 2
+
+    def look():
+        return watch.rounds >= rounds and all(place == [leader.name] for place in watch.places.values())
+
+    try:
+        soon(f"everything is on {leader.name}", look, within=60)
+    except Failed as failed:
+        raise Failed(f"{failed}: {watch.places}\n{findings(leader)}{leader.journal('-n', '40')}") from None

@@ -1,0 +1,97 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Sets up the machines with the commands of README.md."""
+
+import contextlib
+import re
+import shutil
+import textwrap
+
+from harness.paths import ROOT
+from harness.systemd.fleet import fleet
+from harness.waiting import eventually, expect
+
+UNITS = ["one-job", "electd-address@10.0.0.100-24"]
+
+
+def readme():
+    """The blocks under "Use it": the session on three hosts, the unit of the job, and the last command."""
+    text = (ROOT / "README.md").read_text().split("## Use it\n")[1].split("\n## ")[0]
+    blocks = [textwrap.dedent(block) for block in re.findall(r"(?m)(?:^    .*\n)+", text)]
+    return [block for block in blocks if block.startswith(("db1# electctl ", "[Service]", "systemctl enable "))]
+
+
+def purge(machine):
+    """Removes the package with all its files."""
+    if (machine.root / "usr/sbin/electd").exists():
+        for unit in ("job", *UNITS):
+            machine.run("systemctl", "disable", "--now", unit)
+        machine.run("dpkg", "-P", "electd", check=True)
+    machine.run("rm", "-f", "/etc/systemd/system/one-job.service", "/var/log/one-job", "/usr/local/bin/systemctl")
+    machine.run("systemctl", "daemon-reload", check=True)
+    machine.run("systemctl", "reset-failed")
+
+
+def become(machine, name, address):
+    machine.run("sh", "-ec", f"hostname {name}; ip -4 address flush eth0; ip address add {address}/24 dev eth0")
+
+
+@contextlib.contextmanager
+def fresh_hosts(file=None, install=None):
+    """The machines with the names and addresses of README.md, and with the package or this file just installed."""
+    machines = [*fleet.machines, fleet.client]
+    install = install or re.search(r"`(apt install \./.*?)`", (ROOT / "README.md").read_text())[1]
+    try:
+        for number, machine in enumerate(machines, 1):
+            become(machine, f"db{number}", f"10.0.0.{number}")
+        for machine in fleet.machines:
+            purge(machine)
+            machine.run("sh", "-c", "rm -f /root/electd_*.deb")
+            shutil.copy(file or fleet.package, machine.root / "root")
+            machine.run("sh", "-c", f"cd /root && {install}", check=True)
+            job = "#!/bin/sh\necho start >>/var/log/one-job\nexec sleep infinity\n"
+            machine.write("/usr/local/bin/the-one-job", job, mode=0o755)
+        yield fleet.machines
+    finally:
+        for machine in machines:
+            if not machine.pid():
+                machine.boot()
+            purge(machine)
+            become(machine, machine.name, machine.address)
+
+
+def follow_readme(witness=False, any_release=False):
+    """Sets up one host after the other, each with its job, and compares the last line of each command."""
+    session, unit, enable = readme()
+    token = ""
+    for machine, step in zip(fleet.machines, re.split(r"(?m)^db\d# ", session)[1:], strict=True):
+        command, *_, last = step.splitlines()
+        if witness and machine is fleet.machines[2]:
+            command, last = command.replace("join", "join --witness"), last.replace("voter", "witness")
+        done = machine.run("sh", "-c", command, given=token, check=True)
+        token = token or done.stdout
+        if not any_release:
+            expect(machine.file("/var/lib/electd/machine").exists(), "nothing ties the state to its machine")
+            expect(done.stderr.splitlines()[-1] == last, f"'{command}' says: {done.stderr}")
+        expect(token.strip() not in machine.journal(), "the token is in the journal")
+        if "witness" not in last:
+            machine.write("/etc/systemd/system/one-job.service", unit)
+            machine.run("sh", "-c", enable, check=True)
+        serves(fleet.machines[:1])
+    return token
+
+
+def serves(candidates):
+    """Waits until exactly one machine, one of these, has the job and the address, and a client reaches it."""
+
+    def look():
+        jobs = [m for m in fleet.machines if m.run("pgrep", "-fx", "sleep infinity").returncode == 0]
+        holders = [m for m in fleet.machines if "10.0.0.100/" in m.run("ip", "address").stdout]
+        reached = fleet.client.run("ping", "-c1", "-W1", "10.0.0.100").returncode == 0
+        return len(jobs) == 1 and jobs == holders and jobs[0] in candidates and reached
+
+    eventually("one host has the job and the address", look)
+
+
+def job_began_once(machine):
+    starts = (machine.root / "var/log/one-job").read_text().split()
+    expect(len(starts) == 1, lambda: f"the job was interrupted: {machine.journal('-n', '60')}")
