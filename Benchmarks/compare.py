@@ -16,7 +16,6 @@ from collections.abc import Callable
 from harness.machine import need
 from harness.outages import Setting
 from harness.paths import PROGRAMS, ROOT
-from harness.waiting import Failed
 
 # This program runs cases in place of pytest: those of outages.py that take a setting.
 sys.path.append(str(ROOT / "Tests/Root"))
@@ -32,7 +31,7 @@ def play(trial: Callable[[Setting], None], setting: Setting) -> str:
     """Returns why the trial has failed, or nothing."""
     try:
         trial(setting)
-    except Failed as what:
+    except AssertionError as what:
         return str(what)
     except subprocess.TimeoutExpired:
         return "a command did not end"

@@ -22,7 +22,7 @@ from harness.systemd.fleet import everywhere, fleet, package, status
 from harness.systemd.following import follow
 from harness.systemd.lab import NETWORK, Lab
 from harness.systemd.network_watch import GET, Answers
-from harness.waiting import Failed, eventually
+from harness.waiting import eventually
 
 PACKAGES = ("nginx", "curl", "pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents")
 SITE = "server {\n    listen 80;\n    return 200 up;\n}\n"
@@ -185,7 +185,7 @@ def outage(cluster, fault, victim, client):
 
         try:
             eventually(f"{type(cluster).__name__} answers", is_over, within=60)
-        except Failed as failed:
+        except AssertionError as failed:
             print(failed, *(m.run("sh", "-c", cluster.STATUS).stdout for m in cluster.machines), sep="\n")
             return math.inf
         return answers.longest_silence(since)

@@ -23,7 +23,7 @@ from harness.electctl import does
 from harness.hosts import Cluster, Host, free_ports
 from harness.machine import command
 from harness.membership import configure, found
-from harness.waiting import Failed, eventually
+from harness.waiting import eventually
 
 ELECTION = "Lease=2s\nHeartbeat=200ms"
 # Every join makes all daemons work, and they share one machine.
@@ -142,7 +142,7 @@ def run(programs: str, count: int) -> tuple[float, float] | None:
     with Cluster(programs, [f"127.0.0.1:{port}" for port in free_ports(count)], election=ELECTION) as cluster:
         try:
             return measure(cluster)
-        except Failed as failure:
+        except AssertionError as failure:
             print(f"  failed: {failure}")
             return None
 

@@ -11,7 +11,7 @@ import pytest
 
 from harness.interop.servers import SERVERS, Site, ask, example, free_port, running
 from harness.lease_page import boottime
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 
 class Backend(http.server.ThreadingHTTPServer):
@@ -108,9 +108,9 @@ def fail_over(site, port):
     is_done.set()
     thread.join()
     late = [one for one in answers if one[1] == epoch and one[2] > end]
-    expect(not late, f"answers of {old.name} after its lease: {late[:3]}")
+    assert not late, f"answers of {old.name} after its lease: {late[:3]}"
     first = next(one for one in answers if one[1] > epoch)
-    expect(first[0] == site.leader.name, f"{first} is not from {site.leader.name}")
+    assert first[0] == site.leader.name, f"{first} is not from {site.leader.name}"
     old.start()
     site.cluster.agreed(above=epoch)
     return max(0, first[2] - began) / 1e9

@@ -11,7 +11,7 @@ import pytest
 
 from harness.interop.browser import chromium
 from harness.interop.servers import SERVERS, Site, ask, example, free_port, running
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 
 def pictures(one, name):
@@ -39,15 +39,15 @@ def the_page_follows_by_itself():
         old.kill()
         site.leader = site.cluster.agreed(site.cluster.others(old), above=epoch)
         eventually("the next leader", lambda: one.text("#leader") == f"{site.leader.name} leads")
-        expect(one.run("return window.isTheSame"), "the page was loaded again")
+        assert one.run("return window.isTheSame"), "the page was loaded again"
         eventually("the change in the history", lambda: f"epoch {epoch + 1}" in one.text("#past"))
-        expect("the lease of the previous leader expired" in one.text("#past .change"), one.text("#past"))
+        assert "the lease of the previous leader expired" in one.text("#past .change"), one.text("#past")
         eventually("the host that is down", lambda: "down" in one.text("#hosts"))
         one.show(390)
         wide = one.run("return document.documentElement.scrollWidth")
-        expect(wide <= 390, f"the page is {wide} pixels wide on a phone")
+        assert wide <= 390, f"the page is {wide} pixels wide on a phone"
         loaded = one.run("return performance.getEntriesByType('resource').map(e => new URL(e.name).host)")
-        expect(set(loaded) == {f"127.0.0.1:{site.port(watched)}"}, f"loaded from {set(loaded)}")
+        assert set(loaded) == {f"127.0.0.1:{site.port(watched)}"}, f"loaded from {set(loaded)}"
 
 
 @pytest.mark.case
@@ -57,17 +57,17 @@ def the_page_shows_names_as_text():
     with Site(names=["db1", "db2", long]) as site, chromium(site) as one:
         evil = "<script>window.isHit = true</script><img src=x onerror='window.isHit = true'>"
         code, text = site.leader.electctl("set", site.leader.name, f"label=note={evil}")
-        expect(code == 0, f"electctl set: {text}")
+        assert code == 0, f"electctl set: {text}"
         one.open(f"http://127.0.0.1:{site.port(site.leader)}/")
         eventually("the label", lambda: evil in (one.text("#hosts") or ""))
-        expect(not one.run("return window.isHit"), "the label was run")
-        expect(one.run("return document.querySelectorAll('main img, main script').length") == 0, "HTML")
-        expect(long in one.text("#hosts"), "the long name is cut")
+        assert not one.run("return window.isHit"), "the label was run"
+        assert one.run("return document.querySelectorAll('main img, main script').length") == 0, "HTML"
+        assert long in one.text("#hosts"), "the long name is cut"
         eventually("round trips", lambda: "both ways" in one.text("#map-text"))
         pictures(one, "names")
         one.show(390)
         wide = one.run("return document.documentElement.scrollWidth")
-        expect(wide <= 390, f"the page is {wide} pixels wide on a phone")
+        assert wide <= 390, f"the page is {wide} pixels wide on a phone"
 
 
 @pytest.mark.case
@@ -89,20 +89,20 @@ def the_page_shows_each_outage():
 
         one.open(address)
         colours = {shows("healthy", f"{host.name} leads", "all 3 voters", ["leads", "up", "up"], "Every link")}
-        expect("does not run" not in one.text("#hosts"), "a cluster without a job has a warning")
+        assert "does not run" not in one.text("#hosts"), "a cluster without a job has a warning"
         third.kill()
         eventually("since when", lambda: "Down for" in one.text("#hosts"))
         colours.add(shows("down", f"{host.name} leads", "no other host may", ["down", "leads", "up"], "Dotted"))
         second.kill()
         colours.add(shows("no-quorum", "No leader known here", "may still have", ["down", "silent", "up"], "Dotted"))
-        expect(len(colours) == 3, f"the head has the colours {colours}")
+        assert len(colours) == 3, f"the head has the colours {colours}"
         second.start()
         third.start()
         eventually("the transfer", lambda: host.electctl("transfer", "--to", host.name)[0] == 0)
         eventually("health", lambda: f"{host.name} leadsHealthy" in one.text("#top"))
         host.send(signal.SIGSTOP)
         shows("hung", "Leader unknown", "electd does not answer", ["unknown"] * 3, "Dotted")
-        expect("leads" not in one.text("main") + one.text("title"), one.text("main"))
+        assert "leads" not in one.text("main") + one.text("title"), one.text("main")
         one.open(address)
         eventually("the same after a reload", lambda: one.text("#leader") == "Leader unknown")
 
@@ -113,13 +113,13 @@ def the_page_shows_readiness():
     with Site(election="Lease=3s\n[Ready]\nProgram=app") as site, chromium(site) as one:
         host = site.cluster.others(site.leader)[0]
         for other in site.cluster.others(host):
-            expect(electd.set_ready("app", duration=600, socket=other.socket), "a listed name does not count")
-        expect(not electd.set_ready("other", socket=host.socket), "any name counts")
+            assert electd.set_ready("app", duration=600, socket=other.socket), "a listed name does not count"
+        assert not electd.set_ready("other", socket=host.socket), "any name counts"
         asyncio.run(electd.aio.set_ready("app", False, reason="the cache is cold", duration=600, socket=host.socket))
         one.open(f"http://127.0.0.1:{site.port(host)}/")
         eventually("the verdict", lambda: f"but {host.name} is not ready" in one.text("#verdict"))
         eventually("the reason", lambda: "the cache is cold" in one.text("#hosts"))
-        expect("\nelectd_ready 0\n" in site.ask(host, "/metrics")[2], "no metric")
+        assert "\nelectd_ready 0\n" in site.ask(host, "/metrics")[2], "no metric"
         pictures(one, "unready")
         electd.set_ready("app", duration=600, socket=host.socket)
         eventually("health", lambda: "Healthy" in one.text("#verdict"))
@@ -157,7 +157,7 @@ def the_page_gives_each_reason():
                 eventually("the change", lambda: f"epoch {epoch + 1}" in one.text("#past"))
                 seen = [line for line in one.run(texts) if line]
                 (found,) = [why for what, why in zip(seen[::2], seen[1::2]) if what.endswith(f"epoch {epoch + 1}")]
-                expect(found == reason, f"{host.name} says: {found}")
+                assert found == reason, f"{host.name} says: {found}"
 
         for host in cluster.hosts:
             set_ready(host)
@@ -218,7 +218,7 @@ def the_page_works_behind_nginx():
             eventually("an error for the stream", lambda: "GET /electd/events" in refusals(place / "log"))
             site.serve(host)
             eventually("the lease again", lambda: "ms left" in one.text("#left"))
-            expect(one.text("#leader") == f"{host.name} leads", one.text("#top"))
+            assert one.text("#leader") == f"{host.name} leads", one.text("#top")
 
 
 def refusals(log):

@@ -15,7 +15,7 @@ import pytest
 
 from harness.interop.servers import SERVERS, Site, ask, table
 from harness.paths import ROOT
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 PROMTOOL = SERVERS / "usr" / "bin" / "promtool"
 MONITORING = ROOT / "Packaging" / "monitoring"
@@ -34,27 +34,27 @@ def every_path_answers():
             for path in paths:
                 for method in ("GET", "HEAD", "OPTIONS"):
                     seen = tuple(site.ask(host, path, method)[0] for host in (site.leader, follower))
-                    expect(seen == statuses, f"{method} {path}: {seen}")
-        expect(site.ask(site.leader, "/", "OPTIONS")[0] == 200, "OPTIONS / on the leader")
-        expect(site.ask(follower, "/", "OPTIONS")[0] == 503, "OPTIONS / on a follower")
+                    assert seen == statuses, f"{method} {path}: {seen}"
+        assert site.ask(site.leader, "/", "OPTIONS")[0] == 200, "OPTIONS / on the leader"
+        assert site.ask(follower, "/", "OPTIONS")[0] == 503, "OPTIONS / on a follower"
         for host in site.cluster.hosts:
             status, headers, body = site.ask(host, "/", Accept="text/html,*/*")
-            expect(status == 200 and body.startswith("<!DOCTYPE html>"), f"GET /: {status}")
+            assert status == 200 and body.startswith("<!DOCTYPE html>"), f"GET /: {status}"
         for paths, row in table("facts"):
             for path in paths:
                 if path != "/events":
                     status, headers, body = site.ask(follower, path)
                     head = site.ask(follower, path, "HEAD")
-                    expect(status == head[0] == 200 and not head[2], f"{path}: {status}, {head}")
+                    assert status == head[0] == 200 and not head[2], f"{path}: {status}, {head}"
                 command = re.search(r"electctl (\w+) \\-\\-json", row)
                 if command and path.startswith("/api/"):
                     _, told = follower.electctl(command.group(1), "--json")
                     same = [json.loads(line).keys() for line in told.splitlines()]
                     seen = [json.loads(line).keys() for line in body.splitlines()]
-                    expect(seen == same, f"{path} has {seen}, electctl {same}")
-        expect(site.ask(site.leader, "/primary/")[0] == 200, "a path with a slash at its end")
-        expect(site.ask(follower, "/none")[0] == 404, "a path that does not exist")
-        expect(site.ask(follower, "/leader", "POST")[0] == 405, "POST")
+                    assert seen == same, f"{path} has {seen}, electctl {same}"
+        assert site.ask(site.leader, "/primary/")[0] == 200, "a path with a slash at its end"
+        assert site.ask(follower, "/none")[0] == 404, "a path that does not exist"
+        assert site.ask(follower, "/leader", "POST")[0] == 405, "POST"
 
 
 @pytest.mark.case
@@ -67,7 +67,7 @@ def answers_without_electd():
         eventually("503 of the former leader", lambda: site.ask(host, "/leader")[0] == 503)
         for path in ("/readyz", "/livez", "/api/status", "/metrics"):
             status, _, body = site.ask(host, path)
-            expect(status == 503 and body, f"{path}: {status} {body}")
+            assert status == 503 and body, f"{path}: {status} {body}"
         host.start()
         eventually("200 again", lambda: site.ask(host, "/readyz")[0] == 200)
 
@@ -86,7 +86,7 @@ def slow_clients_delay_nobody():
         times = []
         for _ in range(100):
             began = time.monotonic()
-            expect(site.ask(site.leader, "/leader")[0] == 200, "/leader")
+            assert site.ask(site.leader, "/leader")[0] == 200, "/leader"
             times.append(time.monotonic() - began)
         print(f"   /leader beside them: median {sorted(times)[50] * 1000:.1f} ms", flush=True)
         for one in slow:
@@ -103,20 +103,21 @@ def promtool_is_silent():
             done = subprocess.run(
                 [PROMTOOL, "check", "metrics"], input=text, capture_output=True, text=True
             )
-            expect((done.returncode, done.stdout, done.stderr) == (0, "", ""), f"{done}")
-            expect(host.electctl("metrics")[1].count("\n") == text.count("\n") - 1, "other metrics")
+            assert (done.returncode, done.stdout, done.stderr) == (0, "", ""), f"{done}"
+            assert host.electctl("metrics")[1].count("\n") == text.count("\n") - 1, "other metrics"
 
 
 @pytest.mark.case
 def a_key_change_is_counted():
     """a metric counts the members that lack a new key"""
     with Site() as site:
-        expect("\nelectd_members_without_new_key 0\n" in site.ask(site.leader, "/metrics")[2], "before")
+        assert "\nelectd_members_without_new_key 0\n" in site.ask(site.leader, "/metrics")[2], "before"
         key = base64.b64encode(bytes(range(32))).decode()
         with socket.socket(socket.AF_UNIX) as one:
             one.connect(str(site.leader.socket))
             one.sendall(json.dumps({"method": "io.electd.RotateKey", "parameters": {"key": key}}).encode() + b"\0")
-            expect(b"error" not in (reply := one.recv(4096)), reply)
+            reply = one.recv(4096)
+            assert b"error" not in reply, reply
         eventually("two", lambda: "\nelectd_members_without_new_key 2\n" in site.ask(site.leader, "/metrics")[2])
 
 
@@ -131,7 +132,7 @@ def each_alert_fires():
             done = subprocess.run(
                 [PROMTOOL, *command], cwd=directory, capture_output=True, text=True
             )
-            expect(done.returncode == 0 and "SUCCESS" in done.stdout, f"{done}")
+            assert done.returncode == 0 and "SUCCESS" in done.stdout, f"{done}"
 
 
 @pytest.mark.case
@@ -181,10 +182,10 @@ def many_clients_delay_no_heartbeat():
                 heard += any(b"snapshot" in line for line in one.makefile("rb"))
         print(f"   woke, median, 99th percentile in s: idle {idle}, busy {busy}", flush=True)
         print(f"   {len(scrapes) / 20:.0f} scrapes a second, {heard} watchers were told", flush=True)
-        expect(set(scrapes) == {200}, f"scrapes end with {set(scrapes)}")
-        expect(heard == 1000, f"{heard} watchers were told")
-        expect(epoch == 1, f"the leader has changed: epoch {epoch}")
-        expect(float(busy[2]) <= max(0.05, 5 * float(idle[2])), "the daemon is later")
+        assert set(scrapes) == {200}, f"scrapes end with {set(scrapes)}"
+        assert heard == 1000, f"{heard} watchers were told"
+        assert epoch == 1, f"the leader has changed: epoch {epoch}"
+        assert float(busy[2]) <= max(0.05, 5 * float(idle[2])), "the daemon is later"
 
 
 def buckets(host):

@@ -15,7 +15,7 @@ import pytest
 from harness.hosts import Cluster
 from harness.interop.servers import SERVERS, running
 from harness.machine import Network
-from harness.waiting import Failed, eventually, expect
+from harness.waiting import eventually
 
 # The fence of README.md and the write that it protects, in one statement.
 WRITE = """WITH fenced AS (UPDATE fence SET epoch = {epoch} WHERE epoch <= {epoch} RETURNING epoch)
@@ -45,7 +45,7 @@ class Store:
         data = self.directory / "data"
         command = [*self._user, self._programs / "initdb", "-D", data, "-A", "trust", "-U", "job"]
         made = subprocess.run(command, capture_output=True, text=True)
-        expect(made.returncode == 0, f"initdb: {made.stderr}")
+        assert made.returncode == 0, f"initdb: {made.stderr}"
         log = self.directory.parent / "store.log"
         options = ["-k", self.directory, "-c", "listen_addresses="]
         with running(*self._user, self._programs / "postgres", "-D", data, *options, log=log) as server:
@@ -105,8 +105,7 @@ class Worker(threading.Thread):
         if answer == "done":
             self.refused += 1
             return False
-        if self._psql.stdout.readline().strip() != "done":
-            raise Failed(f"the store answers {answer!r}")
+        assert self._psql.stdout.readline().strip() == "done", f"the store answers {answer!r}"
         self.written[int(answer)] = (epoch, self.host.name, number)
         return True
 
@@ -133,16 +132,16 @@ def a_store_refuses_late_writes():
                     worker.is_done = True
                 for worker in workers:
                     worker.join(30)
-                    expect(worker.error is None, f"{worker.host.name}: {worker.error}")
+                    assert worker.error is None, f"{worker.host.name}: {worker.error}"
                 rows = store.ask("SELECT id, epoch, worker, number FROM results;").splitlines()
                 late = store.ask(LATE)
     stored = {int(i): (int(e), w, int(n)) for i, e, w, n in (row.split("|") for row in rows)}
     written = {key: value for worker in workers for key, value in worker.written.items()}
     refused = sum(worker.refused for worker in workers)
     print(f"   {leaders} leaders, {len(written)} writes, {refused} refused", flush=True)
-    expect(late == "0", f"{late} writes came after those of a newer leader")
-    expect(written.items() <= stored.items(), "a write was confirmed and is lost")
-    expect(refused > 0 and leaders > 3, "nothing was tried")
+    assert late == "0", f"{late} writes came after those of a newer leader"
+    assert written.items() <= stored.items(), "a write was confirmed and is lost"
+    assert refused > 0 and leaders > 3, "nothing was tried"
 
 
 def trouble(cluster, network, seconds):

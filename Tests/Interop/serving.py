@@ -16,7 +16,7 @@ import electd
 import pytest
 
 from harness.interop.servers import CONTAINER, Site, response
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 
 def next_event(lines):
@@ -34,12 +34,12 @@ def a_replica_is_what_patroni_calls_one():
 
         change(witness, "role=witness")
         eventually("503 of the witness", lambda: site.ask(witness, "/replica")[0] == 503)
-        expect([site.ask(witness, path)[0] for path in ("/read-only", "/follower")] == [503, 200], "the witness")
+        assert [site.ask(witness, path)[0] for path in ("/read-only", "/follower")] == [503, 200], "the witness"
         change(host, "label=zone=b")
         eventually("the tag", lambda: site.ask(host, "/replica?tag_zone=b&lag=1MB")[0] == 200)
         for path in ("/replica?tag_zone=a", "/read-only?tag_zone=b&tag_rack=1"):
-            expect(site.ask(host, path)[0] == 503, path)
-        expect(site.ask(site.leader, "/primary?tag_zone=a")[0] == 200, "a tag counts for the primary")
+            assert site.ask(host, path)[0] == 503, path
+        assert site.ask(site.leader, "/primary?tag_zone=a")[0] == 200, "a tag counts for the primary"
         change(host, "label=noloadbalance=true")
         eventually("noloadbalance", lambda: site.ask(host, "/replica")[0] == 503)
 
@@ -61,7 +61,7 @@ def checks_follow_readiness():
         # Otherwise a host without Strict=yes would take over, because it may still run the job.
         for host in site.cluster.others(leader):
             code, text = leader.electctl("set", host.name, "priority=0", "--force", "--yes")
-            expect(code == 0, text)
+            assert code == 0, text
         leader.configuration.write_text(leader.configuration.read_text().replace("[Ready]", "[Ready]\nStrict=yes"))
         leader.send(signal.SIGHUP)
         passes(leader, "/leader")
@@ -81,21 +81,21 @@ def headers_are_right():
         host, port = site.leader, site.port(site.leader)
         for path in ("/leader", "/none"):
             date = email.utils.parsedate_to_datetime(site.ask(host, path)[1]["Date"])
-            expect(abs(date.timestamp() - time.time()) < 60, f"{path}: {date}")
+            assert abs(date.timestamp() - time.time()) < 60, f"{path}: {date}"
         with response(port, "HEAD /events HTTP/1.1") as (head, rest):
-            expect("event-stream" in head and "content-length" not in head and not rest.read(), head)
+            assert "event-stream" in head and "content-length" not in head and not rest.read(), head
         with response(port, "GET /events HTTP/1.0") as (head, rest):
-            expect("chunked" not in head and rest.readline().startswith(b"data: {"), head)
+            assert "chunked" not in head and rest.readline().startswith(b"data: {"), head
 
         foreign = f"page.example:{port}"
         for path in ("/api/status", "/metrics", "/events", "/health"):
-            expect(site.ask(host, path, Host=foreign, Forwarded="for=a")[0] == 421, path)
+            assert site.ask(host, path, Host=foreign, Forwarded="for=a")[0] == 421, path
         for name in (f"localhost:{port}", f"[::1]:{port}", f"db1:{port}", "proxy.example", "proxy.example:443"):
-            expect(site.ask(host, "/api/status", Host=name)[0] == 200, name)
-        expect(site.ask(host, "/api/status", Host=foreign, Via="1.1 proxy")[0] == 200, "a proxy")
-        expect(site.ask(host, "/leader", Host=foreign)[0] == 200, "a check")
+            assert site.ask(host, "/api/status", Host=name)[0] == 200, name
+        assert site.ask(host, "/api/status", Host=foreign, Via="1.1 proxy")[0] == 200, "a proxy"
+        assert site.ask(host, "/leader", Host=foreign)[0] == 200, "a check"
         site.serve(host, "--host", "Page.Example", "--listen", f"localhost:{port}")
-        expect(site.ask(host, "/api/status", Host=foreign)[0] == 200, "--host")
+        assert site.ask(host, "/api/status", Host=foreign)[0] == 200, "--host"
 
 
 @pytest.mark.case
@@ -104,19 +104,19 @@ def events_begin_with_the_present():
     with Site() as site:
         host = site.cluster.others(site.leader)[0]
         with response(site.port(host), "GET /events HTTP/1.0") as (_, lines):
-            expect(next_event(lines)["kind"] == "snapshot", "no snapshot")
+            assert next_event(lines)["kind"] == "snapshot", "no snapshot"
             host.send(signal.SIGSTOP)
             eventually("a gap", lambda: next_event(lines)["kind"] == "gap")
             with response(site.port(host), "GET /events HTTP/1.0") as (_, later):
-                expect(next_event(later)["kind"] == "gap", "a new reader gets an old status")
+                assert next_event(later)["kind"] == "gap", "a new reader gets an old status"
             host.send(signal.SIGCONT)
-            expect(next_event(lines)["kind"] == "snapshot", "no snapshot after the gap")
+            assert next_event(lines)["kind"] == "snapshot", "no snapshot after the gap"
         for other in site.cluster.others(host):
             other.kill()
         eventually("no quorum", lambda: time.sleep(0.2) or host.status()["quorum"]["reachable"] == 1)
         with response(site.port(host), "GET /events HTTP/1.0") as (_, lines):
             status = next_event(lines)["status"]
-            expect((status["role"], status["quorum"]["reachable"]) == ("unsure", 1), f"{status}")
+            assert (status["role"], status["quorum"]["reachable"]) == ("unsure", 1), f"{status}"
 
 
 @pytest.mark.case
@@ -129,7 +129,7 @@ def checks_do_not_wait_for_electd():
             one = stack.enter_context(socket.create_connection(("127.0.0.1", site.port(site.leader))))
             one.sendall(f"GET /{path} HTTP/1.1\r\n\r\n".encode())
         time.sleep(0.2)
-        expect(site.ask(site.leader, "/leader")[0] == 200, "the check has waited for the others")
+        assert site.ask(site.leader, "/leader")[0] == 200, "the check has waited for the others"
 
 
 @pytest.mark.case
@@ -143,7 +143,7 @@ def survives_its_file_limit():
                 clients.enter_context(socket.create_connection(("127.0.0.1", site.port(site.leader)))).sendall(request)
             for path in ("/leader", "/metrics"):
                 answer = site.ask(site.leader, path)
-                expect(answer and answer[0] == 200, f"{path} beside {request}: {answer}")
+                assert answer and answer[0] == 200, f"{path} beside {request}: {answer}"
 
 
 @pytest.mark.case
@@ -159,9 +159,9 @@ def readers_leave_at_any_moment():
                     # A reset ends the stream at once.
                     one.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
                     one.sendall(b"GET /events HTTP/1.1\r\n\r\n")
-                expect(site.ask(site.leader, "/livez"), f"no answer after {done} readers")
+                assert site.ask(site.leader, "/livez"), f"no answer after {done} readers"
         with response(site.port(site.leader), "GET /events HTTP/1.1") as (head, _):
-            expect(head.startswith("http/1.1 200"), f"the next reader is refused: {head}")
+            assert head.startswith("http/1.1 200"), f"the next reader is refused: {head}"
 
 
 @pytest.mark.case
@@ -190,11 +190,12 @@ def odd_requests_are_answered():
             (b"GET http://db1/follower HTTP/1.0\r\n\r\n", [503]),
             (b"GET //follower HTTP/1.0\r\n\r\n", [404]),
         ):
-            expect((seen := statuses(request)) == wanted, f"{request[:60]}: {seen[:9]} of {len(seen)}")
+            seen = statuses(request)
+            assert seen == wanted, f"{request[:60]}: {seen[:9]} of {len(seen)}"
         # Java's client and `curl --http2` send this, and reuse the connection unless it is closed.
         with socket.create_connection(("127.0.0.1", site.port(site.leader)), 30) as one:
             one.sendall(start + b"Connection: Upgrade\r\nUpgrade: h2c\r\n\r\n")
-            expect(b"Connection: close" in one.recv(4096), "a connection stays open although it is no longer read")
+            assert b"Connection: close" in one.recv(4096), "a connection stays open although it is no longer read"
 
 
 @pytest.mark.case
@@ -231,7 +232,7 @@ def endless_requests_delay_no_check():
             end = time.monotonic() + 3
             while (began := time.monotonic()) < end:
                 answer = site.ask(site.leader, "/leader")
-                expect(answer and '"role"' in answer[2], f"a check gets {answer}")
+                assert answer and '"role"' in answer[2], f"a check gets {answer}"
                 times.append(time.monotonic() - began)
         finally:
             is_over.set()
@@ -240,7 +241,7 @@ def endless_requests_delay_no_check():
         eventually("the memory returns", lambda: memory("VmRSS") < before + 16)
         print(f"   {len(times)} checks, slowest {max(times) * 1000:.0f} ms; RSS {before:.0f} MiB before, ", end="")
         print(f"{memory('VmHWM'):.0f} at most, {memory('VmRSS'):.0f} after", flush=True)
-        expect(memory("VmHWM") < 128, "more than half of the unit's MemoryMax=")
+        assert memory("VmHWM") < 128, "more than half of the unit's MemoryMax="
 
 
 @pytest.mark.case
@@ -250,4 +251,4 @@ def ends_as_process_one():
         site.serve(site.leader, inside=CONTAINER)
         outer = site.servers[site.leader]
         os.kill(int(pathlib.Path(f"/proc/{outer.pid}/task/{outer.pid}/children").read_text()), signal.SIGTERM)
-        expect(outer.wait(30) == 128 + signal.SIGTERM, f"the status is {outer.returncode}")
+        assert outer.wait(30) == 128 + signal.SIGTERM, f"the status is {outer.returncode}"

@@ -11,7 +11,7 @@ import pytest
 
 from harness.hosts import Cluster
 from harness.interop.socket_clients import Output, commands
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 
 @pytest.mark.case
@@ -33,13 +33,13 @@ def a_late_reply_starts_no_work():
                 transfer(host)
                 eventually(f"{name} works", output.works)
                 transfer(leader)
-                expect(not output.works(), f"the hand-over did not wait for {name}")
+                assert not output.works(), f"the hand-over did not wait for {name}"
                 # The client connects again, and waits.
                 time.sleep(1)
                 client.send_signal(signal.SIGSTOP)
                 before = len(output.lines())
                 transfer(host)
-                expect("\nelectd_job_running 1" in host.electctl("metrics")[1], f"no reply waits for {name}")
+                assert "\nelectd_job_running 1" in host.electctl("metrics")[1], f"no reply waits for {name}"
                 transfer(leader)
                 client.send_signal(signal.SIGCONT)
                 time.sleep(1)
@@ -47,5 +47,5 @@ def a_late_reply_starts_no_work():
                 eventually(f"{name} works again", output.works)
                 time.sleep(3)
                 seen = output.lines()[before:]
-                expect(seen == [f"working under epoch {host.page().epoch}"], f"{name} says {seen}")
+                assert seen == [f"working under epoch {host.page().epoch}"], f"{name} says {seen}"
             transfer(leader)

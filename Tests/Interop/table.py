@@ -25,7 +25,7 @@ from harness.interop.browser import chromium
 from harness.interop.prometheus import Prometheus, all_up
 from harness.interop.servers import CONTAINER, Site
 from harness.lease_page import boottime
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 LEASE = 3
 RETURN = 15
@@ -54,7 +54,7 @@ class Table:
             try:
                 self.lead_again()
                 silent = self._wait(lambda _, answer: answer[1], 60)
-                expect(not silent, f"no claim on a healthy leader: {[row.name for row in silent]}")
+                assert not silent, f"no claim on a healthy leader: {[row.name for row in silent]}"
                 yield
             finally:
                 is_over.set()
@@ -217,7 +217,7 @@ def every_answer_is_true():
     unshare = [*CONTAINER, "--net"]
     if subprocess.run([*unshare, "true"]).returncode:
         pytest.skip("no namespaces here")
-    expect(subprocess.run([*unshare, sys.executable, "-B", __file__], timeout=600).returncode == 0, "see the table")
+    assert subprocess.run([*unshare, sys.executable, "-B", __file__], timeout=600).returncode == 0, "see the table"
 
 
 if __name__ == "__main__":

@@ -13,7 +13,7 @@ import pytest
 from harness import pages
 from harness.interop.prometheus import MONITORING, Prometheus, all_up
 from harness.interop.servers import SERVERS, Site, running
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 
 def job_on(host):
@@ -41,10 +41,10 @@ def prometheus_fires_an_alert():
 
             end = time.monotonic() + 60
             while time.monotonic() < end:
-                expect(not prometheus.alerts(), f"alerts: {prometheus.alerts()}")
+                assert not prometheus.alerts(), f"alerts: {prometheus.alerts()}"
                 time.sleep(0.5)
             scrapes = prometheus.value("count_over_time(electd_epoch[1m])")
-            expect(len(scrapes) == 3 and min(map(int, scrapes.values())) > 30, f"{scrapes}")
+            assert len(scrapes) == 3 and min(map(int, scrapes.values())) > 30, f"{scrapes}"
             board_is_answered(prometheus)
             victim = site.leader
             victim.kill()
@@ -52,7 +52,7 @@ def prometheus_fires_an_alert():
             name = ("ElectdHostDown", f"127.0.0.1:{site.port(victim)}")
             eventually("the alert", lambda: name in prometheus.alerts(), within=90)
             print(f"   the alert fires {time.monotonic() - began:.0f} s after the stop", flush=True)
-            expect(not any("NoLeader" in one[0] for one in prometheus.alerts()), "no leader?")
+            assert not any("NoLeader" in one[0] for one in prometheus.alerts()), "no leader?"
 
 
 def board_is_answered(prometheus):
@@ -66,7 +66,7 @@ def board_is_answered(prometheus):
                 empty.append(panel["title"])
     # These have no data in a calm cluster.
     quiet = {"Datagrams dropped, by cause", "Leader changes by reason"}
-    expect(set(empty) <= quiet, f"without data: {empty}")
+    assert set(empty) <= quiet, f"without data: {empty}"
 
 
 @pytest.mark.case
@@ -90,10 +90,10 @@ def a_textfile_of_a_dead_cluster_alerts():
         prometheus = Prometheus(site)
         stack.enter_context(prometheus.running())
         eventually("three targets", lambda: len(all_up(prometheus)) == 3)
-        expect(len(prometheus.value("node_textfile_scrape_error")) == 3, "the rules cannot recognise a textfile")
-        expect(len(prometheus.value("electd_is_leader == 1")) == 1 and not prometheus.alerts(), "not calm")
+        assert len(prometheus.value("node_textfile_scrape_error")) == 3, "the rules cannot recognise a textfile"
+        assert len(prometheus.value("electd_is_leader == 1")) == 1 and not prometheus.alerts(), "not calm"
         for host in site.cluster.hosts:
             host.kill()
         write_files()
         eventually("the alert", lambda: ("ElectdNoLeader", None) in prometheus.alerts())
-        expect(not prometheus.value("electd_is_leader"), "a dead host has a role")
+        assert not prometheus.value("electd_is_leader"), "a dead host has a role"

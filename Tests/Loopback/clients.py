@@ -14,7 +14,7 @@ import varlink
 from harness.hosts import LONG_LEASE, Cluster
 from harness.lease_page import boottime
 from harness.paths import PROGRAMS
-from harness.waiting import PATIENCE, Failed, eventually, expect
+from harness.waiting import PATIENCE, eventually
 
 HAS_ASYNCVARLINK = sys.version_info >= (3, 11)
 if HAS_ASYNCVARLINK:
@@ -49,7 +49,7 @@ def error_of(call):
         answer = call()
     except varlink.VarlinkError as error:
         return error.error(), error.parameters()
-    raise Failed(f"no error, but {answer}")
+    raise AssertionError(f"no error, but {answer}")
 
 
 def transfer(to):
@@ -57,7 +57,7 @@ def transfer(to):
 
     def look():
         code, text = leader.electctl("transfer", "--to", to.name)
-        expect(code in (0, 5), f"electctl transfer exits with {code}: {text}")
+        assert code in (0, 5), f"electctl transfer exits with {code}: {text}"
         return code == 0
 
     eventually(f"the transfer to {to.name}", look)
@@ -71,14 +71,14 @@ def asks_who_leads():
     """every host names the same leader, and only the leader says that it leads"""
     with opened(leader) as of_leader:
         answer = of_leader.GetLeader()
-    expect(answer["role"] == "leader", f"the leader's role is {answer['role']}")
-    expect(answer["leader"] == leader.name, f"it names {answer['leader']}")
+    assert answer["role"] == "leader", f"the leader's role is {answer['role']}"
+    assert answer["leader"] == leader.name, f"it names {answer['leader']}"
     for other in cluster.others(leader):
         with opened(other) as connection:
             seen = connection.GetLeader()
-        expect(seen["role"] == "follower", f"{other.name} says {seen['role']}")
+        assert seen["role"] == "follower", f"{other.name} says {seen['role']}"
         same = ("leader", "epoch", "decree", "boot_id")
-        expect(all(seen[key] == answer[key] for key in same), f"{seen} is not {answer}")
+        assert all(seen[key] == answer[key] for key in same), f"{seen} is not {answer}"
 
 
 @pytest.mark.case
@@ -91,9 +91,9 @@ def asks_who_leads_typed():
             return await protocol.make_proxy(Electd).GetLeader()
 
     answer = within(ask())
-    expect(answer["leader"] == leader.name, f"it names {answer['leader']}")
-    expect(answer["leader_address"] == leader.endpoint, f"at {answer['leader_address']}")
-    expect(answer["epoch"] == leader.page().epoch, "the page has another epoch")
+    assert answer["leader"] == leader.name, f"it names {answer['leader']}"
+    assert answer["leader_address"] == leader.endpoint, f"at {answer['leader_address']}"
+    assert answer["epoch"] == leader.page().epoch, "the page has another epoch"
 
 
 @pytest.mark.case
@@ -106,11 +106,11 @@ def asks_for_everything():
             return await protocol.make_proxy(Electd).GetStatus()
 
     status = within(ask())["status"]
-    expect(status.cluster == "test", f"the cluster is {status.cluster}")
-    expect(status.quorum.needed == 2 and status.quorum.voters == 3, f"{status.quorum}")
+    assert status.cluster == "test", f"the cluster is {status.cluster}"
+    assert status.quorum.needed == 2 and status.quorum.voters == 3, f"{status.quorum}"
     names = [member.name for member in status.members]
-    expect(names == [host.name for host in cluster.hosts], f"the members are {names}")
-    expect([m.name for m in status.members if m.leader] == [leader.name], "another one leads")
+    assert names == [host.name for host in cluster.hosts], f"the members are {names}"
+    assert [m.name for m in status.members if m.leader] == [leader.name], "another one leads"
 
 
 @pytest.mark.case
@@ -118,7 +118,7 @@ def waits_for_a_leader():
     """a wait for something that is true already ends at once"""
     with opened(leader) as connection:
         answer = connection.WaitLeader(kind="self", timeout_ms=10_000)
-    expect(answer["leader"] == leader.name, f"it is {answer['leader']}")
+    assert answer["leader"] == leader.name, f"it is {answer['leader']}"
 
 
 @pytest.mark.case
@@ -128,8 +128,8 @@ def waits_in_vain():
         name, parameters = error_of(
             lambda: connection.WaitLeader(kind="host", host="nobody", timeout_ms=50)
         )
-    expect(name == "io.electd.TimedOut", f"the error is {name}")
-    expect(len(parameters["message"]) > 20, f"it says {parameters}")
+    assert name == "io.electd.TimedOut", f"the error is {name}"
+    assert len(parameters["message"]) > 20, f"it says {parameters}"
 
 
 @pytest.mark.case
@@ -138,9 +138,9 @@ def refuses_a_transfer_to_a_stranger():
     epoch = leader.page().epoch
     with opened(leader) as connection:
         name, parameters = error_of(lambda: connection.Transfer(to="nobody", timeout_ms=5_000))
-    expect(name in ("io.electd.NotMember", "io.electd.Refused"), f"the error is {name}")
-    expect("nobody" in parameters["message"], f"it says {parameters}")
-    expect(leader.page().epoch == epoch, "the epoch has changed")
+    assert name in ("io.electd.NotMember", "io.electd.Refused"), f"the error is {name}"
+    assert "nobody" in parameters["message"], f"it says {parameters}"
+    assert leader.page().epoch == epoch, "the epoch has changed"
 
 
 @pytest.mark.case
@@ -156,8 +156,8 @@ def refuses_a_wrong_type():
             return reply
 
     reply = within(ask())
-    expect(reply.error == "org.varlink.service.InvalidParameter", f"the error is {reply.error}")
-    expect(reply.parameters == {"parameter": "after_epoch"}, f"it says {reply.parameters}")
+    assert reply.error == "org.varlink.service.InvalidParameter", f"the error is {reply.error}"
+    assert reply.parameters == {"parameter": "after_epoch"}, f"it says {reply.parameters}"
 
 
 @pytest.mark.case
@@ -165,10 +165,9 @@ def describes_itself():
     """GetInfo names the product and both interfaces"""
     with opened(leader, "org.varlink.service") as connection:
         info = connection.GetInfo()
-    expect(info["product"] == "electd", f"the product is {info['product']}")
-    expect(
-        sorted(info["interfaces"]) == ["io.electd", "org.varlink.service"],
-        f"the interfaces are {info['interfaces']}",
+    assert info["product"] == "electd", f"the product is {info['product']}"
+    assert sorted(info["interfaces"]) == ["io.electd", "org.varlink.service"], (
+        f"the interfaces are {info['interfaces']}"
     )
 
 
@@ -185,12 +184,12 @@ def describes_its_interface():
                 await service.GetInterfaceDescription(interface="io.nobody")
             except InterfaceNotFound as error:
                 return answer["description"], error.p_interface
-            raise Failed("io.nobody is described")
+            raise AssertionError("io.nobody is described")
 
     text, missing = within(ask())
-    expect("interface io.electd\n" in text, "the text does not name the interface")
-    expect("method WaitLeader(" in text, "the text has no WaitLeader")
-    expect(missing == "io.nobody", f"the error is about {missing}")
+    assert "interface io.electd\n" in text, "the text does not name the interface"
+    assert "method WaitLeader(" in text, "the text has no WaitLeader"
+    assert missing == "io.nobody", f"the error is about {missing}"
 
 
 @pytest.mark.case
@@ -208,12 +207,12 @@ def streams_with_varlink():
             # A field that may be null may be left out as well.
             if news["status"].get("leader") == follower.name:
                 break
-            expect(len(seen) < 50, "fifty events, and none names the next leader")
+            assert len(seen) < 50, "fifty events, and none names the next leader"
     leader = cluster.agreed(above=epoch)
-    expect(seen[0]["kind"] == "snapshot", f"the first is {seen[0]['kind']}")
+    assert seen[0]["kind"] == "snapshot", f"the first is {seen[0]['kind']}"
     numbers = [news["seq"] for news in seen]
-    expect(numbers == list(range(numbers[0], numbers[0] + len(seen))), f"the numbers: {numbers}")
-    expect(leader is follower, f"{leader.name} leads")
+    assert numbers == list(range(numbers[0], numbers[0] + len(seen))), f"the numbers: {numbers}"
+    assert leader is follower, f"{leader.name} leads"
 
 
 @pytest.mark.case
@@ -233,13 +232,13 @@ def streams_with_asyncvarlink():
                     await asyncio.to_thread(transfer, to=taker)
                 if news["status"].leader == taker.name:
                     return seen
-                expect(len(seen) < 50, "fifty events, and none names the next leader")
+                assert len(seen) < 50, "fifty events, and none names the next leader"
 
     seen = within(watch())
     leader = cluster.agreed(above=epoch)
-    expect(seen[0]["kind"] == "snapshot", f"the first is {seen[0]['kind']}")
-    expect(seen[-1]["status"].epoch == epoch + 1, f"the epoch is {seen[-1]['status'].epoch}")
-    expect(leader is taker, f"{leader.name} leads")
+    assert seen[0]["kind"] == "snapshot", f"the first is {seen[0]['kind']}"
+    assert seen[-1]["status"].epoch == epoch + 1, f"the epoch is {seen[-1]['status'].epoch}"
+    assert leader is taker, f"{leader.name} leads"
 
 
 @pytest.mark.case
@@ -257,13 +256,13 @@ def holds_leadership():
                 operator.start()
             else:
                 break
-        expect(words == ["held", "let_go"], f"it is told {words}")
-        expect(word["epoch"] == epoch, f"of epoch {word['epoch']}")
+        assert words == ["held", "let_go"], f"it is told {words}"
+        assert word["epoch"] == epoch, f"of epoch {word['epoch']}"
         # A hand-over that did not wait would end the renewals within a few heartbeats.
         renewed = leader.page().valid_until + 300_000_000
         eventually("the lease is renewed", lambda: leader.page().valid_until > renewed)
         page = leader.page()
-        expect(page.epoch == epoch and page.leads(boottime()), "the lease was not kept")
+        assert page.epoch == epoch and page.leads(boottime()), "the lease was not kept"
     leader = cluster.agreed(above=epoch)
     operator.join(PATIENCE)
-    expect(leader is taker and not operator.is_alive(), f"{leader.name} leads")
+    assert leader is taker and not operator.is_alive(), f"{leader.name} leads"

@@ -20,7 +20,7 @@ from harness.electctl import alone, configure, does, ends_with_the_lease, findin
 from harness.hosts import EXPIRING_LEASE, LONG_LEASE, Cluster, free_ports
 from harness.lease_page import boottime
 from harness.paths import PROGRAMS
-from harness.waiting import PATIENCE, eventually, expect
+from harness.waiting import PATIENCE, eventually
 
 
 @pytest.mark.case
@@ -39,7 +39,7 @@ def arguments_are_bytes():
     command = ["printf", "%s|", b"caf\xe9", "", "--", "-h"]
     with alone(election=LONG_LEASE) as host, started(host, "run", "--", *command) as run:
         seen = result(run)
-        expect(seen == (0, b"caf\xe9||--|-h|"), seen)
+        assert seen == (0, b"caf\xe9||--|-h|"), seen
 
 
 @pytest.mark.case
@@ -54,9 +54,9 @@ def wrapped_job_has_time_to_stop():
             hears(run, b"ready")
             run.terminate()
         seen = [result(run) for run in runs]
-        expect(seen == [(143, output) for _, output in graces], seen)
+        assert seen == [(143, output) for _, output in graces], seen
         with started(host, "run", "--", "bash", "-c", "exec > >(sleep .3; cat); echo hello") as run:
-            expect(result(run) == (0, b"hello\n"), "the log is lost")
+            assert result(run) == (0, b"hello\n"), "the log is lost"
 
 
 @pytest.mark.case
@@ -86,7 +86,7 @@ def skipped_ticks_are_reported():
     def tick(host, status, text):
         with started(host, "run", "--no-wait", "--", "echo", "ran") as run:
             seen = result(run)
-        expect(seen[0] == status and re.fullmatch(text, seen[1].decode().strip()), seen)
+        assert seen[0] == status and re.fullmatch(text, seen[1].decode().strip()), seen
 
     with Cluster(PROGRAMS, election="Lease=4s\nHeartbeat=100ms") as cluster, contextlib.ExitStack() as stack:
         leader = cluster.start()
@@ -104,7 +104,7 @@ def skipped_ticks_are_reported():
         for number in (signal.SIGHUP, signal.SIGUSR1, signal.SIGUSR2):
             standby.send_signal(number)
         result(slow)
-        expect(result(standby)[0] == 0, "the standby has not run its command")
+        assert result(standby)[0] == 0, "the standby has not run its command"
         leader.kill()
         second.kill()
         tick(second, 69, "electctl: electd is not running.*")
@@ -130,9 +130,9 @@ def concurrent_labels():
         for process, terminal in asking:
             os.write(terminal, b"yes\n")
             seen = result(process)
-            expect(seen[0] == 0, seen)
+            assert seen[0] == 0, seen
         labels = next(one["labels"] for one in leader.status()["members"] if one["name"] == "n1")
-        expect(labels == {"a": "1", "b": "2", "kept": "1"}, labels)
+        assert labels == {"a": "1", "b": "2", "kept": "1"}, labels
 
 
 @pytest.mark.case
@@ -146,12 +146,12 @@ def entry_point_of_a_container():
         configure(other, "[Node]", f"Join={other.endpoint} {leader.endpoint}\n[Node]")
         other.start()
         eventually("its new identity", lambda: "new identity" in leader.journal)
-        expect("a copy of" not in other.journal, other.journal)
+        assert "a copy of" not in other.journal, other.journal
         does(leader, "remove", other.name, "--force", "--yes")
         leader.kill()
         seen = leader.init(cluster.members)
-        expect(seen[0] == 0, seen)
-        expect(leader.init([*cluster.members, "n9=127.0.0.1:9"])[0] == 5, "another list is accepted")
+        assert seen[0] == 0, seen
+        assert leader.init([*cluster.members, "n9=127.0.0.1:9"])[0] == 5, "another list is accepted"
 
 
 @pytest.mark.case
@@ -161,11 +161,11 @@ def second_recovery():
         host.kill()
         words = ["recover", "--config", str(host.configuration), "--keep", host.name, "--yes", "--above"]
         for epoch in (2**61 - 1, 2**64 - 1):
-            expect("no epoch left" in does(host, *words, str(epoch), ask=False, status=5), epoch)
+            assert "no epoch left" in does(host, *words, str(epoch), ask=False, status=5), epoch
         # No random step reaches this far.
         does(host, *words, str(2**50), ask=False)
         restart(host)
-        expect(host.page().epoch > 2**50, host.page().epoch)
+        assert host.page().epoch > 2**50, host.page().epoch
 
 
 @pytest.mark.case
@@ -175,11 +175,11 @@ def doctor_after_changes():
         configure(host, host.endpoint, f"127.0.0.1:{free_ports(1)[0]}")
         restart(host)
         found = findings(host)
-        expect(found & {"address-outdated", "way-deaf", "firewall"} == {"address-outdated"}, found)
+        assert found & {"address-outdated", "way-deaf", "firewall"} == {"address-outdated"}, found
         host.kill()
-        expect("configuration-renamed" not in findings(host), "the same name is reported")
+        assert "configuration-renamed" not in findings(host), "the same name is reported"
         configure(host, "Name=n1", "Name=n2")
-        expect("configuration-renamed" in findings(host), "the new name is missed")
+        assert "configuration-renamed" in findings(host), "the new name is missed"
 
 
 @pytest.mark.case
@@ -194,17 +194,17 @@ def two_clusters_on_one_host():
         def says(host, *words, status):
             return does(host, *words, ask=False, inside=[*default, f"ELECTD_SOCKET={host.socket}"], status=status)
 
-        expect("electd_token" in says(prod, "token", status=0), "no token")
+        assert "electd_token" in says(prod, "token", status=0), "no token"
         text = web.electctl("doctor", "--config", str(prod.configuration), inside=[])
-        expect(text[0] == 2 and "is not the socket of" in text[1], text)
+        assert text[0] == 2 and "is not the socket of" in text[1], text
         inside = ["env", f"ELECTD_SOCKET={prod.socket}"]
         text = web.electctl("doctor", "--config", str(web.configuration), ask=False, inside=inside)[1]
-        expect(web.endpoint in text and prod.endpoint not in text, text)
+        assert web.endpoint in text and prod.endpoint not in text, text
         web.kill()
         for words in (["token"], ["create", "test"], ["check"], ["recover", "--keep", "n1", "--yes"]):
-            expect("with --config" in says(web, *words, status=2), words)
+            assert "with --config" in says(web, *words, status=2), words
         text = says(web, "doctor", status=69)
-        expect("with --config" in text and str(prod.state) not in text, text)
+        assert "with --config" in text and str(prod.state) not in text, text
 
 
 @pytest.mark.case
@@ -221,7 +221,7 @@ def question_survives_a_restart():
                 daemon.connect(str(host.socket))
                 daemon.sendall(client.recv(4096))
                 client.sendall(daemon.recv(4096))
-                expect(asking.wait(PATIENCE) == 0, "it fails")
+                assert asking.wait(PATIENCE) == 0, "it fails"
 
 
 @pytest.mark.case
@@ -232,13 +232,13 @@ def key_behind_a_link():
         key.rename(target)
         key.symlink_to(target)
         old, stored = target.read_text(), host.state / "cluster.keys"
-        expect(not any(word.startswith("key-") for word in findings(host)), "the link is a fault")
+        assert not any(word.startswith("key-") for word in findings(host)), "the link is a fault"
         does(host, "key", "rotate")
-        expect(key.is_symlink() and not target.read_text().startswith(old), "the target has the old key")
+        assert key.is_symlink() and not target.read_text().startswith(old), "the target has the old key"
         # The new key, a separator, and the checksum of the old key.
         eventually("the end of the change on disk", lambda: stored.stat().st_size == 96)
         restart(host)
-        expect("a moment ago" in does(host, "key", "rotate", str(key), status=5), "another refusal")
+        assert "a moment ago" in does(host, "key", "rotate", str(key), status=5), "another refusal"
         os.utime(stored, (0, 0))
         restart(host)
         does(host, "key", "rotate", str(key))
@@ -253,14 +253,14 @@ def key_in_a_secret():
         host.inside = ["env", f"CREDENTIALS_DIRECTORY={host.directory}"]
         restart(host)
         found = findings(host, inside=[])
-        expect("nothing was changed" in does(host, "key", "rotate", status=5, inside=[]), "another refusal")
+        assert "nothing was changed" in does(host, "key", "rotate", status=5, inside=[]), "another refusal"
         key.unlink()
         does(host, "key", "generate", str(key), ask=False)
         key.chmod(0o440)
-        expect(json.loads(does(host, "key", "rotate", str(key), "--json"))["is_change"], "the key is not taken")
+        assert json.loads(does(host, "key", "rotate", str(key), "--json"))["is_change"], "the key is not taken"
         host.kill()
         found |= findings(host)
-        expect(not any(word.startswith("key-") for word in found), found)
+        assert not any(word.startswith("key-") for word in found), found
 
 
 @pytest.mark.case
@@ -276,7 +276,7 @@ def other_key_is_forgotten():
         early.start()
         eventually("a remark about the key", lambda: "cluster-other-key" in findings(leader))
         does(leader, "key", "rotate", str(key))
-        expect("cluster-other-key" not in findings(leader), "the remark has stayed")
+        assert "cluster-other-key" not in findings(leader), "the remark has stayed"
 
 
 @contextlib.contextmanager
@@ -309,4 +309,4 @@ def run_passes_only_valid_names(field, name, expected):
     with alone(election=LONG_LEASE) as host, forged_socket(host, true, forged) as path:
         script = 'echo "<$ELECTD_LEADER> <$ELECTD_CLUSTER>"'
         text = does(host, "run", "--socket", path, "--", "sh", "-c", script, ask=False)
-        expect(text == expected, text)
+        assert text == expected, text

@@ -20,7 +20,7 @@ from harness.electctl import started
 from harness.hosts import LONG_LEASE, Cluster
 from harness.paths import PROGRAMS
 from harness.switch_files import ADDRESS, attended, write
-from harness.waiting import Failed, eventually
+from harness.waiting import eventually
 
 NAMES = ["db1", "db2", "db3"]
 SHORT_LEASE = "Lease=3s\nHeartbeat=200ms"
@@ -45,9 +45,9 @@ def await_line(host, pattern):
     def line():
         return published(host).get("diagnosis", {}).get("text", "")
 
-    with contextlib.suppress(Failed):
+    with contextlib.suppress(AssertionError):
         return eventually(pattern, lambda: fnmatchcase(line(), pattern))
-    raise Failed(f"{host.name} says '{line()}' instead of '{pattern}'")
+    raise AssertionError(f"{host.name} says '{line()}' instead of '{pattern}'")
 
 
 def check(cluster, situation):

@@ -16,7 +16,7 @@ import pytest
 
 from harness import pages, swift_program, world
 from harness.paths import PROGRAMS, ROOT
-from harness.waiting import Failed, eventually, expect
+from harness.waiting import eventually
 
 MACHINES = "Tests/Systemd/example_cases.py"
 CLIENTS = "Tests/Harness/harness/clients/client_rows.py"
@@ -37,7 +37,7 @@ ELSEWHERE = {
     ("applications", "electctl sandbox "): ("Tests/Loopback/sandbox.py", '"electctl sandbox "'),
     ("electd-http.8", "backend leader"): ("Tests/Interop/balancing.py", '"backend leader"'),
     ("electd-http.8", "location "): ("Tests/Interop/browsing.py", '"location "'),
-    ("monitoring", "scrape_configs:"): ("Tests/Interop/watching.py", '"scrape_configs:"'),
+    ("monitoring", "scrape_configs:"): ("Tests/Harness/harness/interop/prometheus.py", '"scrape_configs:"'),
     ("simulator", "$ electsim run "): ("Tests/Unit/ElectsimTests/PageTests.swift", 'onThePage("run")'),
     ("simulator", "$ electsim shrink "): ("Tests/Unit/ElectsimTests/PageTests.swift", 'onThePage("shrink")'),
     ("README.md", "make demo"): (".ci/run", "make demo"),
@@ -96,13 +96,12 @@ def text(page, beginning):
     """The example of this page that begins with this text. If there are several, they are joined."""
     used.add((page, beginning))
     found = [t for p, t in pages.examples() if p == page and t.startswith(beginning)]
-    if not found:
-        raise Failed(f"{page} has no example that begins with '{beginning}'")
+    assert found, f"{page} has no example that begins with '{beginning}'"
     return "\n".join(found)
 
 
 def expect_fit(example, output):
-    expect(pages.fits(example, output), f"the page shows\n{example}\nbut the output is\n{output}")
+    assert pages.fits(example, output), f"the page shows\n{example}\nbut the output is\n{output}"
 
 
 # Files.
@@ -116,13 +115,13 @@ def founds_a_cluster():
     """the same command on three hosts founds a cluster, after the key is copied; a second time it does nothing"""
     script = text("electctl.1", "electctl init ")
     for host in hosts:
-        expect("created " in host.does(script), f"init on {host.name} creates nothing")
+        assert "created " in host.does(script), f"init on {host.name} creates nothing"
         for other in hosts:
             key = other.directory / "etc/cluster.key"
             if not key.exists():
                 key.write_bytes((host.directory / "etc/cluster.key").read_bytes())
                 key.chmod(0o600)
-    expect("nothing was changed" in hosts[0].does(script), "a second init creates something")
+    assert "nothing was changed" in hosts[0].does(script), "a second init creates something"
     for host in hosts:
         host.start()
     hosts[0].does("electctl wait-leader --timeout 20s")
@@ -135,7 +134,7 @@ def configuration_files():
     host = hosts[0]
     found = [t for p, t in pages.examples() if p == "electd.conf.5"]
     text("electd.conf.5", "[")
-    expect(len(found) == 2, f"electd.conf(5) has {len(found)} examples")
+    assert len(found) == 2, f"electd.conf(5) has {len(found)} examples"
     for example in found:
         (host.directory / "etc/example.conf").write_text(example)
         host.does("electd --check-config --config /etc/electd/example.conf")
@@ -146,10 +145,10 @@ def begins_a_job():
     """a job starts on the leader and on no other host"""
     world_.program("the-one-job", "echo it runs")
     script = text("README.md", "electctl run --forever ")
-    expect(text("electctl.1", "electctl run --forever ") == script, "electctl(1) has another command than README.md")
-    expect("it runs" in hosts[0].does(script).splitlines(), "the job does not run")
+    assert text("electctl.1", "electctl run --forever ") == script, "electctl(1) has another command than README.md"
+    assert "it runs" in hosts[0].does(script).splitlines(), "the job does not run"
     status, said = hosts[1].run('timeout 1 sh -c "$1"', script)
-    expect(status == 124 and "it runs" not in said, f"on a follower it ends with {status}: {said}")
+    assert status == 124 and "it runs" not in said, f"on a follower it ends with {status}: {said}"
 
 
 @pytest.mark.case
@@ -162,8 +161,8 @@ def readme_shows_the_demo():
 def one_example_in_python():
     """electd-socket(7) and the module have the same example as README.md, which Tests/Interop/Clients runs"""
     example = text("README.md", "import electd")
-    expect(text("electd-socket.7", "import electd") == example, "the manual has another example")
-    expect(example in (ROOT / "Clients/Python/README.md").read_text(), "the module has another example")
+    assert text("electd-socket.7", "import electd") == example, "the manual has another example"
+    assert example in (ROOT / "Clients/Python/README.md").read_text(), "the module has another example"
 
 
 @pytest.mark.case
@@ -173,7 +172,7 @@ def asks_electd():
         command, shown = step.split("\n", 1)
         eventually(f"'{command}' prints its lines", lambda: pages.fits(shown, hosts[0].run(command)[1]))
     questions = text("electctl.1", "electctl leader ")
-    expect([host.run(questions) for host in hosts[:2]] == [(0, "db1\n"), (3, "db1\n")], "the shell is wrong")
+    assert [host.run(questions) for host in hosts[:2]] == [(0, "db1\n"), (3, "db1\n")], "the shell is wrong"
 
 
 @pytest.mark.case
@@ -192,8 +191,8 @@ def jq_notices_an_expired_file():
     hosts[0].stop()
     try:
         hosts[1].does("electctl wait-leader --timeout 20s --after $(jq .epoch /run/electd/status.json)")
-        expect(hosts[0].does("jq -r .leader /run/electd/status.json") == "db1\n", "the file is not outdated")
-        expect(hosts[0].does(line) == "", "jq names the dead leader")
+        assert hosts[0].does("jq -r .leader /run/electd/status.json") == "db1\n", "the file is not outdated"
+        assert hosts[0].does(line) == "", "jq names the dead leader"
     finally:
         hosts[0].start()
         hosts[0].leads()
@@ -207,11 +206,11 @@ def keeps_its_epoch(*command):
     try:
         print("first", file=job.stdin, flush=True)
         said = job.stdout.readline()
-        expect(said == f"first, epoch {hosts[0].does('electctl leader --json | jq .epoch')}", f"it says {said}")
+        assert said == f"first, epoch {hosts[0].does('electctl leader --json | jq .epoch')}", f"it says {said}"
         hosts[1].leads()
         hosts[0].leads()
         said = job.communicate("second\n")[0]
-        expect(said == "the leadership has ended\n", f"after another leader it says {said}")
+        assert said == "the leadership has ended\n", f"after another leader it says {said}"
     finally:
         world.end(job)
 
@@ -221,8 +220,8 @@ def runs_by_cron():
     """the line of a crontab runs its command on the leader, and prints nothing on other hosts"""
     line = text("electctl.1", "* * * * *").split(maxsplit=5)[5]
     world_.program(line.split()[-1], "echo $ELECTD_LEADER")
-    expect(hosts[0].run(line) == (0, "db1\n"), f"on the leader: {line}")
-    expect(hosts[1].run(line) == (3, ""), f"on a follower: {line}")
+    assert hosts[0].run(line) == (0, "db1\n"), f"on the leader: {line}"
+    assert hosts[1].run(line) == (3, ""), f"on a follower: {line}"
 
 
 @pytest.mark.case
@@ -234,19 +233,19 @@ def repeated_and_lost_ticks():
     for script in ("echo half; exit 1", "echo first", "echo second"):
         world_.program("make-the-report", script)
         hosts[0].run("electctl run --no-wait -- daily")
-    expect(min(reports.iterdir()).read_text() == "first\n", "the report is not that of the first good run")
+    assert min(reports.iterdir()).read_text() == "first\n", "the report is not that of the first good run"
     line = text("electctl.1", "electctl run --no-wait -- flock ").strip()
     world_.program("make-the-report", f'[ "$INNER" ] || INNER=1 {line} || echo locked')
-    expect(hosts[0].does(line) == "locked\n", "a second run starts beside the first")
+    assert hosts[0].does(line) == "locked\n", "a second run starts beside the first"
 
 
 @pytest.mark.case
 def three_answers():
     """is-leader has three different answers"""
     script = text("electctl.1", "electctl is-leader ")
-    expect(hosts[0].does(script) == "this host leads\n", "on the leader")
-    expect(hosts[1].does(script) == "another host leads\n", "on a follower")
-    expect("unknown" in hosts[1].does(f"ELECTD_SOCKET=/none; export ELECTD_SOCKET; {script}"), "without")
+    assert hosts[0].does(script) == "this host leads\n", "on the leader"
+    assert hosts[1].does(script) == "another host leads\n", "on a follower"
+    assert "unknown" in hosts[1].does(f"ELECTD_SOCKET=/none; export ELECTD_SOCKET; {script}"), "without"
 
 
 @pytest.mark.case
@@ -263,8 +262,8 @@ def each_change_of_leader():
     finally:
         world.end(process)
     found = [re.fullmatch(r"epoch (\d+): (db\d)\n", line) for line in (first, second, third)]
-    expect(all(found), f"it says {first}{second}{third}")
-    expect([f[2] for f in found] == ["db1", "db2", "db1"], f"it says {first}{second}{third}")
+    assert all(found), f"it says {first}{second}{third}"
+    assert [f[2] for f in found] == ["db1", "db2", "db1"], f"it says {first}{second}{third}"
 
 
 # The status file and the lease page.
@@ -277,8 +276,8 @@ def status_file_in_a_shell():
     look = f"for i in $(seq 10); do sh -c \"$1\" || exit 1; done"
     for _ in range(10):
         status, said = hosts[0].run(look, script)
-        expect(status == 0, f"on the leader it exits with {status}: {said}")
-    expect(hosts[1].run(script)[0] != 0, "a follower leads")
+        assert status == 0, f"on the leader it exits with {status}: {said}"
+    assert hosts[1].run(script)[0] != 0, "a follower leads"
 
 
 @pytest.mark.case
@@ -293,10 +292,10 @@ def status_file_is_only_data():
     eventually("the copy has expired", lambda: hosts[0].run(script)[0] == 1)
     lasting = re.sub(r"(VALID_UNTIL_BOOTTIME_NS=)\d+", rf"\g<1>{2**62}", real)
     file.write_text(lasting + "touch /srv/copy/ran\n")
-    expect(hosts[0].run(script)[0] == 0, "a valid answer is not accepted")
-    expect(not (file.parent / "ran").exists(), "the script runs the file")
+    assert hosts[0].run(script)[0] == 0, "a valid answer is not accepted"
+    assert not (file.parent / "ran").exists(), "the script runs the file"
     file.symlink_to(file.rename(file.parent / "other"))
-    expect(hosts[0].run(script)[0] != 0, "the script follows a link")
+    assert hosts[0].run(script)[0] != 0, "the script follows a link"
 
 
 @pytest.mark.case
@@ -306,7 +305,7 @@ def no_example_trusts_the_daemons_files():
     command = r"(?:^|[\s;'])(?:\.|source|sh|cp|cat|jq\s.*)\s+"
     use = rf"(?m)(?:{command}|EnvironmentFile=-?|^\w+=(?=\S+ \w+=))(?:/run|/var/lib)/electd/.*"
     found = [(page, line) for page, example in pages.examples() + units for line in re.findall(use, example)]
-    expect(not found, f"{found}")
+    assert not found, f"{found}"
 
 
 @pytest.mark.case
@@ -318,8 +317,8 @@ def lease_page_in_c():
     (world_.directory / "c").mkdir()
     (world_.directory / "c/electd").symlink_to(ROOT / "Packaging/dev")
     compiles("cc", "-std=c99", "-Wall", "-Werror", "-O1", "-I", str(world_.directory / "c"), "-o", program, str(source))
-    expect(hosts[0].does(program).startswith("leads under epoch "), "on the leader")
-    expect(hosts[1].run(program) == (3, ""), "on a follower")
+    assert hosts[0].does(program).startswith("leads under epoch "), "on the leader"
+    assert hosts[1].run(program) == (3, ""), "on a follower"
 
 
 # The client libraries.
@@ -347,7 +346,7 @@ def links_are_whole():
 
 def compiles(*words):
     built = subprocess.run(words, capture_output=True, text=True)
-    expect(built.returncode == 0, built.stderr)
+    assert built.returncode == 0, built.stderr
 
 
 # Fencing.
@@ -361,7 +360,7 @@ def fence_in_a_database():
     database.executescript(f"{create};{insert}")
     update = update[update.index("UPDATE"):]
     rows = [database.execute(update, {"epoch": epoch}).rowcount for epoch in (7, 8, 7, 8)]
-    expect(rows == [1, 1, 0, 1], f"epochs 7, 8, 7, 8 change {rows} rows")
+    assert rows == [1, 1, 0, 1], f"epochs 7, 8, 7, 8 change {rows} rows"
 
 
 @pytest.mark.case
@@ -373,10 +372,10 @@ def fence_in_a_shell():
     shared.mkdir()
     (shared / "fence").write_text("0\n")
     said = hosts[0].does(text("fencing", "reply="))
-    expect(said == "written\n", f"it says {said}")
+    assert said == "written\n", f"it says {said}"
     epoch = int((shared / "fence").read_text())
-    expect(epoch > 0, "the fence has no epoch")
-    expect(hosts[0].run(f"fenced {epoch - 1} write-the-result")[0] == 5, "an old epoch writes")
+    assert epoch > 0, "the fence has no epoch"
+    assert hosts[0].run(f"fenced {epoch - 1} write-the-result")[0] == 5, "an old epoch writes"
 
 
 # The output of commands.
@@ -423,8 +422,8 @@ def metrics_in_a_file():
     """the file for node_exporter has all metrics, and no other file is left"""
     script = text("monitoring", "electctl metrics ")
     said = hosts[0].does(f'cd "$(mktemp -d)"\n{script}\nls\ncat electd.prom')
-    expect(said.startswith("electd.prom\n# HELP "), f"it leaves {said[:100]}")
-    expect("\nelectd_clock_seconds " in said, "some are missing")
+    assert said.startswith("electd.prom\n# HELP "), f"it leaves {said[:100]}"
+    assert "\nelectd_clock_seconds " in said, "some are missing"
 
 
 @pytest.mark.case
@@ -438,7 +437,7 @@ def replaces_a_lost_host():
     eventually("db6 has joined", lambda: "db6" in hosts[0].run("electctl members")[1].split())
     script = text("electctl.1", "electctl replace ")
     eventually("db6 is up to date", lambda: hosts[0].run(script)[0] == 0)
-    expect("db3" not in hosts[0].does("electctl members").split(), "db3 is a member")
+    assert "db3" not in hosts[0].does("electctl members").split(), "db3 is a member"
 
 
 # The simulator.
@@ -450,11 +449,11 @@ def simulator():
     script = text("simulator", "first=")
     process = world.begin(["sh", "-c", script], stdout=subprocess.DEVNULL, cwd=world_.directory)
     time.sleep(2)
-    expect(process.poll() is None, "it ends at once")
+    assert process.poll() is None, "it ends at once"
     world.end(process)
     script = text("simulator", "electsim scenario ")
     subprocess.run(["sh", "-c", script], check=True, capture_output=True, cwd=world_.directory)
-    expect((world_.directory / "paused.svg").read_text().count("<svg") == 1, "there is no drawing")
+    assert (world_.directory / "paused.svg").read_text().count("<svg") == 1, "there is no drawing"
 
 
 @pytest.mark.case
@@ -469,7 +468,8 @@ def none_is_forgotten(request):
             code = (ROOT / file).read_text()
             # Without a name, the file has the lines themselves.
             runs = name in code if name else all(line.strip() in code for line in lines)
-            expect(runs, f"{file} does not run {example}")
+            assert runs, f"{file} does not run {example}"
     for page, example in pages.examples():
-        if not any(page == p and example.startswith(beginning) for p, beginning in used):
-            raise Failed(f"{page}: no test runs this example:\n{example}")
+        assert any(page == p and example.startswith(beginning) for p, beginning in used), (
+            f"{page}: no test runs this example:\n{example}"
+        )

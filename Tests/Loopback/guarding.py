@@ -12,7 +12,7 @@ import pytest
 
 from harness.hosts import Cluster, free_ports
 from harness.paths import PROGRAMS
-from harness.waiting import PATIENCE, eventually, expect
+from harness.waiting import PATIENCE, eventually
 
 
 @contextlib.contextmanager
@@ -46,7 +46,7 @@ def early_end_wakes_the_guard():
     with guarded("60s", heartbeat="4s") as (host, guard, gate):
         before = wakeups(guard.pid)
         time.sleep(1)
-        expect(gate.exists() and wakeups(guard.pid) - before < 10, wakeups(guard.pid) - before)
+        assert gate.exists() and wakeups(guard.pid) - before < 10, wakeups(guard.pid) - before
         host.send(signal.SIGTERM)
         eventually("the lease is given up", lambda: (page := host.page()) and not page.holds(page.seen_at))
         eventually("the gate closes", lambda: not gate.exists())
@@ -59,10 +59,10 @@ def last_turn_after_a_pause():
         guard.send_signal(signal.SIGSTOP)
         host.send(signal.SIGSTOP)
         time.sleep(2)
-        expect(gate.exists(), "the gate has closed too early")
+        assert gate.exists(), "the gate has closed too early"
         guard.terminate()
         guard.send_signal(signal.SIGCONT)
-        expect(guard.wait(PATIENCE) == 0 and not gate.exists(), guard.returncode)
+        assert guard.wait(PATIENCE) == 0 and not gate.exists(), guard.returncode
 
 
 @pytest.mark.case
@@ -72,4 +72,4 @@ def no_exit_shortly_before_the_kill():
         host.send(signal.SIGSTOP)
         time.sleep(0.1)
         guard.terminate()
-        expect(guard.wait(PATIENCE) == 0 and not gate.exists(), guard.returncode)
+        assert guard.wait(PATIENCE) == 0 and not gate.exists(), guard.returncode

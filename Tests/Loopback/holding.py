@@ -28,7 +28,7 @@ from electd import aio
 
 from harness.hosts import EXPIRING_LEASE, LONG_LEASE, Cluster, bound_socket
 from harness.paths import PROGRAMS, ROOT
-from harness.waiting import PATIENCE, eventually, expect
+from harness.waiting import PATIENCE, eventually
 
 raises = unittest.TestCase().assertRaises
 forks = multiprocessing.get_context("fork")
@@ -53,31 +53,31 @@ def a_hung_daemon_is_noticed():
     """while electd hangs, a hold is lost, a queued `held` is dropped, and a watch becomes unsure"""
     with leading(EXPIRING_LEASE) as (_, host), electd.Hold() as slow, electd.Hold() as hold:
         held, events = hold.next(PATIENCE), electd.watch()
-        expect(next(events).status["role"] == "leader", "no snapshot")
+        assert next(events).status["role"] == "leader", "no snapshot"
         host.send(signal.SIGSTOP)
-        expect(hold.next(PATIENCE) == electd.Notice("lost", held.epoch, 0, None), "the hold is not lost")
-        expect(slow.next(0.2) is None, "an expired notice is delivered")
+        assert hold.next(PATIENCE) == electd.Notice("lost", held.epoch, 0, None), "the hold is not lost"
+        assert slow.next(0.2) is None, "an expired notice is delivered"
         event = next(event for event in events if event.status["role"] != "leader")
-        expect((event.cause, event.status["leader"]) == ("no_answer", None), f"{event}")
+        assert (event.cause, event.status["leader"]) == ("no_answer", None), f"{event}"
         host.send(signal.SIGCONT)
-        expect(any(event.status["role"] != "unsure" for event in events), "the watch has ended")
+        assert any(event.status["role"] != "unsure" for event in events), "the watch has ended"
 
 
 @pytest.mark.case
 def a_crash_is_a_loss_at_once():
     """a job has the whole rest of the lease to stop after a crash, even if a planned restart came before"""
     with leading() as (_, host), electd.Hold() as hold:
-        expect(hold.next(PATIENCE).state == "held", "not held")
+        assert hold.next(PATIENCE).state == "held", "not held"
         host.send(signal.SIGUSR1)
         host.ended()
         began = electd.now()
         host.start()
         eventually("the next run", lambda: (page := host.page()) and page.written_at > began)
-        expect(hold.next(1.5) is None, "a notice after the restart")
+        assert hold.next(1.5) is None, "a notice after the restart"
         host.kill()
         # Most of the 60 s of the grace are left, so a hold that waits for their end is too late here.
         notice = hold.next(20)
-        expect(notice and notice.state == "lost", f"{notice}")
+        assert notice and notice.state == "lost", f"{notice}"
 
 
 @pytest.mark.case
@@ -137,11 +137,11 @@ def a_running_program_is_listed_later():
 def a_child_neither_keeps_nor_ends_a_hold():
     """a child's `close` leaves its parent's hold, and a pool does not delay a hand-over"""
     with leading() as (_, host), electd.Hold() as hold:
-        expect(hold.next(PATIENCE).state == "held", "not held")
+        assert hold.next(PATIENCE).state == "held", "not held"
         child = forks.Process(target=hold.close)
         child.start()
         child.join()
-        expect("\nelectd_job_running 1" in host.electctl("metrics")[1], "the child has ended the hold")
+        assert "\nelectd_job_running 1" in host.electctl("metrics")[1], "the child has ended the hold"
         with forks.Pool(1):
             hold.let_go()
             hand_over(host)
@@ -152,10 +152,10 @@ def a_dropped_hold_lets_go():
     """a program that forgets its hold after `let_go` delays no hand-over, and no thread stays behind"""
     with leading() as (_, host):
         hold = electd.Hold()
-        expect(hold.next(PATIENCE).state == "held", "not held")
+        assert hold.next(PATIENCE).state == "held", "not held"
         operator = threading.Thread(target=hand_over, args=(host,))
         operator.start()
-        expect(hold.next(PATIENCE).state == "let_go", "not asked")
+        assert hold.next(PATIENCE).state == "let_go", "not asked"
         del hold
         eventually("the hand-over", lambda: electd.leader().role == "follower")
         operator.join()
@@ -172,7 +172,7 @@ def closing_ends_the_loop_of_a_thread():
             threads = [threading.Thread(target=list, args=(loop,), daemon=True) for loop in loops]
             for thread in threads:
                 thread.start()
-            expect(notices.get(timeout=PATIENCE).state == "held", "not held")
+            assert notices.get(timeout=PATIENCE).state == "held", "not held"
         eventually("the end of the threads", lambda: not any(thread.is_alive() for thread in threads))
         hand_over(host)
 
@@ -185,10 +185,10 @@ def values_and_errors_cross_processes():
         def there(function, *arguments, **named):
             return pool.apply_async(function, arguments, named).get(PATIENCE)
 
-        expect(there(electd.Lease().epoch) == there(electd.leader).epoch == host.page().epoch, "other epochs")
+        assert there(electd.Lease().epoch) == there(electd.leader).epoch == host.page().epoch, "other epochs"
         with raises(electd.Unreachable) as caught:
             there(electd.leader, socket=cluster.directory / "none")
-        expect(caught.exception.name == "Unreachable" and "none" in str(caught.exception), f"{caught.exception}")
+        assert caught.exception.name == "Unreachable" and "none" in str(caught.exception), f"{caught.exception}"
         with electd.Hold() as hold, raises(TypeError):
             pickle.dumps(hold)
         host.socket.chmod(0)
@@ -196,7 +196,7 @@ def values_and_errors_cross_processes():
             there(os.setuid, 65534)
         with raises(electd.Unreachable) as caught:
             there(electd.wait_leader)
-        expect("Permission denied" in str(caught.exception), f"{caught.exception}")
+        assert "Permission denied" in str(caught.exception), f"{caught.exception}"
 
 
 @pytest.mark.case
@@ -214,7 +214,7 @@ def works_with_asyncio():
         for _ in range(10):
             with raises(asyncio.TimeoutError):
                 await asyncio.wait_for(aio.wait_leader("not_self"), 0.01)
-        expect(len(os.listdir("/proc/self/fd")) <= before[0] and threading.active_count() <= before[1], "a leak")
+        assert len(os.listdir("/proc/self/fd")) <= before[0] and threading.active_count() <= before[1], "a leak"
 
         async def fail(*_):
             raise KeyError
@@ -236,11 +236,11 @@ def works_with_asyncio():
         async for event in aio.watch():
             if event.status["role"] == "follower":
                 break
-        expect(seen.get_nowait() == epoch, "the hand-over did not wait")
-        expect((await aio.leader()).epoch > epoch, "no new epoch")
+        assert seen.get_nowait() == epoch, "the hand-over did not wait"
+        assert (await aio.leader()).epoch > epoch, "no new epoch"
         job.cancel()
         await asyncio.wait([job, operator])
-        expect(job.cancelled(), f"{job}")
+        assert job.cancelled(), f"{job}"
 
     with leading() as (_, host):
         asyncio.run(asyncio.wait_for(main(host), PATIENCE))
@@ -257,9 +257,9 @@ def a_burst_is_served():
         # Python tries again if the backlog is full, but clients in other languages do not.
         if int(pathlib.Path("/proc/sys/net/core/somaxconn").read_text()) > 1000:
             with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM | socket.SOCK_NONBLOCK) as other:
-                expect(other.connect_ex(str(host.socket)) == 0, "the backlog is full")
+                assert other.connect_ex(str(host.socket)) == 0, "the backlog is full"
         host.send(signal.SIGCONT)
-        expect(len(await calls) == 1000, "answers are missing")
+        assert len(await calls) == 1000, "answers are missing"
 
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     with leading() as (_, host):
@@ -273,7 +273,7 @@ def only_a_named_hold_waits_for_electd():
         with raises(electd.Unreachable):
             kind(socket="/nonexistent/socket")
     with electd.Hold(program="app", socket="/nonexistent/socket") as hold:
-        expect(hold.next(0.1) is None, "a notice")
+        assert hold.next(0.1) is None, "a notice"
 
 
 @pytest.mark.case
@@ -287,7 +287,7 @@ def compares_clocks_by_their_offsets():
             script = "import electd; print(electd.Lease().epoch())"
             command = [*unshare, f"--boottime={offset}", sys.executable, "-Bc", script]
             done = subprocess.run(command, cwd=ROOT / "Clients/Python", capture_output=True, text=True)
-            expect(done.stdout == f"{wanted}\n" and ("another clock" in done.stderr) == (wanted is None), f"{done}")
+            assert done.stdout == f"{wanted}\n" and ("another clock" in done.stderr) == (wanted is None), f"{done}"
 
 
 @pytest.mark.case
@@ -318,4 +318,4 @@ def never_mixes_two_answers():
                 seen.add(lease.epoch())
             writer.kill()
             writer.join()
-        expect(seen <= {7, None}, f"the epochs are {seen}")
+        assert seen <= {7, None}, f"the epochs are {seen}"

@@ -13,7 +13,7 @@ import pytest
 from harness.hosts import EXPIRING_LEASE, LONG_LEASE, Cluster
 from harness.paths import PROGRAMS
 from harness.readiness import CHECK, Checked, restart, set_check
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 
 def members(host, *options):
@@ -29,7 +29,7 @@ def lists(host, options, status, lines):
 
 def does(host, *words):
     code, text = host.electctl(*words)
-    expect(code == 0, f"electctl {words} exits with {code}: {text}")
+    assert code == 0, f"electctl {words} exits with {code}: {text}"
 
 
 @contextlib.contextmanager
@@ -68,21 +68,21 @@ def selected():
         does(n1, "set", "n2", "label=web=10.0.0.2:80")
         does(n1, "set", "n3", "label=web=10.0.0.3:80", "label=zone=a b")
         lists(n1, "--ready --label web", 0, ["n2 10.0.0.2:80", "n3 10.0.0.3:80"])
-        expect(members(n1)[1][3].endswith("web=10.0.0.3:80 zone=a b"), f"the table is {members(n1)}")
-        expect(members(n1, "--label", "web=x")[0] == 2, "a key with = is accepted")
+        assert members(n1)[1][3].endswith("web=10.0.0.3:80 zone=a b"), f"the table is {members(n1)}"
+        assert members(n1, "--label", "web=x")[0] == 2, "a key with = is accepted"
         set_check(n2, "false")
         lists(n1, "--ready", 0, ["n1", "n3"])
         lists(n1, "--up", 0, ["n1", "n2", "n3"])
         n3.kill()
         lists(n1, "--up --label web", 0, ["n2 10.0.0.2:80"])
         reply = json.loads(members(n1, "--up", "--json")[1][0])
-        expect([member["name"] for member in reply["members"]] == ["n1", "n2"], f"the JSON is {reply}")
-        expect("cause=down: n3 down" in n1.journal, f"the journal names no host: {n1.journal[-300:]}")
+        assert [member["name"] for member in reply["members"]] == ["n1", "n2"], f"the JSON is {reply}"
+        assert "cause=down: n3 down" in n1.journal, f"the journal names no host: {n1.journal[-300:]}"
         n2.kill()
         lists(n1, "--up", 4, ["n1", "n2"])
         code, text = n1.electctl("members")
-        expect(code == 0 and "may be old" in text, f"the table of an old list: {code}, {text}")
-        expect(json.loads(n1.electctl("members", "--json")[1])["members"], "there is a warning beside the JSON")
+        assert code == 0 and "may be old" in text, f"the table of an old list: {code}, {text}"
+        assert json.loads(n1.electctl("members", "--json")[1])["members"], "there is a warning beside the JSON"
 
 
 @pytest.mark.case
@@ -133,6 +133,6 @@ def file_changes_with_the_members():
         restart(host)
         lists(host, "--up", 0, ["n1", "n2", "n3"])
         time.sleep(1)
-        expect(file.stat().st_ctime_ns == before.st_ctime_ns, "it was written without a change")
+        assert file.stat().st_ctime_ns == before.st_ctime_ns, "it was written without a change"
         does(host, "set", "n1", "label=a=b")
         eventually("the file has the label", lambda: "a=b" in file.read_text())

@@ -17,8 +17,8 @@ import pytest
 
 from harness import lease_page
 from harness.hosts import LONG_LEASE, Cluster
-from harness.paths import PROGRAMS, ROOT
-from harness.waiting import PATIENCE, Failed, eventually, expect
+from harness.paths import PROGRAMS, ROOT, TEST_PROGRAMS
+from harness.waiting import PATIENCE, eventually
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -42,18 +42,18 @@ def names_the_leader():
     """every host names the leader, and only the answer of the leader has `leads`"""
     for host in cluster.hosts:
         answer = electd.leader(socket=str(host.socket))
-        expect(answer.leader == leader.name, f"{host.name} names {answer}")
-        expect(answer.leads == (host is leader), f"{host.name} says {answer}")
+        assert answer.leader == leader.name, f"{host.name} names {answer}"
+        assert answer.leads == (host is leader), f"{host.name} says {answer}"
     members = electd.status(socket=str(leader.socket))["members"]
-    expect([m["name"] for m in members if m["leader"]] == [leader.name], f"{members}")
+    assert [m["name"] for m in members if m["leader"]] == [leader.name], f"{members}"
 
 
 @pytest.mark.case
 def has_the_version_of_the_release():
     """the module's version is that of electd"""
     version = electd.status(socket=str(leader.socket))["version"]
-    expect(electd.__version__ == version, f"{electd.__version__} is not {version}")
-    expect(f'"version": "{version}"' in (ROOT / "Clients/Node/package.json").read_text(), "Node has another version")
+    assert electd.__version__ == version, f"{electd.__version__} is not {version}"
+    assert f'"version": "{version}"' in (ROOT / "Clients/Node/package.json").read_text(), "Node has another version"
 
 
 @pytest.mark.case
@@ -61,14 +61,14 @@ def errors_have_names():
     """without a socket the error is `Unreachable`, and after a wait in vain it is `TimedOut`"""
     try:
         electd.leader(socket="/nonexistent/socket")
-        raise Failed("there is an answer")
+        raise AssertionError("there is an answer")
     except electd.Unreachable as error:
-        expect("/nonexistent/socket" in str(error), f"it says {error}")
+        assert "/nonexistent/socket" in str(error), f"it says {error}"
     try:
         electd.wait_leader("host", host="nobody", timeout=0.05, socket=str(leader.socket))
-        raise Failed("nobody leads")
+        raise AssertionError("nobody leads")
     except electd.Error as error:
-        expect(error.name == "TimedOut", f"the error is {error.name}")
+        assert error.name == "TimedOut", f"the error is {error.name}"
 
 
 @pytest.mark.case
@@ -77,11 +77,13 @@ def an_impossible_validity_is_refused():
     for host in (leader, cluster.others(leader)[0]):
         code, said = host.electctl("wait-leader", "--min-validity", "10s")
         limit = re.search(r"ask for less than ([\d.]+)(m?s),", said)
-        expect(code == 5 and limit, f"{host.name} exits with {code}: {said}")
+        assert code == 5 and limit, f"{host.name} exits with {code}: {said}"
         milliseconds = round(float(limit[1]) * (1000 if limit[2] == "s" else 1))
         code, said = host.electctl("wait-leader", "--min-validity", f"{milliseconds - 30}ms")
         # After a long wait, a line about it comes first.
-        expect(code == 0 and said.split("\n")[-1] == leader.name, f"near its limit, {host.name} exits with {code}: {said}")
+        assert code == 0 and said.split("\n")[-1] == leader.name, (
+            f"near its limit, {host.name} exits with {code}: {said}"
+        )
 
 
 @pytest.mark.case
@@ -90,14 +92,14 @@ def reads_the_lease_page():
     for host in cluster.hosts:
         lease = electd.Lease(host.runtime / "lease")
         wanted = leader.page().epoch if host is leader else None
-        expect(lease.epoch(guard=0.01) == wanted, f"{host.name}: {lease.epoch()}")
-        expect(lease.epoch(guard=3600) is None, f"{host.name} has a lease of an hour")
+        assert lease.epoch(guard=0.01) == wanted, f"{host.name}: {lease.epoch()}"
+        assert lease.epoch(guard=3600) is None, f"{host.name} has a lease of an hour"
         try:
             lease.epoch(guard=-0.01)
-            raise Failed(f"{host.name} takes a negative guard")
+            raise AssertionError(f"{host.name} takes a negative guard")
         except ValueError as error:
-            expect("lengthen the lease" in str(error), f"it says {error}")
-    expect(electd.Lease("/nonexistent/lease").epoch() is None, "a page that is missing gives a lease")
+            assert "lengthen the lease" in str(error), f"it says {error}"
+    assert electd.Lease("/nonexistent/lease").epoch() is None, "a page that is missing gives a lease"
 
 
 @pytest.mark.case
@@ -112,7 +114,7 @@ def reads_a_page_in_a_container():
             file.write(page)
             file.flush()
             epoch = electd.Lease(file.name).epoch()
-        expect(epoch == wanted, f"the epoch of the page in {directory} is {epoch}")
+        assert epoch == wanted, f"the epoch of the page in {directory} is {epoch}"
 
 
 @pytest.mark.case
@@ -127,13 +129,13 @@ def distrusts_the_directory():
     for name in ("lease", "own"):
         (directory / name).symlink_to("real")
     in_c = [directory / "reader"]
-    subprocess.run(["cc", "-I", ROOT / "Packaging/dev", "-o", *in_c, ROOT / "Tests/Interop/reader.c"], check=True)
+    subprocess.run(["cc", "-I", ROOT / "Packaging/dev", "-o", *in_c, TEST_PROGRAMS / "reader.c"], check=True)
     in_python = [sys.executable, "-Bc", "import electd, sys; print(int(bool(electd.Lease(sys.argv[1]).epoch())))"]
 
     def check(name, wanted):
         options = {"cwd": ROOT / "Clients/Python", "input": "\n", "text": True, "timeout": PATIENCE}
         said = [subprocess.check_output([*reader, directory / name], **options) for reader in (in_c, in_python)]
-        expect(said == [f"{wanted}\n"] * 2, f"for {name}, C and Python say {said}")
+        assert said == [f"{wanted}\n"] * 2, f"for {name}, C and Python say {said}"
 
     check("lease", 1)
     if os.geteuid() == 0:
@@ -150,19 +152,19 @@ def watches_and_holds():
     taker, bystander = cluster.others(leader)
     epoch = leader.page().epoch
     events = electd.watch(socket=str(bystander.socket))
-    expect(next(events).kind == "snapshot", "the first event is not a snapshot")
+    assert next(events).kind == "snapshot", "the first event is not a snapshot"
     with electd.Hold(socket=str(leader.socket)) as hold:
         notice = hold.next(PATIENCE)
-        expect(notice and notice.state == "held" and notice.epoch == epoch, f"{notice}")
+        assert notice and notice.state == "held" and notice.epoch == epoch, f"{notice}"
         operator = threading.Thread(target=transfer, args=(taker,), daemon=True)
         operator.start()
         notice = hold.next(PATIENCE)
-        expect(notice and notice.state == "let_go", f"{notice}")
-        expect(electd.leader(socket=str(leader.socket)).epoch == epoch, "it did not wait")
+        assert notice and notice.state == "let_go", f"{notice}"
+        assert electd.leader(socket=str(leader.socket)).epoch == epoch, "it did not wait"
         hold.let_go()
         operator.join(PATIENCE)
     seen = next(event for event in events if event.status.get("leader") == taker.name)
-    expect(seen.status["epoch"] == epoch + 1, f"{seen}")
+    assert seen.status["epoch"] == epoch + 1, f"{seen}"
     events.close()
     leader = cluster.agreed(above=epoch)
 
@@ -183,15 +185,15 @@ def the_example_fences():
         )
         names["run"](database)
         written = database.execute("SELECT epoch FROM results").fetchall()
-        expect(written == [(leader.page().epoch,)], f"it has written {written}")
+        assert written == [(leader.page().epoch,)], f"it has written {written}"
         database.execute("UPDATE fence SET epoch = epoch + 1")
         database.commit()
         try:
             names["run"](database)
-            raise Failed("it writes behind a newer leader")
+            raise AssertionError("it writes behind a newer leader")
         except SystemExit:
             pass
-        expect(len(database.execute("SELECT * FROM results").fetchall()) == 1, "a late write")
+        assert len(database.execute("SELECT * FROM results").fetchall()) == 1, "a late write"
     finally:
         del os.environ["ELECTD_SOCKET"]
 
@@ -200,12 +202,12 @@ def the_example_fences():
 def installs_with_pip():
     """the line of the README installs a package that works"""
     line = "pip install ./Clients/Python"
-    expect(line in (ROOT / "Clients/Python/README.md").read_text(), "the README has another line")
+    assert line in (ROOT / "Clients/Python/README.md").read_text(), "the README has another line"
     with tempfile.TemporaryDirectory() as directory:
         shutil.copytree(ROOT / "Clients", pathlib.Path(directory, "Clients"))
         command = [sys.executable, "-m", *line.split(), "--target", "installed"]
         done = subprocess.run(command, cwd=directory, capture_output=True, text=True)
-        expect(done.returncode == 0, done.stderr)
+        assert done.returncode == 0, done.stderr
         ask = f"import asyncio, electd.aio; print(asyncio.run(electd.aio.status(socket='{leader.socket}'))['self'])"
         said = subprocess.check_output([sys.executable, "-c", ask], cwd=f"{directory}/installed", text=True)
-        expect(said.strip() == leader.name, said)
+        assert said.strip() == leader.name, said

@@ -13,7 +13,7 @@ import pytest
 
 from harness.readiness import CHECK, Checked, restart, says, set_check
 from harness.socket_calls import call
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 
 @pytest.mark.case
@@ -25,14 +25,14 @@ def checks_move_the_leader():
         set_check(second, "exit 7")
         cluster.shows_unready(second)
         reason = "Command=.: exit status 7"
-        expect(f"Ready    no: {reason}" in second.electctl("status")[1], "status has no reason")
-        expect("up, not ready" in third.electctl("status")[1], "status names no unready member")
-        expect(f"this host is not ready: {reason}" in second.journal, second.journal)
-        expect(f"not ready: {second.name}" in third.journal, third.journal)
-        expect("\nelectd_members_unready 1" in third.electctl("metrics")[1], "the metric of the members")
-        expect("\nelectd_ready 0" in second.electctl("metrics")[1], "the metric of the host")
+        assert f"Ready    no: {reason}" in second.electctl("status")[1], "status has no reason"
+        assert "up, not ready" in third.electctl("status")[1], "status names no unready member"
+        assert f"this host is not ready: {reason}" in second.journal, second.journal
+        assert f"not ready: {second.name}" in third.journal, third.journal
+        assert "\nelectd_members_unready 1" in third.electctl("metrics")[1], "the metric of the members"
+        assert "\nelectd_ready 0" in second.electctl("metrics")[1], "the metric of the host"
         set_check(leader, "sleep 60")
-        expect(f"fault: this host is not ready: {reason}" in second.electctl("doctor")[1], "doctor is silent")
+        assert f"fault: this host is not ready: {reason}" in second.electctl("doctor")[1], "doctor is silent"
         says(leader, "Command=.: did not end within 1s")
         cluster.led_by(third)
         # This also shows that a command does not run as root.
@@ -48,19 +48,19 @@ def strict_stops_the_job():
     with Checked("Program=app\nStrict=yes") as cluster:
         leader = cluster.start()
         epoch, mark = leader.page().epoch, leader.directory / "started"
-        expect(call(leader, "SetReady", name="other", ready=True) == {"parameters": {"counts": False}}, "it counts")
+        assert call(leader, "SetReady", name="other", ready=True) == {"parameters": {"counts": False}}, "it counts"
         for wrong in ({"name": "app"}, {"name": "app", "ready": True, "for_ms": 2**62}):
-            expect("InvalidParameter" in call(leader, "SetReady", **wrong)["error"], f"{wrong} is accepted")
+            assert "InvalidParameter" in call(leader, "SetReady", **wrong)["error"], f"{wrong} is accepted"
         job = cluster.run(leader, f"touch {mark}; exec sleep 60")
         restart(leader)
         time.sleep(1.5)
-        expect(not mark.exists(), "the job has started on an unready host")
+        assert not mark.exists(), "the job has started on an unready host"
         call(leader, "SetReady", name="app", ready=True, for_ms=60_000)
         eventually("the job starts", mark.exists)
         call(leader, "SetReady", name="app", ready=False, reason="no backend", for_ms=60_000)
-        expect(job.wait(30) == 75, "the job was not ended")
+        assert job.wait(30) == 75, "the job was not ended"
         says(leader, "Program=app: no backend")
-        expect(cluster.agreed() is leader and leader.page().epoch == epoch, "the leader has changed")
+        assert cluster.agreed() is leader and leader.page().epoch == epoch, "the leader has changed"
 
 
 @pytest.mark.case
@@ -81,7 +81,7 @@ def strict_stop_outlasts_a_restart():
             restart(leader)
             call(other, "SetReady", name="app", ready=True, for_ms=60_000)
             time.sleep(2)
-            expect(other.page().epoch == epoch and job.poll() is None, "the hand-over did not wait")
+            assert other.page().epoch == epoch and job.poll() is None, "the hand-over did not wait"
         finally:
             done.touch()
         cluster.led_by(other)
@@ -101,7 +101,7 @@ def readers_use_only_listed_names():
         finally:
             os.seteuid(0)
         denied = "io.electd.PermissionDenied"
-        expect([reply.get("error") for reply in replies] == [None, denied, denied], f"{replies}")
+        assert [reply.get("error") for reply in replies] == [None, denied, denied], f"{replies}"
 
 
 @pytest.mark.case
@@ -119,9 +119,9 @@ def run_attracts_the_leader():
         restart(second)
         restart(third)
         time.sleep(3.5)
-        expect(job.poll() is None and not mark.exists(), "the restart has moved the job")
+        assert job.poll() is None and not mark.exists(), "the restart has moved the job"
         fail.touch()
-        expect(job.wait(30) == 9, "the command was ended")
+        assert job.wait(30) == 9, "the command was ended"
         eventually("the job starts on the other host", mark.exists)
 
 
@@ -147,4 +147,4 @@ def flapping_for_ten_minutes():
         moves = cluster.agreed().page().epoch - first
         print(f"  {len(changes) // 2} failures, {moves} hand-overs")
         # After its fourth failure a host must pass for 16 s.
-        expect(moves <= 12, f"{moves} hand-overs")
+        assert moves <= 12, f"{moves} hand-overs"

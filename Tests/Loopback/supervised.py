@@ -18,7 +18,7 @@ import pytest
 
 from harness.hosts import LONG_LEASE, Cluster, free_ports
 from harness.paths import PROGRAMS
-from harness.waiting import Failed, eventually
+from harness.waiting import eventually
 
 
 class Manager:
@@ -39,8 +39,7 @@ class Manager:
 
     def next(self, within=30):
         """The next datagram, as a dictionary."""
-        if not select.select([self._socket], [], [], within)[0]:
-            raise Failed(f"nothing was said within {within} s")
+        assert select.select([self._socket], [], [], within)[0], f"nothing was said within {within} s"
         lines = self._socket.recv(65536).decode().splitlines()
         return dict(line.split("=", 1) for line in lines)
 
@@ -54,7 +53,7 @@ class Manager:
     def drain(self):
         """The datagrams that are waiting."""
         heard = []
-        with contextlib.suppress(Failed):
+        with contextlib.suppress(AssertionError):
             while True:
                 heard.append(self.next(within=0))
         return heard
@@ -119,12 +118,12 @@ def ready_and_status():
     """READY=1 comes when the socket answers, and then each change comes as a STATUS= of one line"""
     with supervised() as (host, manager):
         first = manager.next()
-        if first.get("READY") != "1":
-            raise Failed(f"the first thing it says is {first}")
+        assert first.get("READY") == "1", f"the first thing it says is {first}"
         host.inside = []
         host.status()
-        if not first["STATUS"].startswith("leader=none epoch=0 role=unsure voters="):
-            raise Failed(f"its first status is {first['STATUS']}")
+        assert first["STATUS"].startswith("leader=none epoch=0 role=unsure voters="), (
+            f"its first status is {first['STATUS']}"
+        )
         want = "leader=n1 epoch=1 role=leader voters=1/1 quorum=ok"
         while manager.until("STATUS")["STATUS"] != want:
             pass
@@ -140,11 +139,13 @@ def reload_is_said():
             host.configuration.write_text(text)
             host.send(signal.SIGHUP)
             begun = manager.until("RELOADING")
-            if int(begun["MONOTONIC_USEC"]) > time.clock_gettime_ns(time.CLOCK_MONOTONIC) // 1000:
-                raise Failed(f"it begins in the future: {begun}")
+            assert int(begun["MONOTONIC_USEC"]) <= time.clock_gettime_ns(time.CLOCK_MONOTONIC) // 1000, (
+                f"it begins in the future: {begun}"
+            )
             ended = manager.until("READY")
-            if ended["STATUS"].endswith("configuration=refused") != refused:
-                raise Failed(f"after a reload that is {refused=} it says {ended}")
+            assert ended["STATUS"].endswith("configuration=refused") == refused, (
+                f"after a reload that is {refused=} it says {ended}"
+            )
 
 
 @pytest.mark.case
@@ -157,10 +158,8 @@ def stopping_is_said():
             host.send(number)
             said = manager.until("STOPPING")
             # Two leases of ten seconds each, a second, and one more to be safe.
-            if said != {"STOPPING": "1", "EXTEND_TIMEOUT_USEC": "22000000"}:
-                raise Failed(f"it says {said}")
-            if host.ended() != 0:
-                raise Failed("it fails")
+            assert said == {"STOPPING": "1", "EXTEND_TIMEOUT_USEC": "22000000"}, f"it says {said}"
+            assert host.ended() == 0, "it fails"
 
 
 @pytest.mark.case
@@ -176,13 +175,12 @@ def watchdog_is_fed():
             manager.until("WATCHDOG")
         span = (time.monotonic() - began) / 4
         # A busy machine may be late, but messages must not come more often.
-        if span < 0.2:
-            raise Failed(f"it is fed every {span:.2f} s")
+        assert span >= 0.2, f"it is fed every {span:.2f} s"
         host.send(signal.SIGSTOP)
         while True:
             try:
                 manager.next(within=1.5)
-            except Failed:
+            except AssertionError:
                 break
         host.send(signal.SIGCONT)
         manager.until("WATCHDOG")
@@ -194,10 +192,9 @@ def manager_that_hangs():
     with supervised(full=True, watchdog=5) as (host, manager):
         host.inside = []
         eventually("it leads", lambda: host.electctl("is-leader")[0] == 0)
-        if manager.next() != {"X": "1"}:
-            raise Failed("the queue was not full")
-        if "role=leader" not in (said := manager.until("READY"))["STATUS"]:
-            raise Failed(f"it says {said}")
+        assert manager.next() == {"X": "1"}, "the queue was not full"
+        said = manager.until("READY")
+        assert "role=leader" in said["STATUS"], f"it says {said}"
         manager.until("WATCHDOG")
 
 
@@ -209,8 +206,8 @@ def watchdog_needs_no_quorum():
         for _ in range(6):
             manager.until("WATCHDOG")
         host.inside = []
-        if (role := host.status()["role"]) != "unsure":
-            raise Failed(f"it says {role}")
+        role = host.status()["role"]
+        assert role == "unsure", f"it says {role}"
 
 
 @pytest.mark.case
@@ -230,15 +227,12 @@ def sockets_are_taken_over():
         manager.until("READY")
         host.inside = []
         code, text = host.electctl("leader", "--socket", str(here / "varlink"), ask=False)
-        if code not in (0, 4):
-            raise Failed(f"no answer at the socket that was passed: {code} {text}")
-        if host.socket.exists():
-            raise Failed("it has also opened its own socket")
+        assert code in (0, 4), f"no answer at the socket that was passed: {code} {text}"
+        assert not host.socket.exists(), "it has also opened its own socket"
         eventually("it says so", lambda: "ignoring the inherited socket 'other'" in host.journal)
         host.send(signal.SIGTERM)
         host.ended()
-        if not (here / "varlink").exists():
-            raise Failed("it has removed a socket that belongs to the manager")
+        assert (here / "varlink").exists(), "it has removed a socket that belongs to the manager"
 
 
 @pytest.mark.case
@@ -251,18 +245,15 @@ def failed_start_ends_slowly():
         began = time.monotonic()
         host, manager = stack.enter_context(supervised(endpoints=[f"127.0.0.1:{port}"]))
         said = manager.next()
-        if "Address already in use" not in said.get("STATUS", ""):
-            raise Failed(f"it says {said}")
-        if host.ended() != 1:
-            raise Failed("it does not end with 1")
+        assert "Address already in use" in said.get("STATUS", ""), f"it says {said}"
+        assert host.ended() == 1, "it does not end with 1"
         # Twenty of these take longer than the minute in which the unit counts starts.
-        if (span := time.monotonic() - began) < 3.5:
-            raise Failed(f"it has ended after {span:.1f} s")
+        span = time.monotonic() - began
+        assert span >= 3.5, f"it has ended after {span:.1f} s"
         start(host, None)
         manager.until("STATUS")
         host.send(signal.SIGTERM)
-        if host.ended() != 0:
-            raise Failed("it fails when it is told to stop in that time")
+        assert host.ended() == 0, "it fails when it is told to stop in that time"
 
 
 def lose_disk(host):
@@ -282,14 +273,11 @@ def failed_run_ends_slowly():
         lose_disk(host)
         host.electctl("set", "max-voters=5")
         said = manager.until("STOPPING")
-        if "see 'journalctl -u electd'" not in said.get("STATUS", ""):
-            raise Failed(f"it says {said}")
-        if host.socket.exists():
-            raise Failed("the socket is still there, and nothing answers")
-        if host.ended() != 1:
-            raise Failed("it does not end with 1")
-        if (span := time.monotonic() - began) < 3.5:
-            raise Failed(f"it has ended after {span:.1f} s")
+        assert "see 'journalctl -u electd'" in said.get("STATUS", ""), f"it says {said}"
+        assert not host.socket.exists(), "the socket is still there, and nothing answers"
+        assert host.ended() == 1, "it does not end with 1"
+        span = time.monotonic() - began
+        assert span >= 3.5, f"it has ended after {span:.1f} s"
         host.inside = inside
         start(host, None)
         manager.until("READY")
@@ -307,11 +295,9 @@ def failed_restart_ends_at_once():
         # A leader first asks for a longer lease, which must be written.
         host.send(signal.SIGUSR1)
         host.send(signal.SIGCONT)
-        if host.ended() != 1:
-            raise Failed("it does not end with 1")
+        assert host.ended() == 1, "it does not end with 1"
         heard = manager.drain()
-        if any("the journal says why" in said.get("STATUS", "") for said in heard):
-            raise Failed(f"it says {heard}")
+        assert not any("the journal says why" in said.get("STATUS", "") for said in heard), f"it says {heard}"
 
 
 @pytest.mark.case
@@ -325,14 +311,11 @@ def key_is_waited_for():
         away = key.rename(key.with_suffix(".away"))
         start(host, None)
         said = manager.until("READY")["STATUS"]
-        if f"waiting for the cluster key {key}" not in said:
-            raise Failed(f"it says {said}")
+        assert f"waiting for the cluster key {key}" in said, f"it says {said}"
         inside, host.inside = host.inside, []
-        if f"waiting for the cluster key {key}" not in host.status()["text"]:
-            raise Failed(f"at the socket it says {host.status()}")
+        assert f"waiting for the cluster key {key}" in host.status()["text"], f"at the socket it says {host.status()}"
         away.rename(key)
-        if host.ended() != 0:
-            raise Failed("it fails")
+        assert host.ended() == 0, "it fails"
         host.inside = inside
         start(host, None)
         while "role=leader" not in manager.until("STATUS")["STATUS"]:
@@ -362,8 +345,9 @@ def environment_is_moved():
         command = [str(PROGRAMS) + "/electd", "--version"]
         moved = {**os.environ, "LD_PRELOAD": library}
         done = subprocess.run(command, env=moved, capture_output=True, text=True, timeout=30)
-        if done.returncode != 0 or not done.stdout.startswith("0."):
-            raise Failed(f"electd --version ends with {done.returncode}: {done.stderr}")
+        assert done.returncode == 0 and done.stdout.startswith("0."), (
+            f"electd --version ends with {done.returncode}: {done.stderr}"
+        )
 
 
 @pytest.mark.case
@@ -381,8 +365,7 @@ def ignored_signals_are_restored():
         options = {"preexec_fn": ignore, "restore_signals": False, "stdout": subprocess.PIPE}
         command = ["run", "--no-wait", *more, "--", "sh", "-c", "exit 7"]
         status = subprocess.run([*electctl, *command], timeout=30, **options).returncode
-        if status != 7:
-            raise Failed(f"electctl run exits with {status}, and its command with 7")
+        assert status == 7, f"electctl run exits with {status}, and its command with 7"
         with subprocess.Popen([*electctl, "watch", *more], **options) as watch:
             watch.stdout.readline()
             watch.stdout.close()

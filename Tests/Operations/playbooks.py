@@ -15,7 +15,8 @@ from harness import pages
 from harness.paths import ROOT
 from harness.systemd.fleet import package
 from harness.systemd.lab import command
-from harness.systemd.site_lab import LEASE, Site, install_job, roles, shell, status, wait_until
+from harness.systemd.site_lab import LEASE, Site, install_job, roles, shell, status
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.timeout(1200)
 PAGE = pages.read("ansible")
@@ -214,7 +215,7 @@ def reboots_all(site, ansible, third):
         shell(db3, "electctl set db3 role=voter")
     # The leader must come last although it is the first in the inventory.
     shell(db1, "electctl wait-ready && electctl transfer --to db1")
-    wait_until("db1 serves", lambda: site.server() is db1)
+    eventually("db1 serves", lambda: site.server() is db1, within=120)
     ansible.reboots.clear()
     with site.watched("reboot all", starts=1):
         ansible.run_as_printed("reboot.yml")

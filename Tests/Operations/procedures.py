@@ -15,7 +15,8 @@ import pytest
 from harness import pages
 from harness.paths import ROOT
 from harness.systemd.fleet import next_release, package
-from harness.systemd.site_lab import LEASE, Site, install_job, roles, shell, status, wait_until
+from harness.systemd.site_lab import LEASE, Site, install_job, roles, shell, status
+from harness.waiting import eventually
 
 OPERATIONS = pages.read("electd-operations.7", "autoscaling", "ansible")
 UPGRADE = (ROOT / "UPGRADING.md").read_text()
@@ -80,7 +81,7 @@ def site(created):
     db1 = created.machines[0]
     wait_ready(*created.members)
     shell(db1, "electctl transfer --to db1")
-    wait_until("db1 serves", lambda: created.server() is db1)
+    eventually("db1 serves", lambda: created.server() is db1, within=120)
     wait_ready(db1)
     yield created
     assert roles(db1) == {"db1": "voter", "db2": "voter", "db3": created.third}
@@ -168,7 +169,7 @@ def no_harm_if_the_standbys_lack_the_virtual_ip(site):
     standbys = [db2, db3] if site.third == "voter" else [db2]
     for machine in standbys:
         shell(machine, "systemctl disable electd-address@10.0.0.100-24")
-    wait_until("the check refuses", lambda: "db2 lacks " in db1.run("electctl", "ok-to-stop").stdout)
+    eventually("the check refuses", lambda: "db2 lacks " in db1.run("electctl", "ok-to-stop").stdout, within=120)
     run(db1, "electctl ok-to-stop", exits=NO)
     for machine in standbys:
         install_job(machine)
@@ -223,13 +224,13 @@ def rename_and_move_a_vote(site):
         join(site, db4, "electctl join --name", "c2")
         run(db1, "electctl replace c1 --by c2")
         assert roles(db1) == {"db1": "voter", "c2": "voter", "db3": site.third}
-        wait_until("c1 has exited", lambda: not db2.is_active("electd"))
+        eventually("c1 has exited", lambda: not db2.is_active("electd"), within=120)
         run(db2, "electctl leave")
         for number, machine in enumerate(site.members, 1):
             shell(machine, f"ip address add 192.168.7.{number}/24 dev eth0")
         join(site, db2, "electctl join --address 10.0.0.2,192.168.7.2")
         shell(db1, "electctl replace c2 --by db2")
-        wait_until("c2 has exited", lambda: not db4.is_active("electd"))
+        eventually("c2 has exited", lambda: not db4.is_active("electd"), within=120)
 
 
 @pytest.mark.case
@@ -264,7 +265,7 @@ def other_work_goes_on_with_a_host_down(site):
         run(db1, "electctl transfer")
         site.boot(db3)
         wait_ready(db3)
-        wait_until("all have the new key", lambda: "without_new_key" not in status(db2))
+        eventually("all have the new key", lambda: "without_new_key" not in status(db2), within=120)
 
 
 @pytest.mark.case
@@ -276,7 +277,7 @@ def shut_down_the_cluster(site):
         count = len(site.client.replies)
         for machine in site.members:
             machine.run("systemctl", "--no-block", "poweroff")
-        wait_until("all are off", lambda: not any(machine.pid() for machine in site.members))
+        eventually("all are off", lambda: not any(machine.pid() for machine in site.members), within=120)
         for machine in reversed(site.members):
             site.boot(machine)
         wait_ready(db1)
@@ -294,7 +295,9 @@ def purge_and_reinstall(site):
         run(db2, "electctl join", "--timeout 1s", given=run(db1, "electctl token"), exits=TIMED_OUT)
         advice = "if db2 was reinstalled, run 'electctl replace db2 --by db2'"
         for machine in (db1, db2):
-            wait_until("the status names the next step", lambda: advice in machine.run("electctl", "status").stdout)
+            eventually(
+                "the status names the next step", lambda: advice in machine.run("electctl", "status").stdout, within=120
+            )
         assert doctor(db2) == {"cluster-not-admitted"}
         run(db1, "electctl ok-to-stop", exits=NO)
         run(db2, "electctl wait-ready", "--timeout 1s", exits=TIMED_OUT)

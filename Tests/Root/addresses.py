@@ -10,7 +10,7 @@ from harness.hosts import Cluster
 from harness.machine import Network, command
 from harness.paths import PROGRAMS
 from harness.processes import unshared
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 
 @pytest.mark.case
@@ -23,15 +23,15 @@ def address_of_the_host():
         wants = "/run/systemd/system/electd-leader.target.wants"
         enable = f"mount -t tmpfs none /run && mkdir -p {wants} && touch {wants}/electd-address@10.9.0.1-24.service"
         enabled = [*follower.inside, *unshared("--mount", setup=enable)]
-        expect("address-floating" not in findings(follower, inside=enabled), "an absent address is reported")
+        assert "address-floating" not in findings(follower, inside=enabled), "an absent address is reported"
         words = ["hold-address", "--interface", "eth0", "10.9.0.1/24"]
         for host, life in ((follower, "forever"), (leader, "600")):
             ip = [*host.inside, "ip", "address"]
             command(*ip, "add", "10.9.0.1/24", "dev", "eth0", "valid_lft", life, "preferred_lft", life)
-            expect("electd did not add it" in does(host, *words, status=78), "another refusal")
+            assert "electd did not add it" in does(host, *words, status=78), "another refusal"
             does(host, *words, "--remove")
-            expect("10.9.0.1/24" in command(*ip), "the address is gone")
-        expect("address-floating" in findings(follower, inside=enabled), "the address is not reported")
+            assert "10.9.0.1/24" in command(*ip), "the address is gone"
+        assert "address-floating" in findings(follower, inside=enabled), "the address is not reported"
 
 
 @pytest.mark.case
@@ -48,10 +48,10 @@ def two_addresses_share_a_route():
                     hears(holders[-1], b"is on eth0")
                 holders[0].terminate()
                 result(holders[0])
-                expect(f"{net}2/{length}" in command(*inside, "ip", "address"), "the second address is gone")
-                expect("dev eth0" in command(*inside, "ip", version, "route", "get", f"{net}9"), "no route")
+                assert f"{net}2/{length}" in command(*inside, "ip", "address"), "the second address is gone"
+                assert "dev eth0" in command(*inside, "ip", version, "route", "get", f"{net}9"), "no route"
             does(host, *words[1], "--remove", inside=inside)
-            expect(net not in command(*inside, "ip", "address"), "the leftover stays")
+            assert net not in command(*inside, "ip", "address"), "the leftover stays"
 
 
 @pytest.mark.case
@@ -69,4 +69,4 @@ def router_stays_a_router():
             command(*client, "ip", "neighbour", "replace", *neighbour, "lladdr", old, "nud", "stale", "router")
             with started(host, "hold-address", "--interface", "eth0", "fe80::100/64", inside=router):
                 eventually("the announcement", lambda: old not in entry())
-                expect(("router" in entry()) == bool(forwards), entry())
+                assert ("router" in entry()) == bool(forwards), entry()

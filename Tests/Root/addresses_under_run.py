@@ -14,7 +14,7 @@ from harness.hosts import Cluster
 from harness.machine import Network, command
 from harness.paths import PROGRAMS
 from harness.processes import unshared
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 HOLD = f"{PROGRAMS}/electctl hold-address --interface eth0"
 
@@ -70,8 +70,8 @@ def holder_under_run(steps):
                 actions[step]()
             does(leader, "wait-leader")
             does(leader, "transfer", "--timeout", "25s")
-            expect(not has(leader), "the old leader has the address")
-            expect("kill" in steps or "address has expired" not in cluster.journals(), "a clean hand-over waits")
+            assert not has(leader), "the old leader has the address"
+            assert "kill" in steps or "address has expired" not in cluster.journals(), "a clean hand-over waits"
 
 
 @pytest.mark.case
@@ -91,8 +91,8 @@ def run_removes_the_address(address, victims):
         command(*host.inside, "sh", "-c", "ip address add 10.8.0.1 dev eth0 valid_lft 60 preferred_lft 60")
         kill_together(*(processes[name] for name in victims.split()))
         result(run)
-        expect(not has(host, address), "the address has stayed")
-        expect(has(host, "10.8.0.1"), "another address is gone")
+        assert not has(host, address), "the address has stayed"
+        assert has(host, "10.8.0.1"), "another address is gone"
 
 
 @pytest.mark.case
@@ -113,7 +113,7 @@ def holder_checks_its_guard(wrapper, tmp_path):
     script = f"exec {wrapper} {PROGRAMS}/electctl hold-address --interface lo 10.9.0.1/24"
     with (tmp_path / "input").open("w+") as file, running("sh", "-c", script, stdin=file) as (_, run):
         hears(run, b"'electctl run' cannot remove 10.9.0.1")
-        expect(file.read() == "", "the file has changed")
+        assert file.read() == "", "the file has changed"
 
 
 @pytest.mark.case
@@ -126,7 +126,7 @@ def outer_run_removes_the_address():
         hears(run, b"is on eth0")
         kill_together(*inner)
         result(run)
-        expect(not has(host), "the address has stayed")
+        assert not has(host), "the address has stayed"
 
 
 @pytest.mark.case
@@ -148,7 +148,7 @@ def holder_hangs():
         holder = int(run.stdout.readline())
         hears(run, b"is on eth0")
         # Unlike SIGSTOP, this is not undone by SIGCONT, and the parent cannot reap the process before its tracer.
-        expect(ptrace(seize, holder, None, None) == ptrace(interrupt, holder, None, None) == 0, "cannot trace")
+        assert ptrace(seize, holder, None, None) == ptrace(interrupt, holder, None, None) == 0, "cannot trace"
         os.waitpid(holder, 0)
         try:
             command(*host.inside, "sh", "-c", "ip address change 10.9.0.1/24 dev eth0 valid_lft 60 preferred_lft 60")

@@ -14,7 +14,7 @@ from harness.lease_page import boottime
 from harness.machine import command, fill, memory_disk, need
 from harness.paths import PROGRAMS, ROOT
 from harness.processes import unshared
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 READER = """#include "lease.h"
 int main(void) { struct electd_lease l; electd_lease_open(&l, 0); printf("%d", !!electd_lease_epoch(&l, 0)); }"""
@@ -38,7 +38,7 @@ def time_namespaces():
                 leads = command(*clock, "env", f"ELECTD_SOCKET={host.socket}", reader) == "1"
                 with started(host, "run", "--no-wait", "--", "true", inside=clock) as run:
                     status, text = result(run)
-                expect(leads == (status == 0) == (offset == own), (own, offset, leads, text))
+                assert leads == (status == 0) == (offset == own), (own, offset, leads, text)
 
 
 def only_child(process):
@@ -65,9 +65,9 @@ def process_one():
         for process, (number, words) in zip(processes, commands):
             hears(process, b"\n")
             os.kill(only_child(process), number)
-            expect(result(process)[0] == 128 + number, words)
+            assert result(process)[0] == 128 + number, words
         os.kill(only_child(host.process), signal.SIGTERM)
-        expect(host.ended() == 0, host.journal)
+        assert host.ended() == 0, host.journal
 
 
 @pytest.mark.case
@@ -77,7 +77,7 @@ def run_without_proc():
         for inside in (unshared("--mount", setup="mount -t tmpfs none /proc"), unshared("--pid")):
             with started(host, "run", "--", "true", inside=inside) as run:
                 status, text = result(run)
-            expect(status == 1 and b"mount /proc" in text, (status, text))
+            assert status == 1 and b"mount /proc" in text, (status, text)
 
 
 @pytest.mark.case
@@ -106,7 +106,7 @@ def mounted_key():
         before = state()
         for setup in (f"mount --bind {key} {key}", f"mount -o bind,ro {key.parent} {key.parent}"):
             text = does(host, "key", "rotate", str(key), status=5, inside=unshared("--mount", setup=setup))
-            expect("nothing was changed" in text and state() == before, text)
+            assert "nothing was changed" in text and state() == before, text
 
 
 @pytest.mark.case
@@ -127,8 +127,8 @@ def status_files_that_cannot_be_replaced():
             with contextlib.suppress(FileNotFoundError):
                 said = dict(line.split("=", 1) for line in (old.runtime / "status.env").read_text().splitlines())
                 left = int(said["ELECTD_VALID_UNTIL_BOOTTIME_NS"]) - boottime()
-                expect(said["ELECTD_ROLE"] != "leader" or left <= 0, f"{old.name} leads for another {left} ns")
-            expect("cannot write the status files" in old.journal, old.journal)
+                assert said["ELECTD_ROLE"] != "leader" or left <= 0, f"{old.name} leads for another {left} ns"
+            assert "cannot write the status files" in old.journal, old.journal
             old = new
             eventually("the files of the next leader", lambda new=new: new.status()["role"] == "leader")
 
@@ -140,4 +140,4 @@ def hidden_boot_id():
     inside = unshared("--mount", setup="mount -t proc -o subset=pid proc /proc")
     with alone() as host, started(host, "run", "--", "true", inside=inside) as run:
         hears(run, b"ProcSubset=pid")
-        expect(result(run)[0] == 69, "another exit status")
+        assert result(run)[0] == 69, "another exit status"

@@ -10,7 +10,7 @@ from harness.electctl import hand_over
 from harness.hosts import Cluster
 from harness.machine import Disk, fill, memory_disk
 from harness.paths import PROGRAMS
-from harness.waiting import Failed, eventually
+from harness.waiting import eventually
 
 
 @contextlib.contextmanager
@@ -30,11 +30,9 @@ def three_disks():
 def says(host, *sentences):
     """Waits for the daemon's end, and checks its exit status and these parts of its journal."""
     status = host.ended()
-    if status != 1:
-        raise Failed(f"{host.name} exits with {status}, after: {host.journal[-300:]}")
+    assert status == 1, f"{host.name} exits with {status}, after: {host.journal[-300:]}"
     for sentence in sentences:
-        if sentence not in host.journal:
-            raise Failed(f"{host.name} does not say {sentence!r}: {host.journal[-300:]}")
+        assert sentence in host.journal, f"{host.name} does not say {sentence!r}: {host.journal[-300:]}"
 
 
 @pytest.mark.case
@@ -46,10 +44,8 @@ def full_disk_at_init():
         host.write_configuration()
         with memory_disk(host.directory / "disk", size=8192):
             code, text = host.init(cluster.members)
-            if code != 1 or "No space left on device" not in text:
-                raise Failed(f"electctl init exits with {code}: {text}")
-            if (host.state / "identity").exists():
-                raise Failed("an identity without a record was left behind")
+            assert code == 1 and "No space left on device" in text, f"electctl init exits with {code}: {text}"
+            assert not (host.state / "identity").exists(), "an identity without a record was left behind"
             host.electctl("key", "generate", str(cluster.directory / "cluster.key"), ask=False)
             host.start()
             says(host)
@@ -65,12 +61,12 @@ def full_disk_at_key():
         with memory_disk(disk, size=4096):
             fill(disk)
             code, text = host.electctl("key", "generate", str(key), ask=False)
-            if code != 1 or "No space left on device" not in text or key.exists():
-                raise Failed(f"electctl key generate exits with {code}: {text}")
+            assert code == 1 and "No space left on device" in text and not key.exists(), (
+                f"electctl key generate exits with {code}: {text}"
+            )
             (disk / "ballast").unlink()
             code, text = host.electctl("key", "generate", str(key), ask=False)
-            if code != 0:
-                raise Failed(f"electctl key generate exits with {code}: {text}")
+            assert code == 0, f"electctl key generate exits with {code}: {text}"
 
 
 @pytest.mark.case
@@ -122,8 +118,7 @@ def full_runtime_directory():
             warning = "cannot write the status files"
             # A daemon that was just replacing a file has freed the room of the old one.
             eventually(f"the warning of {host.name}", lambda: fill(host.runtime) or warning in host.journal)
-            if host.journal.count(warning) > 1:
-                raise Failed(f"{host.name} repeats the warning")
+            assert host.journal.count(warning) <= 1, f"{host.name} repeats the warning"
 
 
 @pytest.mark.case
@@ -139,8 +134,7 @@ def read_only_disk_at_start():
         says(host, "Read-only file system")
         host.disk.make_writable()
         host.start()
-        if cluster.agreed() is not leader or host.page().epoch != epoch:
-            raise Failed("the leader has changed")
+        assert cluster.agreed() is leader and host.page().epoch == epoch, "the leader has changed"
 
 
 @pytest.mark.case
@@ -160,8 +154,9 @@ def read_only_disk_of_the_leader():
         says(leader, "Read-only file system")
         leader.disk.repaired()
         leader.start()
-        if cluster.agreed() is not found or leader.page().epoch != epoch:
-            raise Failed(f"the return of {leader.name} has changed the leader")
+        assert cluster.agreed() is found and leader.page().epoch == epoch, (
+            f"the return of {leader.name} has changed the leader"
+        )
 
 
 @pytest.mark.case
@@ -179,8 +174,9 @@ def hanging_disk_of_the_leader():
         with leader.disk.hanging():
             eventually(f"{leader.name} still leads 2 s later", renewed)
         hand_over(leader, cluster.others(leader)[0])
-        if cluster.agreed(above=page.epoch) is leader or leader.page().epoch != page.epoch + 1:
-            raise Failed("the leader has changed in between")
+        assert cluster.agreed(above=page.epoch) is not leader and leader.page().epoch == page.epoch + 1, (
+            "the leader has changed in between"
+        )
 
 
 @pytest.mark.case
@@ -226,11 +222,13 @@ def loses_its_disk(cluster, victim, leader, taker):
     epoch = found.page().epoch
     victim.disk.repaired()
     victim.start()
-    if cluster.agreed() is not found or victim.page().epoch != epoch:
-        raise Failed(f"the return of {victim.name} has changed the leader")
+    assert cluster.agreed() is found and victim.page().epoch == epoch, (
+        f"the return of {victim.name} has changed the leader"
+    )
     after = victim.status()
-    if after["cluster_id"] != before["cluster_id"] or len(after["members"]) != 3:
-        raise Failed(f"{victim.name} has another cluster or other members than before: {after}")
+    assert after["cluster_id"] == before["cluster_id"] and len(after["members"]) == 3, (
+        f"{victim.name} has another cluster or other members than before: {after}"
+    )
 
 
 def copies(host):
@@ -242,8 +240,7 @@ def copies(host):
 def remembered(host, state):
     """The state that a daemon would load from this directory."""
     code, text = host.electctl("recover", "inspect", str(state), ask=False)
-    if code != 0:
-        raise Failed(f"electctl recover inspect exits with {code}: {text}")
+    assert code == 0, f"electctl recover inspect exits with {code}: {text}"
     return text.splitlines()[1].split()[1:]
 
 
@@ -273,8 +270,7 @@ def failed_sync():
         believed = remembered(victim, victim.state)
         with victim.disk.as_after_a_power_cut() as copy:
             true = remembered(victim, copy.path / "state")
-        if believed != true:
-            raise Failed(f"the next start would use {believed}, but the disk has {true}")
+        assert believed == true, f"the next start would use {believed}, but the disk has {true}"
         (room / "ballast").unlink()
         victim.start()
         leader.start()

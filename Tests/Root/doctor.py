@@ -10,7 +10,7 @@ from harness.electctl import NOISE, doctor, same
 from harness.machine import command, need
 from harness.outages import three_hosts
 from harness.processes import someone
-from harness.waiting import Failed, eventually
+from harness.waiting import eventually
 
 NOISE |= {"process-expendable"}
 # The clusters of the tests have no MaxVoters=.
@@ -38,8 +38,7 @@ def firewall_of_this_host():
         eventually(f"{other.name} hears no host", lambda: other.status()["role"] == "unsure")
         found = doctor(other)
         same(found, "no-quorum", "way-deaf", "firewall")
-        if not found["firewall"].endswith("udp dport 7377 drop"):
-            raise Failed(f"the doctor names {found['firewall']}")
+        assert found["firewall"].endswith("udp dport 7377 drop"), f"the doctor names {found['firewall']}"
         # Datagrams of peers arrive over another interface than those that a host sends to itself.
         rules(network, at, "drop", 'iif "lo" accept', "udp dport 53 accept")
         found = doctor(other)

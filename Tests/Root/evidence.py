@@ -5,7 +5,6 @@
 import pytest
 
 from harness.checkers.epochs import Act, violations
-from harness.waiting import Failed
 
 
 @pytest.mark.case
@@ -22,5 +21,4 @@ def what_the_checker_finds():
     ]
     for count, acts in stories:
         found = violations(acts)
-        if len(found) != count:
-            raise Failed(f"{acts}: {found}")
+        assert len(found) == count, f"{acts}: {found}"

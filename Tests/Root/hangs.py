@@ -10,7 +10,7 @@ import pytest
 
 from harness.electctl import alone, does, findings, hears, restart, started
 from harness.machine import Disk, need
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 # Root may lock any amount, unless it gives up this capability.
 LIMITED = ["prlimit", "--memlock=0", "setpriv", "--bounding-set=-ipc_lock"]
@@ -24,7 +24,7 @@ def unlocked_code(process):
     """The files whose code the process has mapped, but not wholly read into memory and locked there."""
     text = pathlib.Path(f"/proc/{process}/smaps").read_text()
     code = re.findall(r"(?s)r-xp [^\n]* (/[^\n]*)\nSize: +(\d+).*?Rss: +(\d+).*?VmFlags:([^\n]*)", text)
-    expect(code, text)
+    assert code, text
     # With `lf`, pages are locked only at their first use, so such a file is resident only by chance.
     return [file for file, size, resident, flags in code if size != resident or " lo" not in flags or " lf" in flags]
 
@@ -40,9 +40,9 @@ def memory_is_locked():
             (guard,) = children(run.pid)
             for process in (host.process.pid, run.pid, guard):
                 files = unlocked_code(process)
-                expect(bool(files) == bool(inside), (inside, process, files))
-            expect(unlocked_code(children(guard)[0]), "the command has inherited the lock")
-            expect(("memory-not-locked" in findings(host)) == bool(inside), findings(host))
+                assert bool(files) == bool(inside), (inside, process, files)
+            assert unlocked_code(children(guard)[0]), "the command has inherited the lock"
+            assert ("memory-not-locked" in findings(host)) == bool(inside), findings(host)
 
 
 @pytest.mark.case
@@ -55,15 +55,14 @@ def check_on_a_hung_disk():
         restart(host)
 
         def reasons():
-            time.sleep(0.1)
             return " ".join(json.loads(does(host, "status", "--json")).get("unready_reasons", []))
 
         with started(host, "check", "--config", str(host.configuration)) as checker:
             eventually("the host is ready", lambda: not reasons())
             with disk.hanging():
                 eventually("the process is named", lambda: "(touch) waits in the kernel" in reasons())
-                expect("power the host off" in reasons(), reasons())
+                assert "power the host off" in reasons(), reasons()
                 waiting = children(checker.pid)
                 time.sleep(1.5)
-                expect(len(waiting) == 1 and children(checker.pid) == waiting, children(checker.pid))
+                assert len(waiting) == 1 and children(checker.pid) == waiting, children(checker.pid)
             eventually("the host is ready again", lambda: not reasons())

@@ -13,7 +13,7 @@ from harness.electctl import does, findings
 from harness.hosts import Cluster
 from harness.paths import PROGRAMS
 from harness.releases import old_cluster
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 
 @contextlib.contextmanager
@@ -53,18 +53,18 @@ def program_is_the_job():
         for host in cluster.hosts:
             stack.enter_context(running(host, "run", "--", "sleep", "600"))
         line = f"the job runs on {leader.name}"
-        expect(waiter.communicate(timeout=30)[0] == line + "\n" and waiter.returncode == 0, waiter)
-        expect(next(event for event in watch.stdout if " job: " in event).endswith(line + "\n"), "another event")
-        expect(does(follower, "status").splitlines()[0] == line, "another first line")
-        expect('electd_job_state{state="running"} 1' in does(follower, "metrics"), "no metric")
+        assert waiter.communicate(timeout=30)[0] == line + "\n" and waiter.returncode == 0, waiter
+        assert next(event for event in watch.stdout if " job: " in event).endswith(line + "\n"), "another event"
+        assert does(follower, "status").splitlines()[0] == line, "another first line"
+        assert 'electd_job_state{state="running"} 1' in does(follower, "metrics"), "no metric"
         eventually("the file", lambda: "\nELECTD_JOB=running\n" in (follower.runtime / "status.env").read_text())
 
         leader.kill()
         eventually("an outage", lambda: follower.status().get("last_outage", {}).get("of") == "job")
         outage = follower.status()["last_outage"]
-        expect(outage["length_ms"] > 1500, outage)
-        expect(outage["text"] in follower.journal and outage["text"] in does(follower, "status"), follower.journal)
-        expect("there was no leader for " in follower.journal, follower.journal)
+        assert outage["length_ms"] > 1500, outage
+        assert outage["text"] in follower.journal and outage["text"] in does(follower, "status"), follower.journal
+        assert "there was no leader for " in follower.journal, follower.journal
 
         # A restart of the leader's daemon ends no job.
         heir = cluster.agreed([follower, third])
@@ -76,7 +76,7 @@ def program_is_the_job():
         heir.start()
         time.sleep(2)
         all_say([heir, witness], "running")
-        expect(witness.status()["last_outage"] == before, witness.journal)
+        assert witness.status()["last_outage"] == before, witness.journal
 
         witness.kill()
         heir.kill()
@@ -98,22 +98,22 @@ def job_among_old_hosts():
 
         transfer(old)
         with running(new, "run", "--", "sleep", "600"):
-            expect("older release" in does(new, "job", status=4), new.status())
-            expect("job-unknown" in findings(new), "the doctor is silent")
+            assert "older release" in does(new, "job", status=4), new.status()
+            assert "job-unknown" in findings(new), "the doctor is silent"
             transfer(new)
             all_say([new, lacking], "running")
-            expect(does(old, "leader") == new.name, old.status())
+            assert does(old, "leader") == new.name, old.status()
             # Each release reads the status of the other.
             for reader, host in ((old, new), (new, old)):
                 command = [reader.programs / "electctl", "status", "--socket", host.socket]
-                expect("Cluster  test" in subprocess.check_output(command, text=True), reader.name)
+                assert "Cluster  test" in subprocess.check_output(command, text=True), reader.name
 
         # The leader becomes unready. The old host may have the job, so it goes before the next one in the list.
         epoch = new.page().epoch
         give_units(new)
-        expect(cluster.agreed(above=epoch) is old and old.page().epoch == epoch + 1, new.journal)
-        expect(lacking.status().get("without_job") == [lacking.name], lacking.status())
+        assert cluster.agreed(above=epoch) is old and old.page().epoch == epoch + 1, new.journal
+        assert lacking.status().get("without_job") == [lacking.name], lacking.status()
         # When the old leader dies, the unready host with the job comes to lead.
         old.kill()
         eventually("the host with the job leads", lambda: cluster.agreed([new, lacking], above=epoch + 1) is new)
-        expect(not any("cannot read a message" in host.journal for host in cluster.hosts), old.journal)
+        assert not any("cannot read a message" in host.journal for host in cluster.hosts), old.journal

@@ -12,7 +12,7 @@ from harness.hosts import Cluster, free_ports
 from harness.lease_page import boottime
 from harness.paths import PROGRAMS
 from harness.socket_calls import call
-from harness.waiting import Failed, eventually
+from harness.waiting import eventually
 
 
 def replace_the_key(cluster):
@@ -20,8 +20,7 @@ def replace_the_key(cluster):
     key = cluster.directory / "cluster.key"
     key.unlink()
     code, text = cluster.hosts[0].electctl("key", "generate", str(key), ask=False)
-    if code != 0:
-        raise Failed(f"electctl key generate exits with {code}: {text}")
+    assert code == 0, f"electctl key generate exits with {code}: {text}"
 
 
 def stays(cluster, leader, epoch):
@@ -34,8 +33,7 @@ def stays(cluster, leader, epoch):
 
     eventually("a renewed lease page on each host", renewed)
     found = cluster.agreed()
-    if found is not leader or leader.page().epoch != epoch:
-        raise Failed(f"{found.name} leads under {leader.page().epoch}")
+    assert found is leader and leader.page().epoch == epoch, f"{found.name} leads under {leader.page().epoch}"
 
 
 @pytest.mark.case
@@ -66,8 +64,7 @@ def cluster_key_replaced_by_restarts():
         replace_the_key(cluster)
         for host in [leader, *cluster.others(leader)]:
             host.send(signal.SIGUSR1)
-            if host.ended() != 0:
-                raise Failed(f"{host.name} does not exit with 0")
+            assert host.ended() == 0, f"{host.name} does not exit with 0"
             host.start()
         stays(cluster, leader, epoch)
 
@@ -96,8 +93,7 @@ class Keys:
     def rotate(self, host, *more, expect=0):
         """Runs `electctl key rotate` on a host, and returns its output."""
         code, text = host.electctl("key", "rotate", str(self.file(host)), *more)
-        if code != expect:
-            raise Failed(f"electctl key rotate on {host.name} exits with {code}: {text}")
+        assert code == expect, f"electctl key rotate on {host.name} exits with {code}: {text}"
         return text
 
     def lacking(self, host, *without):
@@ -127,13 +123,11 @@ def cluster_key_rotates():
         keys = Keys(cluster)
         first, second, third = cluster.hosts
         text = keys.rotate(first)
-        if "copy it to n2, n3" not in text:
-            raise Failed(f"electctl key rotate says: {text}")
+        assert "copy it to n2, n3" in text, f"electctl key rotate says: {text}"
         keys.lacking(first, second, third)
         keys.lacking(second, second, third)
         text = keys.rotate(second, expect=5)
-        if "copy the key file from n1" not in text:
-            raise Failed(f"electctl key rotate without the new key says: {text}")
+        assert "copy the key file from n1" in text, f"electctl key rotate without the new key says: {text}"
 
         # A member with only the old key can return after a restart, and so can one with both.
         for host in (third, first):
@@ -151,8 +145,7 @@ def cluster_key_rotates():
         keys.lacking(first, second)
         keys.copy(first, second)
         text = keys.rotate(second)
-        if "all members have this cluster key" not in text:
-            raise Failed(f"the last electctl key rotate says: {text}")
+        assert "all members have this cluster key" in text, f"the last electctl key rotate says: {text}"
         keys.finished(first, second, third)
         keys.rotate(first, expect=5)
 
@@ -184,8 +177,9 @@ def cluster_key_file_is_wrong():
         third.start()
         eventually("a warning", lambda: "has an older cluster key" in third.journal)
         text = keys.rotate(third, expect=5)
-        if "this is the old cluster key: copy the key file from n" not in text:
-            raise Failed(f"electctl key rotate with the old file says: {text}")
+        assert "this is the old cluster key: copy the key file from n" in text, (
+            f"electctl key rotate with the old file says: {text}"
+        )
         for host in cluster.hosts:
             keys.lacking(host)
         stays(cluster, keys.leader, keys.epoch)
@@ -219,8 +213,7 @@ def cluster_key_without_a_lost_member():
             lambda: any("another cluster key" in host.journal for host in there),
         )
         eventually(f"the reason on {lost.name}", lambda: "has another cluster key" in lost.status()["text"])
-        if lost.status()["leader"]:
-            raise Failed(f"{lost.name} follows a leader with the old key")
+        assert not lost.status()["leader"], f"{lost.name} follows a leader with the old key"
         keys.copy(there[0], lost)
         keys.rotate(lost)
         stays(cluster, keys.leader, keys.epoch)
@@ -257,8 +250,9 @@ def cluster_key_rotated_everywhere_at_once():
             host.electctl("key", "generate", f"{keys.file(host)}.next", ask=False)
         commands = [stack.enter_context(started(host, "key", "rotate", keys.file(host))) for host in cluster.hosts]
         results = [result(one) for one in commands]
-        if sum(b"at the same time" in text and status == 1 for status, text in results) < 2:
-            raise Failed(f"the commands say {results}")
+        assert sum(b"at the same time" in text and status == 1 for status, text in results) >= 2, (
+            f"the commands say {results}"
+        )
         for host in cluster.hosts[1:]:
             keys.copy(cluster.hosts[0], host)
             keys.rotate(host)
@@ -286,13 +280,11 @@ def observers_connect_on_demand():
                 host.start()
             stays(cluster, keys.leader, keys.epoch)
             eventually("the leader hears both", lambda: seen()["reachable"])
-            if seen()["last_heard_boottime_ns"]:
-                raise Failed("the observers have connected without a reason")
+            assert not seen()["last_heard_boottime_ns"], "the observers have connected without a reason"
 
         restart_observers()
         measured = call(keys.leader, "Measure")["parameters"]["hosts"]
-        if [len(host["ways"]) for host in measured] != [2, 2, 2]:
-            raise Failed(f"not all paths were measured: {measured}")
+        assert [len(host["ways"]) for host in measured] == [2, 2, 2], f"not all paths were measured: {measured}"
         restart_observers()
         keys.rotate(first)
         for host in (keys.leader, second):

@@ -6,7 +6,6 @@ import pytest
 from harness.checkers.leaderless import (
     longest_election,
 )
-from harness.waiting import Failed
 
 
 @pytest.mark.case
@@ -20,5 +19,7 @@ def elections_are_timed():
         (6, [(10, 20)], [(5, 11), (17, 30)]),
         (2, [(10, 20), (40, 42)], [(5, 30)]),
     ]:
-        if (found := longest_election(intervals, faults)) != expected:
-            raise Failed(f"{intervals} with the faults {faults}: {found} instead of {expected}")
+        found = longest_election(intervals, faults)
+        assert found == expected, (
+            f"{intervals} with the faults {faults}: {found} instead of {expected}"
+        )

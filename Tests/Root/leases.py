@@ -7,7 +7,6 @@ import pytest
 
 from harness.electctl import does
 from harness.outages import job_on_three_hosts, lose, ran_once, silence
-from harness.waiting import Failed
 
 
 @pytest.mark.case
@@ -32,11 +31,9 @@ def job_survives_silence() -> None:
         ran_once(job)
         metrics = dict(line.rsplit(" ", 1) for line in does(leader, "metrics").splitlines())
         delay, limit = (float(metrics[f"electd_renewal_delay_{name}_seconds"]) for name in ("max", "limit"))
-        if not 1.4 < delay < limit < 2.7:
-            raise Failed(f"a delay of {delay} s, and a limit of {limit} s")
+        assert 1.4 < delay < limit < 2.7, f"a delay of {delay} s, and a limit of {limit} s"
         said = leader.electctl("doctor", "--config", str(leader.configuration))[1]
-        if "run 'electctl set lease=10s'" not in said:
-            raise Failed(said)
+        assert "run 'electctl set lease=10s'" in said, said
 
 
 @pytest.mark.case
@@ -45,11 +42,9 @@ def job_survives_another_lease() -> None:
     with job_on_three_hosts("Lease=10s") as (_, cluster, job):
         leader = cluster.agreed()
         said = does(leader, "set", "lease=2s")
-        if not said.startswith("set lease=2s and, to fit it, heartbeat=400ms, by decree "):
-            raise Failed(said)
+        assert said.startswith("set lease=2s and, to fit it, heartbeat=400ms, by decree "), said
         # Until the last grant of ten seconds has nearly ended, no renewal moves the end of the lease.
         time.sleep(7)
         said = does(leader, "set", "lease=10s")
-        if not said.startswith("set lease=10s, by decree "):
-            raise Failed(said)
+        assert said.startswith("set lease=10s, by decree "), said
         ran_once(job)

@@ -12,7 +12,7 @@ from harness.hosts import Cluster, Host
 from harness.machine import Quota
 from harness.membership import Readers, leads_on
 from harness.paths import PROGRAMS
-from harness.waiting import Failed, eventually
+from harness.waiting import eventually
 
 
 @pytest.mark.case
@@ -35,16 +35,15 @@ def descriptors_run_out():
             warning = "cannot accept new connections"
             eventually(f"the warning of {leader.name}", lambda: warning in leader.journal)
             leads_on(leader, epoch)
-            if leader.journal.count(warning) > 1:
-                raise Failed(f"{leader.name} repeats the warning")
+            assert leader.journal.count(warning) <= 1, f"{leader.name} repeats the warning"
             resource.prlimit(number, resource.RLIMIT_NOFILE, before)
             # Now the program that has waited all the time gets its answer.
             caller.settimeout(10)
-            if b'"role":"leader"' not in caller.recv(4096):
-                raise Failed("the program that waited got another answer")
+            assert b'"role":"leader"' in caller.recv(4096), "the program that waited got another answer"
         code, text = leader.electctl("is-leader")
-        if (code, text) != (0, "leader") or leader.page().epoch != epoch:
-            raise Failed(f"electctl is-leader exits with {code}: {text}")
+        assert (code, text) == (0, "leader") and leader.page().epoch == epoch, (
+            f"electctl is-leader exits with {code}: {text}"
+        )
 
 
 @pytest.mark.case
@@ -61,8 +60,7 @@ def quota_of_the_leader():
                     f"another epoch than {epoch}",
                     lambda: any(page and page.epoch > epoch for page in map(Host.page, cluster.hosts)),
                 )
-        if readers.overlap:
-            raise Failed(f"these hosts led at the same time: {sorted(readers.overlap)}")
+        assert not readers.overlap, f"these hosts led at the same time: {sorted(readers.overlap)}"
         cluster.agreed(above=epoch)
 
 

@@ -5,7 +5,6 @@
 import pytest
 
 from harness.checkers.linearizability import Outcome, Read, Write, contradictions
-from harness.waiting import Failed
 
 
 @pytest.mark.case
@@ -39,5 +38,4 @@ def histories_are_judged():
     for words, writes, reads in histories:
         found = contradictions(writes, reads)
         is_right = len(found) == 1 and words in found[0] if words else not found
-        if not is_right:
-            raise Failed(f"expected {words or 'no fault'} in {writes} and {reads}, but found {found}")
+        assert is_right, f"expected {words or 'no fault'} in {writes} and {reads}, but found {found}"

@@ -10,7 +10,7 @@ from harness.hosts import Cluster
 from harness.machine import Network, command
 from harness.membership import Readers, configure, found, wait_for
 from harness.paths import PROGRAMS
-from harness.waiting import Failed, eventually
+from harness.waiting import eventually
 
 
 def join(host, *others):
@@ -31,8 +31,7 @@ def one_host_of(size):
         with Cluster(PROGRAMS, network.endpoints, network.inside) as cluster:
             first = cluster.hosts[0]
             code, text = first.init(cluster.members[:1])
-            if code != 0:
-                raise Failed(f"electctl init exits with {code}: {text}")
+            assert code == 0, f"electctl init exits with {code}: {text}"
             first.start()
             cluster.agreed([first])
             yield network, cluster
@@ -57,8 +56,7 @@ def grows_to_seven_and_shrinks_to_one():
                 force = ["--force", "--yes"] if len(left) == 2 else []
                 does(left[-1], "remove", gone.name, *force)
                 status = gone.ended()
-                if status != 77:
-                    raise Failed(f"{gone.name} exits with {status}: {gone.journal[-300:]}")
+                assert status == 77, f"{gone.name} exits with {status}: {gone.journal[-300:]}"
                 cluster.agreed(left)
                 readers.judge(*left)
         readers.check(*left)
@@ -88,16 +86,13 @@ def every_member_is_replaced():
                     gone = left.pop(0)
                     replace(left[-1], gone, host)
                     status = gone.ended()
-                    if status != 77:
-                        raise Failed(f"{gone.name} exits with {status}: {gone.journal[-300:]}")
+                    assert status == 77, f"{gone.name} exits with {status}: {gone.journal[-300:]}"
                     left.append(host)
                     cluster.agreed(left)
             status = left[0].status()
             members = {(member["name"], member["role"]) for member in status["members"]}
-            if members != {(host.name, "voter") for host in new}:
-                raise Failed(f"the members are {members}")
-            if status["cluster_id"] != founded:
-                raise Failed("it is another cluster")
+            assert members == {(host.name, "voter") for host in new}, f"the members are {members}"
+            assert status["cluster_id"] == founded, "it is another cluster"
             readers.check(*left)
 
 
@@ -106,8 +101,7 @@ def replace(host, gone, by):
 
     def look():
         code, text = host.electctl("replace", gone.name, "--by", by.name)
-        if code not in (0, 4, 5):
-            raise Failed(f"electctl replace exits with {code}: {text}")
+        assert code in (0, 4, 5), f"electctl replace exits with {code}: {text}"
         return code == 0
 
     eventually(f"{by.name} in the place of {gone.name}", look)
@@ -136,10 +130,10 @@ def two_hosts_and_a_witness():
                         epoch = stays.page().epoch
                         lost.kill()
                         found_leader = cluster.agreed([stays, witness], above=epoch - (not leads))
-                        if found_leader is not stays:
-                            raise Failed(f"{found_leader.name} leads without {lost.name}")
-                        if not leads and stays.page().epoch != epoch:
-                            raise Failed("the lead changed when the other one was lost")
+                        assert found_leader is stays, f"{found_leader.name} leads without {lost.name}"
+                        assert not (not leads and stays.page().epoch != epoch), (
+                            "the lead changed when the other one was lost"
+                        )
                         lost.start()
                         # Its lease page may still be the one from before the kill, so ask the daemon.
                         eventually(f"{lost.name} answers", lambda: lost.electctl("leader")[0] == 0)
@@ -161,8 +155,7 @@ def seven_lose_three():
                 for host in lost:
                     host.kill()
                 leader = cluster.agreed(left, above=epoch)
-                if leader not in left:
-                    raise Failed(f"{leader.name} leads, but was killed")
+                assert leader in left, f"{leader.name} leads, but was killed"
             readers.check(*left)
             fourth = next(host for host in left if host is not leader)
             epoch = leader.page().epoch
@@ -199,8 +192,7 @@ def thirty_observers():
                 leader.kill()
                 cluster.agreed(cluster.others(leader), above=epoch)
             readers.check(*(host for host in voters if host is not leader))
-            if count(cluster.others(leader)[0].status()["members"], "voter") != 3:
-                raise Failed("an observer has become a voter")
+            assert count(cluster.others(leader)[0].status()["members"], "voter") == 3, "an observer has become a voter"
 
 
 @pytest.mark.case
@@ -227,5 +219,4 @@ def address_that_changes():
                 "the new address",
                 lambda all: any(f"{new}:7377" in member["addresses"] for member in all),
             )
-            if cluster.agreed(hosts) is not leader or leader.page().epoch != epoch:
-                raise Failed("the lead changed with the address")
+            assert cluster.agreed(hosts) is leader and leader.page().epoch == epoch, "the lead changed with the address"

@@ -17,7 +17,7 @@ from harness.lease_page import boottime
 from harness.machine import Network
 from harness.outages import three_hosts
 from harness.paths import PROGRAMS
-from harness.waiting import Failed, eventually
+from harness.waiting import eventually
 
 
 def succession(cluster, old, others=None):
@@ -41,8 +41,7 @@ def succession(cluster, old, others=None):
         return None
 
     host, found = eventually(f"a leader after {old.name}", look)
-    if end > found.written_at:
-        raise Failed(f"{host.name} led {end - found.written_at} ns before the old lease ended")
+    assert end <= found.written_at, f"{host.name} led {end - found.written_at} ns before the old lease ended"
     return host, found.epoch
 
 
@@ -57,8 +56,9 @@ def no_longer_leads(host):
 def follows(cluster, host, leader, epoch):
     """Waits until a host that is back follows, and checks that its return has not changed the leader."""
     found = cluster.agreed()
-    if found is not leader or host.page().epoch != epoch:
-        raise Failed(f"when {host.name} came back, {found.name} led under {host.page().epoch}")
+    assert found is leader and host.page().epoch == epoch, (
+        f"when {host.name} came back, {found.name} led under {host.page().epoch}"
+    )
 
 
 @pytest.mark.case
@@ -95,8 +95,7 @@ def cables_out_of_two():
         for host in cluster.hosts:
             no_longer_leads(host)
         code, text = leader.electctl("is-leader")
-        if (code, text) != (4, "unsure"):
-            raise Failed(f"electctl is-leader exits with {code}: {text}")
+        assert (code, text) == (4, "unsure"), f"electctl is-leader exits with {code}: {text}"
         for follower in cluster.others(leader):
             network.plug_in(cluster.hosts.index(follower))
         cluster.agreed(above=epoch - 1)
@@ -136,8 +135,7 @@ def link_between_two():
         network.filter(cut_off, "input", f"ip saddr {network.addresses[index]} drop")
         no_longer_leads(follower)
         page = witness.page()
-        if page.epoch != epoch or page.leader != leader.name:
-            raise Failed(f"{page.leader} leads under {page.epoch}")
+        assert page.epoch == epoch and page.leader == leader.name, f"{page.leader} leads under {page.epoch}"
         network.unfilter(index)
         network.unfilter(cut_off)
         follows(cluster, follower, leader, epoch)
@@ -180,8 +178,7 @@ def leader_that_is_stopped():
 
         def look():
             page = leader.page()
-            if page and page.leads(page.seen_at):
-                raise Failed(f"{leader.name} leads under {page.epoch} after its lease")
+            assert not (page and page.leads(page.seen_at)), f"{leader.name} leads under {page.epoch} after its lease"
             return page and page.epoch == epoch and page.holds(page.seen_at)
 
         eventually(f"{leader.name} follows", look)
@@ -209,11 +206,13 @@ def either_of_two_networks():
                     while boottime() < until:
                         for host in cluster.hosts:
                             page = host.page()
-                            if not page.holds(page.seen_at) or page.epoch != epoch:
-                                raise Failed(f"{host.name} loses the leader without network {number}")
+                            assert page.holds(page.seen_at) and page.epoch == epoch, (
+                                f"{host.name} loses the leader without network {number}"
+                            )
                         time.sleep(0.01)
-                if cluster.agreed() is not leader or leader.page().epoch != epoch:
-                    raise Failed(f"the leader has changed without network {number}")
+                assert cluster.agreed() is leader and leader.page().epoch == epoch, (
+                    f"the leader has changed without network {number}"
+                )
 
 
 @pytest.mark.case
@@ -253,16 +252,14 @@ def narrow_path(family):
     """Checks hosts that expect packets of 1,500 bytes to pass, while the switch drops those over 1,280."""
     with Network(3, family) as network:
         network.narrow(1280)
-        if network.longest(family) != 1200:
-            raise Failed("the switch does not drop packets over 1,280 bytes")
+        assert network.longest(family) == 1200, "the switch does not drop packets over 1,280 bytes"
         with Cluster(PROGRAMS, network.endpoints, network.inside) as cluster:
             leader = cluster.start()
             # With some kilobytes of labels, a decree needs several datagrams.
             for host in cluster.hosts:
                 labels = [f"label=l{i}={'x' * 200}" for i in range(16)]
                 code, text = leader.electctl("set", host.name, *labels)
-                if code != 0:
-                    raise Failed(f"electctl set exits with {code}: {text}")
+                assert code == 0, f"electctl set exits with {code}: {text}"
             epoch = leader.page().epoch
             late, taker = cluster.others(leader)
             late.kill()
@@ -271,8 +268,7 @@ def narrow_path(family):
             late.start()
             cluster.agreed(above=epoch)
             shown = {len(member["labels"]) for member in late.status()["members"]}
-            if shown != {16}:
-                raise Failed(f"{late.name} shows members with {shown} labels")
+            assert shown == {16}, f"{late.name} shows members with {shown} labels"
 
 
 @pytest.mark.case

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A job continues, or the doctor names the cause, when a network fails in the ways that real ones do.
 
-Each trial raises `Failed` if it sees its fault. Its control removes the one condition that the fault needs.
+Each trial fails if it sees its fault. Its control removes the one condition that the fault needs.
 `make outages` runs them with their controls, also for another release.
 """
 
@@ -18,7 +18,7 @@ from harness.hosts import Cluster, Host
 from harness.machine import Network, endpoint, memory_disk
 from harness.membership import configure, knows_leader, wait_for
 from harness.outages import NARROW, Job, Setting, label, ran_once, silence
-from harness.waiting import Failed, eventually
+from harness.waiting import eventually
 
 # The job survives a silence of 1.4 s. The trials use half of that, and leave the rest to a busy machine.
 ELECTION = "Lease=3s\nHeartbeat=200ms"
@@ -104,8 +104,9 @@ def observers_off(setting: Setting, count: int = 40) -> None:
             cluster.agreed()
         for host in cluster.hosts:
             for voter in network.endpoints[:3]:
-                if f"cannot send to {voter}: its queue is full" in host.journal:
-                    raise Failed(f"{host.name} cannot send to the voter at {voter}")
+                assert f"cannot send to {voter}: its queue is full" not in host.journal, (
+                    f"{host.name} cannot send to the voter at {voter}"
+                )
 
 
 @pytest.mark.case
@@ -173,8 +174,9 @@ def dead_address_is_named(setting: Setting) -> None:
         # Linux removes the IPv6 addresses of a link that is down.
         same(doctor(leader), "way-dead-address", *(["address-absent"] if setting.family == 6 else []))
         is_counted = 'electd_packets_unsent_total{cause="no_route"} 0' not in does(leader, "metrics")
-        if not is_counted or f"cannot send to {endpoint(network.second[1])}: " not in leader.journal:
-            raise Failed(f"failed sends are not counted and named: {leader.journal[-300:]}")
+        assert is_counted and f"cannot send to {endpoint(network.second[1])}: " in leader.journal, (
+            f"failed sends are not counted and named: {leader.journal[-300:]}"
+        )
 
 
 @pytest.mark.case

@@ -16,7 +16,7 @@ from harness.paths import PROGRAMS
 from harness.releases import old_cluster, unpack
 from harness.setting_up import blank, has_left, run, set_up
 from harness.socket_calls import call, names, status
-from harness.waiting import Failed, eventually, expect
+from harness.waiting import eventually
 
 
 def restarted_with(programs, cluster):
@@ -46,13 +46,12 @@ def back_to(release):
             leader = cluster.start()
             restarted_with(PROGRAMS, cluster)
             code, said = leader.electctl("set", leader.name, "label=zone=b")
-            if code != 0:
-                raise Failed(f"the label is not set: {said}")
+            assert code == 0, f"the label is not set: {said}"
             restarted_with(last, cluster)
-            if cluster.agreed() is not leader or leader.page().epoch != 1:
-                raise Failed(f"{leader.name} no longer leads under epoch 1")
-            if '"zone":"b"' not in leader.electctl("status", "--json")[1].replace(" ", ""):
-                raise Failed("the label is lost")
+            assert cluster.agreed() is leader and leader.page().epoch == 1, (
+                f"{leader.name} no longer leads under epoch 1"
+            )
+            assert '"zone":"b"' in leader.electctl("status", "--json")[1].replace(" ", ""), "the label is lost"
 
 
 @pytest.mark.case
@@ -76,11 +75,9 @@ def voters_of_an_earlier_release():
                 host.programs = last
                 host.configuration.write_text(f"{host.configuration.read_text()}[Cluster]\nJoin={leader.endpoint}\n")
                 host.start()
-            if "ended" not in job.stdout.read():
-                raise Failed(f"the job did not end under its lease: {leader.journal}")
+            assert "ended" in job.stdout.read(), f"the job did not end under its lease: {leader.journal}"
         eventually("three voters", lambda: [m["role"] for m in leader.status()["members"]] == ["voter"] * 3)
-        if cluster.agreed() is not leader or leader.page().epoch != 1:
-            raise Failed(f"{leader.name} no longer leads under epoch 1")
+        assert cluster.agreed() is leader and leader.page().epoch == 1, f"{leader.name} no longer leads under epoch 1"
 
 
 @pytest.mark.case
@@ -99,7 +96,7 @@ def commands_during_an_upgrade():
             does(follower, "set", "n1", "label=b=2")
             # The follower may have the decree on its disk before the leader.
             labels = follower.status()["members"][0]["labels"]
-            expect(labels == {"a": "1", "b": "2"}, labels)
+            assert labels == {"a": "1", "b": "2"}, labels
             leader.send(signal.SIGUSR1)
             leader.ended()
             # Without voters, only the page can give it a lease.
@@ -122,10 +119,10 @@ def readiness_among_old_hosts():
             eventually("an old host leads", lambda: cluster.agreed() in old)
             epoch = new.page().epoch
             eventually("the transfer", lambda: old[0].electctl("transfer", "--to", new.name)[0] == 0)
-            if cluster.agreed(above=epoch + 1) is new:
-                raise Failed("the host that is not ready leads")
-            if any("cannot read a message" in host.journal for host in cluster.hosts):
-                raise Failed("a host cannot read the messages of the other release")
+            assert cluster.agreed(above=epoch + 1) is not new, "the host that is not ready leads"
+            assert not any("cannot read a message" in host.journal for host in cluster.hosts), (
+                "a host cannot read the messages of the other release"
+            )
 
 
 @pytest.mark.case
@@ -144,8 +141,8 @@ def passing_host_among_old_hosts():
             eventually("it is down", lambda: not old.status()["members"][2]["up"])
             passing.start()
             eventually("it is up", lambda: old.status()["members"][2]["up"])
-            expect(cluster.agreed() is leader and leader.page().epoch == epoch, leader.journal)
-        expect(not any("cannot read a message" in host.journal for host in cluster.hosts), old.journal)
+            assert cluster.agreed() is leader and leader.page().epoch == epoch, leader.journal
+        assert not any("cannot read a message" in host.journal for host in cluster.hosts), old.journal
 
 
 @pytest.mark.case
@@ -159,26 +156,26 @@ def control_among_old_hosts():
             eventually("the transfer", lambda: second.electctl("transfer", "--to", leader.name)[0] == 0)
             cluster.agreed()
             code, said = second.electctl("set", "jobs=off")
-            expect(code == 5 and f"upgrade {old.name} first" in said, said)
+            assert code == 5 and f"upgrade {old.name} first" in said, said
         does(second, "drain", old.name)
         does(second, "set", "jobs=off")
         does(second, "undrain", old.name)
         does(second, "pause", "--for", "1d")
         first.kill()
         does(second, "resume")
-        expect(cluster.agreed([old, second]) is second, second.journal)
+        assert cluster.agreed([old, second]) is second, second.journal
         for words in (["transfer"], ["drain"]):
             code, said = second.electctl(*words)
-            expect(code == 5 and f"upgrade {old.name} first" in said, said)
+            assert code == 5 and f"upgrade {old.name} first" in said, said
         # A downgraded host would continue the lease of the page, and start the job.
         second.send(signal.SIGUSR1)
         second.ended()
-        expect(not second.page().holds(boottime()), "a restart leaves the lease on the page")
+        assert not second.page().holds(boottime()), "a restart leaves the lease on the page"
         second.start()
-        expect(cluster.agreed([old, second]) is second, second.journal)
+        assert cluster.agreed([old, second]) is second, second.journal
         does(second, "set", "jobs=on")
         eventually("the transfer", lambda: second.electctl("transfer", "--to", old.name)[0] == 0)
-        expect(cluster.agreed([old, second]) is old, old.journal)
+        assert cluster.agreed([old, second]) is old, old.journal
 
 
 @pytest.mark.case
@@ -198,10 +195,10 @@ def every_command_among_old_hosts():
             for asker in (leader, *members[2:]):
                 for target in (members[2], leader):
                     does(asker, "transfer", "--to", target.name)
-                    expect(cluster.agreed(members) is target, asker.journal)
+                    assert cluster.agreed(members) is target, asker.journal
                 change_settings(asker, leader, members[3].name)
                 change_members(asker, leader, token, spares.pop(), spares.pop())
-        expect(not any("cannot read a message" in host.journal for host in cluster.hosts), members[0].journal)
+        assert not any("cannot read a message" in host.journal for host in cluster.hosts), members[0].journal
 
 
 @pytest.mark.case
@@ -223,8 +220,8 @@ def long_decrees_among_old_hosts():
                 # After ten decrees, no other host has the base for a patch.
                 for programs, missed in ((old, 1), (new, 1), (new, 10)):
                     miss_decrees(cluster, leader, programs, missed)
-                expect(cluster.agreed() is leader and leader.page().epoch == epoch, leader.journal)
-            expect(not any("cannot read a message" in host.journal for host in hosts), hosts[0].journal)
+                assert cluster.agreed() is leader and leader.page().epoch == epoch, leader.journal
+            assert not any("cannot read a message" in host.journal for host in hosts), hosts[0].journal
 
 
 def miss_decrees(cluster, leader, programs, count):
@@ -286,6 +283,6 @@ def change_members(asker, leader, token, first, second):
         blank(host, asker.programs)
         set_up(host, "join --observer", token)
     does(asker, "replace", first.name, "--by", second.name)
-    expect(first.ended() == 77 and first.name not in names(leader), first.journal)
+    assert first.ended() == 77 and first.name not in names(leader), first.journal
     has_left(second, run(second, "leave", status=None))
-    expect(second.name not in names(leader), names(leader))
+    assert second.name not in names(leader), names(leader)

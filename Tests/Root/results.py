@@ -15,7 +15,7 @@ from harness.machine import Network
 from harness.paths import PROGRAMS
 from harness.setting_up import blank, has_left, run, set_up
 from harness.socket_calls import call, names, status
-from harness.waiting import Failed, eventually, expect
+from harness.waiting import eventually
 from harness.writes import Recorder
 
 
@@ -66,9 +66,10 @@ def command_runs_once():
         code, said = first.result()
         # A copy of the first command that is still on its way arrives before this one.
         does(asker, "set", asker.name, "label=last=yes")
-        if status(asker)["settings"]["jobs"]:
-            raise Failed(f"jobs=on took effect twice, and exited with {code}:\n{does(asker, 'history')}")
-        expect(code == 0 or (code in (4, 124) and says_unknown(said)), (code, said))
+        assert not status(asker)["settings"]["jobs"], (
+            f"jobs=on took effect twice, and exited with {code}:\n{does(asker, 'history')}"
+        )
+        assert code == 0 or (code in (4, 124) and says_unknown(said)), (code, said)
 
 
 @pytest.mark.case
@@ -91,7 +92,7 @@ def errors_admit_unknown_outcomes():
                 wrong.append(f"{trouble}: exit {code}: {said}")
             if asker.process:
                 eventually("the quorum is back", lambda: status(asker)["quorum"]["reachable"] == 3)
-        expect(not wrong, wrong)
+        assert not wrong, wrong
 
 
 @pytest.mark.case
@@ -112,7 +113,7 @@ def commands_complete_during_planned_changes():
                     if write.outcome is not Outcome.SUCCESS:
                         wrong.append(f"{change}, on the {place}, delay {delay}: {write.error}")
         wrong += recorder.violations()
-        expect(not wrong, "\n".join(wrong))
+        assert not wrong, "\n".join(wrong)
 
 
 def write_during(cluster, recorder, change, place, delay):
@@ -140,7 +141,7 @@ def write_during(cluster, recorder, change, place, delay):
             time.sleep(delay)
             _, finish = recorder.begin(host)
         write = finish()
-        expect("error" not in (planned.result() or {}), planned.result())
+        assert "error" not in (planned.result() or {}), planned.result()
     return write
 
 
@@ -187,7 +188,7 @@ def ephemeral_members_leave_together():
         with losing(network, cluster, hosts, "numgen random mod 100 < 5"):
             results = [leave.result() for leave in leaves]
         later = [one for one in call(leader, "GetHistory")["parameters"]["entries"] if one["decree"] > decree]
-        expect(not any("joined" in entry["change"] for entry in later), later)
+        assert not any("joined" in entry["change"] for entry in later), later
         for host, done in zip(hosts, results, strict=True):
             has_left(host, done)
-        expect(len(names(leader)) == 3, names(leader))
+        assert len(names(leader)) == 3, names(leader)

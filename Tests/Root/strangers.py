@@ -15,7 +15,7 @@ from harness.hosts import Cluster
 from harness.membership import leads_on
 from harness.paths import PROGRAMS
 from harness.processes import resident
-from harness.waiting import Failed, eventually
+from harness.waiting import eventually
 
 RATE = 100_000
 
@@ -69,10 +69,10 @@ def garbage_datagrams():
             f"{sent // 10} datagrams a second; {usual:.0f} ms between two renewals, {max(gaps):.0f} ms at most"
         )
         # With a lease of a second, a heartbeat is due every 164 ms.
-        if usual > 246:
-            raise Failed("the heartbeats are late")
-        if "other cluster key" not in leader.journal and "another cluster key" not in leader.journal:
-            raise Failed(f"{leader.name} does not say that datagrams were dropped")
+        assert usual <= 246, "the heartbeats are late"
+        assert not ("other cluster key" not in leader.journal and "another cluster key" not in leader.journal), (
+            f"{leader.name} does not say that datagrams were dropped"
+        )
         if sent < 9 * RATE:
             pytest.skip(f"this machine has sent only {sent} datagrams in ten seconds")
 
@@ -120,15 +120,13 @@ def programs_that_misbehave():
         slow.pour(b"{", 1)
 
         taken = (endless := Program(leader)).pour(b"x" * 65_536, 1 << 30)
-        if taken > 1 << 20:
-            raise Failed(f"the daemon has accepted {taken} bytes of one call")
+        assert taken <= 1 << 20, f"the daemon has accepted {taken} bytes of one call"
         endless = Program(leader)
         endless.pour(b"{" + b" " * 65_535, 1 << 30)
         for deep in (60_000, 100_000):
             nested = Program(leader)
             nested.pour(b'{"method":' + b"[" * deep + b"\0", 1)
-            if b"io.electd.Malformed" not in nested.refusal():
-                raise Failed(f"a call with {deep} levels of nesting is not refused")
+            assert b"io.electd.Malformed" in nested.refusal(), f"a call with {deep} levels of nesting is not refused"
 
         deaf = [Program(leader) for _ in range(60)]
         for number, one in enumerate(deaf):
@@ -137,10 +135,8 @@ def programs_that_misbehave():
         leads_on(leader, epoch)
         more = resident(leader.process.pid) - before
         print(f"{more >> 10} KiB more than before")
-        if more > 32 << 20:
-            raise Failed(f"the daemon has {more >> 20} MiB more than before")
-        if b"was incomplete after 10s" not in slow.refusal():
-            raise Failed("an incomplete call is not refused")
+        assert more <= 32 << 20, f"the daemon has {more >> 20} MiB more than before"
+        assert b"was incomplete after 10s" in slow.refusal(), "an incomplete call is not refused"
         connections = lambda: len(os.listdir(f"/proc/{leader.process.pid}/fd")) < 40
         eventually("the end of the connections of programs that never read", connections)
         leads_on(leader, epoch)

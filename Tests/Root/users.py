@@ -18,7 +18,7 @@ from harness.hosts import LONG_LEASE, Cluster
 from harness.membership import leads_on
 from harness.paths import PROGRAMS
 from harness.processes import resident, someone
-from harness.waiting import Failed, eventually
+from harness.waiting import eventually
 
 # The number of connections that electd accepts from one user.
 LIMIT = 2048
@@ -54,10 +54,10 @@ def init_by_root_for_another_user():
     with prepared_for(user) as (cluster, host):
         made = [host.state, *host.state.iterdir(), cluster.directory / "cluster.key"]
         for path in made:
-            if path.stat().st_uid != user.pw_uid:
-                raise Failed(f"{path.name} belongs to user {path.stat().st_uid}")
-            if path.stat().st_mode & 0o077 and path != host.state:
-                raise Failed(f"{path.name} can be read by others: {path.stat().st_mode:o}")
+            assert path.stat().st_uid == user.pw_uid, f"{path.name} belongs to user {path.stat().st_uid}"
+            assert not (path.stat().st_mode & 0o077 and path != host.state), (
+                f"{path.name} can be read by others: {path.stat().st_mode:o}"
+            )
         host.start()
         cluster.agreed()
 
@@ -70,12 +70,10 @@ def rotates_only_its_own(host, key, secret):
     own = key.rename(key.with_name("own"))
     key.symlink_to(secret)
     code, text = host.electctl("key", "rotate", inside=())
-    if code == 0 or secret.read_text() != before:
-        raise Failed(f"root has used the secret: {text}")
+    assert code != 0 and secret.read_text() == before, f"root has used the secret: {text}"
     own.rename(key)
     code, text = host.electctl("key", "rotate", inside=())
-    if code != 0:
-        raise Failed(f"root cannot change the daemon's own key: {text}")
+    assert code == 0, f"root cannot change the daemon's own key: {text}"
 
 
 @pytest.mark.case
@@ -109,8 +107,7 @@ def daemon_gets_no_key_of_another():
         for runtime, succeeds in ((f"Runtime={safe}\n", False), ("", False), (f"Runtime={host.runtime}\n", True)):
             file.write_text(re.sub(r"Runtime=.*\n", runtime, text))
             code, said = host.electctl("key", "rotate", inside=["unshare", "--mount", "sh", "-ec", owns_default, "sh"])
-            if (code == 0) != succeeds:
-                raise Failed(f"with {runtime!r}, key rotate exits with {code}: {said}")
+            assert (code == 0) == succeeds, f"with {runtime!r}, key rotate exits with {code}: {said}"
 
 
 @pytest.mark.case
@@ -124,8 +121,9 @@ def daemon_gets_no_group_of_root():
         os.chown(closed, 0, 4242)
         closed.chmod(0o770)
         key.symlink_to(key.rename(closed / "key"))
-        if host.electctl("key", "rotate", inside=["setpriv", "--groups=4242", "--"])[0] == 0:
-            raise Failed("root has kept its groups")
+        assert host.electctl("key", "rotate", inside=["setpriv", "--groups=4242", "--"])[0] != 0, (
+            "root has kept its groups"
+        )
 
 
 @pytest.mark.case
@@ -160,8 +158,7 @@ def daemon_chooses_no_option():
         mock.write_text(f'#!/bin/sh\necho "$*" >>{calls}\n[ "$4" != electd-switch.service ] || echo active\n')
         mock.chmod(0o755)
         host.electctl("doctor", inside=["env", f"PATH={host.directory}:{os.environ['PATH']}"])
-        if " -- --version" not in calls.read_text():
-            raise Failed(f"systemctl was called with: {calls.read_text()}")
+        assert " -- --version" in calls.read_text(), f"systemctl was called with: {calls.read_text()}"
 
 
 @pytest.mark.case
@@ -172,8 +169,7 @@ def strangers_may_not_ask():
     with Cluster(PROGRAMS) as cluster:
         leader = cluster.start()
         code, text = leader.electctl("leader", inside=become(user))
-        if code != 5 or "group" not in text:
-            raise Failed(f"electctl leader exits with {code}: {text}")
+        assert code == 5 and "group" in text, f"electctl leader exits with {code}: {text}"
 
 
 @contextlib.contextmanager
@@ -221,14 +217,12 @@ class Caller:
     def wait_for(self, kind):
         """Reads events up to one of this kind."""
         while (said := self._reply()).get("parameters", {}).get("kind") != kind:
-            if "error" in said:
-                raise Failed(f"a watcher gets {said} instead of the event '{kind}'")
+            assert "error" not in said, f"a watcher gets {said} instead of the event '{kind}'"
 
     def _reply(self):
         while b"\0" not in self._rest:
             more = self._socket.recv(65_536)
-            if not more:
-                raise Failed(f"the connection is closed after {self._rest!r}")
+            assert more, f"the connection is closed after {self._rest!r}"
             self._rest += more
         said, _, self._rest = self._rest.partition(b"\0")
         return json.loads(said)
@@ -255,16 +249,17 @@ def one_user_keeps_out_nobody_else():
 
         mine = [caller(user) for _ in range(LIMIT)]
         for one in mine:
-            if "error" in (said := one.ask()):
-                raise Failed(f"one of {LIMIT} connections gets {said}")
+            said = one.ask()
+            assert "error" not in said, f"one of {LIMIT} connections gets {said}"
         said = caller(user).ask()
-        if said.get("error") != "io.electd.Busy" or f"this user has {LIMIT}" not in str(said):
-            raise Failed(f"one more connection gets {said}")
+        assert said.get("error") == "io.electd.Busy" and f"this user has {LIMIT}" in str(said), (
+            f"one more connection gets {said}"
+        )
         for other in (others[0], pwd.getpwuid(0)):
-            if "error" in (said := caller(other).ask()):
-                raise Failed(f"{other.pw_name} gets {said}")
-        if "error" in (said := mine[0].ask()):
-            raise Failed(f"a connection that was accepted gets {said}")
+            said = caller(other).ask()
+            assert "error" not in said, f"{other.pw_name} gets {said}"
+        said = mine[0].ask()
+        assert "error" not in said, f"a connection that was accepted gets {said}"
         mine.pop().close()
         eventually("a new connection after a closed one", lambda: "error" not in caller(user).ask())
 
@@ -293,17 +288,14 @@ def one_user_watches_a_thousand_times():
         for one in watchers:
             one.wait_for("snapshot")
         code, text = leader.electctl("set", leader.name, "label=watched=yes")
-        if code != 0:
-            raise Failed(f"electctl set exits with {code}: {text}")
+        assert code == 0, f"electctl set exits with {code}: {text}"
         for one in watchers:
             one.wait_for("decided")
         more = resident(leader.process.pid) - before
         late = late_wakes(leader) - late
         print(f"{more / WATCHERS / 1024:.1f} KiB for each watcher")
-        if more > WATCHERS * COST:
-            raise Failed(f"the daemon has {more >> 20} MiB more than before")
-        if late:
-            raise Failed(f"the leader woke up more than 100 ms late {late} times")
+        assert more <= WATCHERS * COST, f"the daemon has {more >> 20} MiB more than before"
+        assert not late, f"the leader woke up more than 100 ms late {late} times"
         leads_on(leader, epoch)
 
 
@@ -323,10 +315,9 @@ def socket_that_another_user_left():
         (host.directory / "journal").touch()
         host.inside = become(user)
         host.start()
-        if (status := host.ended()) != 1:
-            raise Failed(f"the daemon exits with {status}: {host.journal}")
-        if "this is another user's socket" not in host.journal:
-            raise Failed(f"the daemon says {host.journal}")
+        status = host.ended()
+        assert status == 1, f"the daemon exits with {status}: {host.journal}"
+        assert "this is another user's socket" in host.journal, f"the daemon says {host.journal}"
         host.socket.unlink()
         host.start()
         cluster.agreed()

@@ -36,7 +36,7 @@ from harness.machine import Disk, Network, need
 from harness.membership import configure
 from harness.outages import label, silence
 from harness.paths import PROGRAMS
-from harness.waiting import Failed, eventually
+from harness.waiting import eventually
 from harness.writes import Recorder
 
 COUNT = 5
@@ -337,7 +337,7 @@ def play(world, seconds, seed):
         thread.join()
     try:
         world.cluster.agreed()
-    except Failed as what:
+    except AssertionError as what:
         wrong.append(f"after the end of all faults: {what}")
     ended = boottime()
     world.end()

@@ -16,7 +16,7 @@ from harness.lease_page import boottime
 from harness.systemd import ticks
 from harness.systemd.fleet import fleet, page
 from harness.systemd.guest import PACKAGES, PATIENCE, make_image, powered
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 
 def trial():
@@ -47,7 +47,7 @@ def trial():
         time.sleep(5)
         disk.send_signal(signal.SIGSTOP)
         time.sleep(2)
-        expect(guest.runs_job() and page(others[0]).epoch == epoch, "the job has moved before the cable was cut")
+        assert guest.runs_job() and page(others[0]).epoch == epoch, "the job has moved before the cable was cut"
         cut = boottime()
         first.pull_out()
         successor = eventually("the next job", lambda: time.sleep(0.1) or ticks.runs(others, cut), 60)[0]
@@ -57,8 +57,8 @@ def trial():
         time.sleep(5)
         ended, began = (guest.last_tick - cut) / 1e9, (successor.begin - cut) / 1e9
         print(f"after the cut, the first job ran until {ended:.2f} s, and the next from {began:.2f} s")
-        expect(ended > 3, "the job has stopped before its lease did, so the trial shows nothing")
-        expect(ended < began, "the job has run on two hosts")
+        assert ended > 3, "the job has stopped before its lease did, so the trial shows nothing"
+        assert ended < began, "the job has run on two hosts"
 
 
 if __name__ == "__main__":

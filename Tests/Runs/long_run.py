@@ -24,7 +24,7 @@ from harness.systemd.addresses import ADDRESS, UNIT
 from harness.systemd.fleet import everywhere, fleet, page
 from harness.systemd.network_watch import GET, Answers
 from harness.systemd.readiness import DROP_IN
-from harness.waiting import Failed, eventually, expect
+from harness.waiting import eventually
 
 SERVICES = ("electd", "electd-switch", "electd-guard", "dbus")
 # Seconds that the job needs to stop.
@@ -216,9 +216,9 @@ class Judge:
         outage = f"the client had no answer for {end - begin:.1f} s, until {time.time() - end:.1f} s ago"
         is_whole = self.run.healthy == fleet.machines
         latest = (begin if is_whole else max(begin, over) + MOVE_AFTER) + self.bound + STOP + SLACK
-        expect(end <= latest, f"{outage}: {end - latest:.1f} s too long")
+        assert end <= latest, f"{outage}: {end - latest:.1f} s too long"
         silent = self.reports.silent([m for m in self.run.healthy if m not in self.run.chosen], begin, end)
-        expect(not silent, f"{outage}, but the status of {' and '.join(silent)} said that the job ran")
+        assert not silent, f"{outage}, but the status of {' and '.join(silent)} said that the job ran"
 
 
 def journals():
@@ -259,7 +259,7 @@ def main():
     with fleet:
         try:
             long_run(run, minutes)
-        except Failed as failed:
+        except AssertionError as failed:
             print(f"FAIL after {run.last}: {failed}\n{journals()}", flush=True)
             return 1
     return 0

@@ -15,7 +15,7 @@ import time
 
 from harness.systemd.fleet import fleet, page, status
 from harness.systemd.guest import PACKAGES, PATIENCE, make_image, powered
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 COUNT = """(for n in $(seq {first} 9999); do
 electctl set h1 label=count=$n >/dev/null && echo unsynced=$n. >>/root/control && echo confirmed=$n.; done &)"""
@@ -60,13 +60,13 @@ def trial(cuts):
             text = guest.run(RECALL)
             stored, unsynced = highest("stored", text), highest("unsynced", text)
             print(f"after {cut} cuts: {confirmed} confirmed, {stored} stored, {unsynced} in the control", flush=True)
-            expect(stored >= confirmed, f"a confirmed change is lost: {text}")
+            assert stored >= confirmed, f"a confirmed change is lost: {text}"
             has_lost_cache |= unsynced < confirmed
             machine.plug_in()
             hand_over(other if cut % 2 else machine, asker=other)
             count(guest, first=stored + 1)
         confirmed = confirmed_by(guest)
-    expect(has_lost_cache, "the control has lost nothing, so the trial shows nothing")
+    assert has_lost_cache, "the control has lost nothing, so the trial shows nothing"
 
 
 if __name__ == "__main__":

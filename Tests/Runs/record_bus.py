@@ -18,7 +18,6 @@ from jeepney.low_level import calc_msg_size
 from harness.paths import ROOT
 from harness.systemd.fleet import fleet
 from harness.systemd.outcomes import check_outcome
-from harness.waiting import expect
 
 # One case for each event of each row.
 CASES = """
@@ -184,7 +183,7 @@ def record(case):
         options = ["-ttt", "-xx", "-s", "1000000", "-e", "trace=sendmsg,recvmsg", "-o", trace]
         with subprocess.Popen(["strace", *options, "-p", switch_process(leader)], stderr=subprocess.PIPE) as strace:
             try:
-                expect(b"attached" in strace.stderr.readline(), "strace cannot attach to electd-switch")
+                assert b"attached" in strace.stderr.readline(), "strace cannot attach to electd-switch"
                 leader.run("systemctl", "daemon-reload", check=True)
                 time.sleep(1.5)
                 gate = int(leader.run("cat", "/run/electd-switch/permitted", check=True).stdout.split()[1])

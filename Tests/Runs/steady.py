@@ -18,7 +18,7 @@ import time
 
 from harness.hosts import Cluster
 from harness.paths import PROGRAMS
-from harness.waiting import Failed, eventually
+from harness.waiting import eventually
 
 # KiB by which the memory may grow: the allocator does not always keep the same number of pages.
 GROWTH = 256
@@ -93,11 +93,10 @@ def main():
             eventually(f"{host.name} has {count} descriptors", lambda: descriptors(host) <= count)
             after = memory(host)
             print(f"{host.name}: {before} KiB when warm, {after} KiB after {rounds} rounds, {count} descriptors")
-            if after > before + GROWTH:
-                raise Failed(f"the memory of {host.name} has grown")
+            assert after <= before + GROWTH, f"the memory of {host.name} has grown"
 
 
 try:
     main()
-except Failed as failure:
+except AssertionError as failure:
     sys.exit(f"steady: {failure}")

@@ -18,7 +18,7 @@ from harness.electctl import does
 from harness.hosts import Cluster, Host, free_ports
 from harness.paths import PROGRAMS
 from harness.setting_up import own_paths, run, start
-from harness.waiting import Failed, eventually, expect
+from harness.waiting import eventually
 
 JOB = 'flock -n "$0.lock" sh -c \'echo "$1" >>"$0"; exec sleep inf\' "$0" "$1" || echo twice >>"$0"'
 # A host that stays away for longer may know no running member, and would need a name in Join=.
@@ -104,7 +104,7 @@ class Turnover:
             if line.startswith("halt "):
                 worker = None if line == f"halt {worker}" else worker
                 continue
-            expect(line != "twice" and not worker, f"the job has ended on {worker}, or ran twice: {line}")
+            assert line != "twice" and not worker, f"the job has ended on {worker}, or ran twice: {line}"
             worker, starts = line, starts + 1
         return starts
 
@@ -137,11 +137,11 @@ def main(minutes: float, seed: int) -> None:
         does(group.leader(), "set", "down-after=6s")
         try:
             while time.monotonic() < end or any(host in group.running for host in first):
-                expect(time.monotonic() < end + 120, "the first hosts may not go")
+                assert time.monotonic() < end + 120, "the first hosts may not go"
                 steps.append(group.step(dice))
                 time.sleep(dice.uniform(0.5, 3))
             starts = group.judge()
-        except Failed:
+        except AssertionError:
             print(*(f"== {host.name}\n{host.journal[-1500:]}" for host in group.running), sep="\n")
             raise
     print(", ".join(f"{steps.count(step)} {step}" for step in sorted(set(steps))) + f"; {starts} starts of the job")

@@ -10,7 +10,7 @@ import pytest
 from harness.systemd.addresses import ADDRESS, UNIT, address, has, there_alone
 from harness.systemd.fleet import fleet, page
 from harness.systemd.network_watch import Answers
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(30)
 
@@ -55,7 +55,7 @@ def address_follows_the_leader():
                     spans.append(answers.longest_silence(since))
                 shown = ", ".join(f"{1000 * span:.0f}" for span in spans)
                 print(f"  {wanted}: no answer for {shown} ms in the hand-overs")
-                expect(statistics.median(spans) < 3, f"{wanted}: no answer for {spans} s")
+                assert statistics.median(spans) < 3, f"{wanted}: no answer for {spans} s"
 
 
 @pytest.mark.case
@@ -70,10 +70,10 @@ def address_frames_the_job():
                 hand_over(heir)
                 eventually("the job runs", lambda: heir.is_active("uses-address.service"))
                 starts = heir.show("uses-address.service", "NRestarts")
-                expect(starts == {"NRestarts": "0"}, f"the job began without the address: {starts}")
+                assert starts == {"NRestarts": "0"}, f"the job began without the address: {starts}"
             for machine in fleet.machines:
                 late = (machine.root / "var/log/too-late").exists()
-                expect(not late, f"{machine.name} lost the address before the job ended")
+                assert not late, f"{machine.name} lost the address before the job ended"
     finally:
         for machine in fleet.machines:
             machine.run("rm", "-f", "/etc/systemd/system/uses-address.service", "/var/log/too-late")
@@ -126,7 +126,7 @@ def address_of_a_killed_process():
             eventually(f"the address is removed after SIG{signal}", removed, within=5)
             eventually("the address is back", lambda: has(leader), within=5)
             restarts = int(leader.show(UNIT, "NRestarts")["NRestarts"])
-            expect(restarts == before + 1, f"{restarts - before} restarts")
+            assert restarts == before + 1, f"{restarts - before} restarts"
         # If the process is only stopped, the kernel removes the address.
         leader.run("systemctl", "kill", "-s", "STOP", UNIT, check=True)
         eventually("the kernel removes the address", lambda: not has(leader), within=4)
@@ -156,7 +156,7 @@ def address_that_is_removed():
         time.sleep(0.3)
         silence = answers.longest_silence(since)
         print(f"  no answer for {1000 * silence:.0f} ms")
-        expect(silence < 1, f"no answer for {silence:.2f} s")
+        assert silence < 1, f"no answer for {silence:.2f} s"
         fleet.agreed()
 
 
@@ -177,14 +177,14 @@ def address_without_an_interface():
                 leader.run("ip", *words, check=True)
             if said:
                 started = leader.run("systemctl", "start", unit)
-                expect(started.returncode != 0, "the unit starts without INTERFACE=")
+                assert started.returncode != 0, "the unit starts without INTERFACE="
                 found = leader.journal("-u", unit)
-                expect(said in found and f"INTERFACE= in {file}" in found, f"the journal says {found}")
+                assert said in found and f"INTERFACE= in {file}" in found, f"the journal says {found}"
                 leader.run("systemctl", "stop", unit)
         leader.write(file, "INTERFACE=two\n")
         leader.run("systemctl", "start", unit, check=True)
         shown = leader.run("ip", "-o", "addr", "show", "dev", "two").stdout
-        expect(" 10.99.0.1/32 " in shown, f"two has {shown}")
+        assert " 10.99.0.1/32 " in shown, f"two has {shown}"
     finally:
         leader.run("systemctl", "stop", unit)
         leader.run("rm", "-rf", "/etc/electd/address")

@@ -9,8 +9,8 @@ import re
 import pytest
 
 from harness.systemd.fleet import fleet
-from harness.systemd.units import UNITS, soon, transferred
-from harness.waiting import expect
+from harness.systemd.units import UNITS, transferred
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(190)
 
@@ -107,7 +107,7 @@ def settings(machine):
     named = {name: values for names, values in BY_NAME.items() for name in names.split()}
     for name, kind in kinds["[Service]"].items():
         if name in kinds["[Mount]"] and name not in kinds["[Scope]"]:
-            expect(name in named or kind in BY_KIND, f"{name}= has no value to try")
+            assert name in named or kind in BY_KIND, f"{name}= has no value to try"
             yield from (f"{name}={value}" for value in named.get(name, BY_KIND.get(kind)))
 
 
@@ -121,7 +121,7 @@ def outcomes(machine, units):
             return None
         return re.sub(r" ; ignore_errors.*|\nInvocationID.*", "", text).strip().split("\n\n")
 
-    return soon("all starts have ended", look, within=60)
+    return eventually("all starts have ended", look, within=60)
 
 
 def compare(leader, bodies):
@@ -141,7 +141,7 @@ def compare(leader, bodies):
             return [row for row in rows if row[1] != row[2]]
 
         # A program that has just started may fail in the next moment.
-        expect(not differences() or not differences(), lambda: "\n\n".join("\n--\n".join(r) for r in differences()))
+        assert not differences() or not differences(), "\n\n".join("\n--\n".join(r) for r in differences())
         started = sum("ActiveState=active" in one for one in outcomes(leader, members))
         # A promotion whose demotion is not recognised would call this off.
         transferred(leader)
@@ -159,4 +159,4 @@ def members_start_as_plain_units():
     bodies = TYPES + [f"{service}\n{line}" for line in lines for service in (DAEMON, PROMOTION)]
     started = sum(compare(fleet.ready(), bodies[at : at + 40]) for at in range(0, len(bodies), 40))
     print(f"  {len(bodies)} services: {started} start in both ways, and the others fail in both")
-    expect(len(bodies) / 2 < started < len(bodies), "the lab must start most of them, but not all")
+    assert len(bodies) / 2 < started < len(bodies), "the lab must start most of them, but not all"

@@ -8,7 +8,6 @@ import pytest
 from harness.systemd import named
 from harness.systemd.fleet import everywhere, fleet
 from harness.systemd.readiness import service_network
-from harness.waiting import expect
 
 PACKAGES = {
     "plain": (),
@@ -55,4 +54,4 @@ def bystander(request, lab):
     before = named.bystanders(lab.machines)
     yield
     after = named.bystanders(lab.machines)
-    expect(all(before[boot] == after[boot] != "0" for boot in before.keys() & after), f"{before} became {after}")
+    assert all(before[boot] == after[boot] != "0" for boot in before.keys() & after), f"{before} became {after}"

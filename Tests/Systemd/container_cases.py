@@ -11,7 +11,7 @@ from harness.systemd import ticks
 from harness.systemd.fleet import everywhere, fleet, page
 from harness.systemd.following import follow
 from harness.systemd.readiness import afresh
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 pytestmark = [pytest.mark.services(lab="recipes"), pytest.mark.order(20)]
 
@@ -67,7 +67,7 @@ def works_on(leader):
     since = boottime()
     eventually(f"a tick on {leader.name}", lambda: time.sleep(0.2) or ticks.runs([leader], since), within=60)
     epoch = (leader.root / "var/log/epoch").read_text().strip()
-    expect(epoch == str(page(leader).epoch), f"the container has the epoch '{epoch}'")
+    assert epoch == str(page(leader).epoch), f"the container has the epoch '{epoch}'"
     return leader
 
 
@@ -75,7 +75,7 @@ def survives_the_faults():
     began = boottime()
     old = works_on(fleet.agreed())
     said = old.run("electctl", "doctor").stdout
-    expect("control group" not in said, f"the doctor objects to the recipe: {said}")
+    assert "control group" not in said, f"the doctor objects to the recipe: {said}"
     old.run("electctl", "transfer", "--timeout", "60s", check=True)
     old = works_on(fleet.agreed())
     old.pull_out()
@@ -85,7 +85,7 @@ def survives_the_faults():
     fleet.transfer(old)
     works_on(old)
     found = ticks.never_at_once(fleet.machines, began)
-    expect(len(found) >= 4, f"the container did not run under four leaders: {found}")
+    assert len(found) >= 4, f"the container did not run under four leaders: {found}"
 
 
 @pytest.mark.case
@@ -117,7 +117,7 @@ def plain_podman_is_a_fault():
     with container("A container as the job", wrapped):
         began, old = boottime(), works_on(fleet.agreed())
         eventually("a finding", lambda: "leave its control group (libpod-" in old.run("electctl", "doctor").stdout)
-        expect("--cgroups=split" in old.journal("-u", "electd-switch"), "the journal does not name the safe form")
+        assert "--cgroups=split" in old.journal("-u", "electd-switch"), "the journal does not name the safe form"
         # The container of another owner must survive.
         old.run(
             "systemd-run",
@@ -167,5 +167,5 @@ def podman_start_is_a_fault():
     with container("A container as the job", started):
         leader = works_on(fleet.agreed())
         group = leader.run("sh", "-c", "cat /proc/$(podman inspect -f {{.State.Pid}} app)/cgroup", check=True).stdout
-        expect("app.service" not in group, f"the container has stayed in its unit: {group}")
+        assert "app.service" not in group, f"the container has stayed in its unit: {group}"
         eventually("a finding", lambda: "(podman start)" in leader.run("electctl", "doctor").stdout)

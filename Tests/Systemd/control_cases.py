@@ -11,7 +11,7 @@ from harness.systemd import ticks
 from harness.systemd.fleet import fleet, status
 from harness.systemd.jobs import job, runs_on
 from harness.systemd.readiness import DROP_IN
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(150)
 
@@ -36,21 +36,21 @@ def job_stays_off_and_pause_ends():
         second, third = fleet.others(leader)
         try:
             early = second.run("electctl", "set", "jobs=off", "--timeout", "1s")
-            expect(early.returncode == 124 and "ticking.service" in early.stderr, early)
+            assert early.returncode == 124 and "ticking.service" in early.stderr, early
             electctl(second, "set", "jobs=off")
             off = boottime()
             electctl(second, "pause", "--for", "1d")
             leader.cut()
             eventually("no leader", lambda: status(third)["cause"] == "paused")
             electctl(third, *advice(status(third)["text"]))
-            expect(fleet.agreed([second, third]) is third, "another host leads")
-            expect("pause ended" in electctl(third, "history", "-n3"), "the history lacks the end of the pause")
+            assert fleet.agreed([second, third]) is third, "another host leads"
+            assert "pause ended" in electctl(third, "history", "-n3"), "the history lacks the end of the pause"
             leader.boot()
             fleet.transfer(leader)
             leader.run("systemctl", "start", "ticking", check=True)
             time.sleep(1)
-            expect("jobs=off" in electctl(leader, "settings").split(), "the setting is lost")
-            expect(not ticks.runs(fleet.machines, off), f"the job ran: {ticks.runs(fleet.machines, off)}")
+            assert "jobs=off" in electctl(leader, "settings").split(), "the setting is lost"
+            assert not ticks.runs(fleet.machines, off), f"the job ran: {ticks.runs(fleet.machines, off)}"
         finally:
             if not leader.pid():
                 leader.boot()
@@ -67,21 +67,21 @@ def history_has_the_reason():
         fleet.transfer(leader)
         runs_on(leader)
         for machine, old in zip(fleet.machines, before):
-            expect(warnings(machine) == old, f"{machine.name} warns: {warnings(machine)[len(old) :]}")
+            assert warnings(machine) == old, f"{machine.name} warns: {warnings(machine)[len(old) :]}"
         try:
             ignored = "[Node]\nPriority=99\nAddress=10.88.0.77\n"
             leader.write(DROP_IN, f"{ignored}[Ready]\nUnit=absent\nFailures=1\nInterval=200ms\n")
             leader.run("systemctl", "reload", "electd", check=True)
             eventually("another leader", lambda: fleet.agreed() is not leader)
             eventually("the reason", lambda: "leader was not ready: Unit=absent" in electctl(third, "status"))
-            expect(f"set {leader.name} address=10.88.0.77" in warnings(leader), warnings(leader))
+            assert f"set {leader.name} address=10.88.0.77" in warnings(leader), warnings(leader)
             named = [line for line in warnings(leader).splitlines() if "Priority=" in line][-1]
             doctor = " ".join(leader.run("electctl", "doctor").stdout.split())
-            expect(named[named.index("if the file") :] in doctor, doctor)
+            assert named[named.index("if the file") :] in doctor, doctor
             electctl(leader, *advice(named))
-            expect("Priority=" not in leader.run("electctl", "doctor").stdout, "the advice has no effect")
+            assert "Priority=" not in leader.run("electctl", "doctor").stdout, "the advice has no effect"
             for text in (electctl(third, "history"), third.journal("-u", "electd")):
-                expect("(unready: Unit=absent" in text, text)
+                assert "(unready: Unit=absent" in text, text
         finally:
             leader.run("sh", "-c", f"rm {DROP_IN}; systemctl reload electd; electctl set {leader.name} priority=100")
             eventually("all hosts are ready", lambda: not status(third).get("unready"))

@@ -9,8 +9,7 @@ from harness.pages import example
 from harness.systemd import effects
 from harness.systemd.fleet import everywhere, fleet, page
 from harness.systemd.services import add, is_on, write
-from harness.systemd.units import soon
-from harness.waiting import expect
+from harness.waiting import eventually
 
 pytestmark = [pytest.mark.services(lab="crashes"), pytest.mark.timeout(1800)]
 
@@ -38,7 +37,7 @@ def set_up(move_after):
 
 
 def is_gone(watch, name):
-    soon(f"{name} has ended", lambda: not watch.places[name])
+    eventually(f"{name} has ended", lambda: not watch.places[name], within=15)
 
 
 @pytest.mark.case
@@ -59,10 +58,10 @@ def crashed_services_restart():
         leader.run("systemctl", "stop", "nginx", "isc-dhcp-server", "exim4", "slapd", check=True)
         leader.run("su", "postgres", "-c", "pg_ctlcluster $(pg_lsclusters -h | cut -d' ' -f1,2) stop", check=True)
         time.sleep(5)
-        expect(not any(watch.places.values()), lambda: f"started again: {watch.places}{leader.journal('-n', '30')}")
+        assert not any(watch.places.values()), f"started again: {watch.places}{leader.journal('-n', '30')}"
         leader.run("systemctl", "restart", "electd-leader.target", check=True)
         is_on(leader, watch)
-        expect(not watch.overlaps, f"on two hosts at once: {watch.overlaps}")
+        assert not watch.overlaps, f"on two hosts at once: {watch.overlaps}"
 
 
 @pytest.mark.case
@@ -79,9 +78,9 @@ def broken_services_move():
             is_on(leader, watch)
             epoch, began = page(leader).epoch, time.monotonic()
             leader.run("sh", "-ec", f"echo broken = broken >>$(echo {file}); pkill -KILL -x {name}", check=True)
-            soon("another host leads", lambda host=leader, last=epoch: page(host).epoch > last, within=60)
+            eventually("another host leads", lambda host=leader, last=epoch: page(host).epoch > last, within=60)
             leader.run("sh", "-ec", f"sed -i /^broken/d {file}; systemctl restart electd-switch", check=True)
             leader = fleet.agreed(above=epoch)
             is_on(leader, watch)
             print(f"  {name}: all ran on the next host after {time.monotonic() - began:.1f} s")
-        expect(not watch.overlaps, f"on two hosts at once: {watch.overlaps}")
+        assert not watch.overlaps, f"on two hosts at once: {watch.overlaps}"

@@ -12,7 +12,7 @@ import time
 import pytest
 
 from harness.systemd.fleet import fleet, page, says_unreachable, status
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(10)
 
@@ -34,9 +34,9 @@ def elects_and_runs_the_job():
             f"{machine.name} shows {line}",
             lambda: machine.show("electd.service", "StatusText")["StatusText"] == line,
         )
-        expect(shown["User"] == "electd", f"the daemon runs as {shown['User']}")
+        assert shown["User"] == "electd", f"the daemon runs as {shown['User']}"
         state = machine.run("systemctl", "is-system-running").stdout.strip()
-        expect(state == "running", f"{machine.name} is {state}")
+        assert state == "running", f"{machine.name} is {state}"
 
 
 @pytest.mark.case
@@ -49,13 +49,13 @@ def who_may_ask():
         return machine.run("setpriv", "--reuid=nobody", "--regid=nogroup", *who, "--", *words)
 
     done = as_nobody("electctl", "leader")
-    expect(done.returncode == 5 and "group" in done.stderr, f"a user in no group: {done}")
+    assert done.returncode == 5 and "group" in done.stderr, f"a user in no group: {done}"
     done = as_nobody("electctl", "leader", group="electd")
-    expect(done.stdout.strip() == machine.name, f"a member of electd: {done}")
+    assert done.stdout.strip() == machine.name, f"a member of electd: {done}"
     done = as_nobody("electctl", "transfer", group="electd")
-    expect(done.returncode == 5, f"a member of electd may change things: {done}")
+    assert done.returncode == 5, f"a member of electd may change things: {done}"
     done = as_nobody("electctl", "transfer", group="electd,electd-admin")
-    expect(done.returncode == 0, f"a member of electd-admin may not: {done}")
+    assert done.returncode == 0, f"a member of electd-admin may not: {done}"
 
 
 @pytest.mark.case
@@ -66,7 +66,7 @@ def security():
         text = machine.run("systemd-analyze", "security", "--no-pager", unit).stdout
         line = text.strip().splitlines()[-1]
         score = float(re.search(r"service: ([0-9.]+)", line)[1])
-        expect(score <= 1.5, f"{unit}: {line}")
+        assert score <= 1.5, f"{unit}: {line}"
 
 
 @pytest.mark.case
@@ -79,12 +79,12 @@ def journal_has_fields():
     entries = [json.loads(line) for line in text.splitlines()]
     beginning = f"leader elected: {leader.name} (this host)"
     leads = [e for e in entries if e["MESSAGE"].startswith(beginning)]
-    expect(leads, f"no entry says that {leader.name} leads: {[e['MESSAGE'] for e in entries]}")
+    assert leads, f"no entry says that {leader.name} leads: {[e['MESSAGE'] for e in entries]}"
     last = leads[-1]
-    expect(last["ELECTD_EPOCH"] == str(page(leader).epoch), f"{last}")
-    expect(last["_SYSTEMD_UNIT"] == "electd.service" and last["PRIORITY"] == "5", f"{last}")
+    assert last["ELECTD_EPOCH"] == str(page(leader).epoch), f"{last}"
+    assert last["_SYSTEMD_UNIT"] == "electd.service" and last["PRIORITY"] == "5", f"{last}"
     text = leader.run("journalctl", "-x", f"MESSAGE_ID={last['MESSAGE_ID']}", "--no-pager").stdout
-    expect("fencing token" in text, f"the catalog does not explain the event: {text[-500:]}")
+    assert "fencing token" in text, f"the catalog does not explain the event: {text[-500:]}"
 
 
 @pytest.mark.case
@@ -95,14 +95,13 @@ def varlinkctl_speaks_with_it():
         pytest.skip(f"{fleet.suite} has no varlinkctl")
     socket = "/run/electd/electd.sock"
     text = leader.run("varlinkctl", "introspect", socket, "io.electd", check=True).stdout
-    expect("interface io.electd" in text and "method Watch" in text, f"varlinkctl shows {text}")
+    assert "interface io.electd" in text and "method Watch" in text, f"varlinkctl shows {text}"
     text = leader.run("varlinkctl", "-j", "call", socket, "io.electd.GetLeader", "{}", check=True)
-    expect(json.loads(text.stdout)["leader"] == leader.name, f"the reply is {text.stdout}")
+    assert json.loads(text.stdout)["leader"] == leader.name, f"the reply is {text.stdout}"
     stream = leader.start("varlinkctl", "-j", "call", "--more", socket, "io.electd.Watch", "{}")
     try:
-        expect(
-            json.loads(stream.stdout.readline().lstrip("\x1e"))["kind"] == "snapshot",
-            "the stream does not begin with a snapshot",
+        assert json.loads(stream.stdout.readline().lstrip("\x1e"))["kind"] == "snapshot", (
+            "the stream does not begin with a snapshot"
         )
         heir = fleet.others(leader)[0]
         epoch = page(leader).epoch
@@ -110,8 +109,8 @@ def varlinkctl_speaks_with_it():
         line = ""
         while '"decided"' not in line:
             line = stream.stdout.readline()
-            expect(line, "the stream ends")
-        expect(json.loads(line.lstrip("\x1e"))["status"]["epoch"] == epoch + 1, f"the event is {line}")
+            assert line, "the stream ends"
+        assert json.loads(line.lstrip("\x1e"))["status"]["epoch"] == epoch + 1, f"the event is {line}"
     finally:
         stream.kill()
         stream.wait()
@@ -134,8 +133,8 @@ def watchdog():
     heir = fleet.agreed(fleet.others(leader), above=epoch)
     fleet.job_runs_on(heir)
     eventually("a restart by systemd", lambda: starts_of(leader) == before + 1, within=30)
-    expect(fleet.agreed() is heir, "the return of the old leader has changed the leader")
-    expect("watchdog" in leader.journal("-u", "electd").lower(), "the journal has no line about the watchdog")
+    assert fleet.agreed() is heir, "the return of the old leader has changed the leader"
+    assert "watchdog" in leader.journal("-u", "electd").lower(), "the journal has no line about the watchdog"
 
 
 @pytest.mark.case
@@ -150,10 +149,10 @@ def killed():
     inode = socket_inode(leader)
     leader.run("systemctl", "kill", "-s", "KILL", "electd.service", check=True)
     eventually("the daemon runs again", lambda: leader.is_active("electd.service"))
-    expect(fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed")
+    assert fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed"
     fleet.job_runs_on(leader)
     fleet.job_went_on(leader, lines)
-    expect(socket_inode(leader) == inode, "the socket was created again")
+    assert socket_inode(leader) == inode, "the socket was created again"
     eventually("an answer of the daemon", lambda: status(leader).get("epoch") == epoch)
     leader.run("electctl", "set", f"lease={fleet.lease}", check=True)
 
@@ -187,7 +186,7 @@ def fails_soon_after_each_start():
     machine = fleet.others(leader)[0]
     with disk_that_fails_soon(machine):
         done = machine.run("systemctl", "restart", "electd.service")
-        expect(done.returncode == 0, lambda: machine.journal("-u", "electd", "-n", "12"))
+        assert done.returncode == 0, machine.journal("-u", "electd", "-n", "12")
         fleet.agreed()
         before, began = starts_of(machine), time.monotonic()
         voters = itertools.cycle((5, 7))
@@ -200,10 +199,10 @@ def fails_soon_after_each_start():
         # Without a delay, the daemon would soon reach the limit of twenty starts per minute.
         eventually("three restarts", is_back, within=60)
         span = time.monotonic() - began
-        expect(span > 2 * 3.5, f"three restarts in {span:.1f} s")
+        assert span > 2 * 3.5, f"three restarts in {span:.1f} s"
         shown = machine.show("electd.service", "Result", "ActiveState")
-        expect(shown["Result"] in ("success", "exit-code"), f"the service is {shown}")
-    expect(fleet.agreed() is leader, "the leader has changed")
+        assert shown["Result"] in ("success", "exit-code"), f"the service is {shown}"
+    assert fleet.agreed() is leader, "the leader has changed"
     leader.run("electctl", "set", "max-voters=7", check=True)
 
 
@@ -217,18 +216,18 @@ def restarted_leader():
     inode = socket_inode(leader)
     watcher = leader.start("electctl", "watch", "--json")
     first = json.loads(watcher.stdout.readline())
-    expect(first["kind"] == "snapshot", f"the first line is {first}")
+    assert first["kind"] == "snapshot", f"the first line is {first}"
     leader.run("systemctl", "restart", "electd.service", check=True)
     kinds = []
     while kinds.count("snapshot") == 0:
         kinds.append(json.loads(watcher.stdout.readline())["kind"])
     watcher.kill()
     watcher.wait()
-    expect(kinds.count("gap") == 1, f"electctl watch says {kinds}")
-    expect(fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed")
+    assert kinds.count("gap") == 1, f"electctl watch says {kinds}"
+    assert fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed"
     fleet.job_runs_on(leader)
     fleet.job_went_on(leader, lines)
-    expect(socket_inode(leader) == inode, "the socket was created again")
+    assert socket_inode(leader) == inode, "the socket was created again"
 
 
 def connect(machine):
@@ -258,7 +257,7 @@ def raw_client():
     leader = fleet.ready()
     epoch = page(leader).epoch
     held = connect(leader)
-    expect(ask(held)["leader"] == leader.name, "the daemon does not answer")
+    assert ask(held)["leader"] == leader.name, "the daemon does not answer"
     leader.run("systemctl", "--no-block", "restart", "electd.service", check=True)
     asked = answered = 0
     has_ended = False
@@ -270,8 +269,8 @@ def raw_client():
             # A connection that the old daemon accepts at its end gets no answer, so the client tries again.
             if answer:
                 answered += 1
-                expect(answer["epoch"] == epoch, f"the answer is {answer}")
-    expect(held.recv(1) == b"", "the old connection is still open")
+                assert answer["epoch"] == epoch, f"the answer is {answer}"
+    assert held.recv(1) == b"", "the old connection is still open"
     held.close()
     print(f"  {answered} of {asked} connections were answered")
 
@@ -285,9 +284,9 @@ def restarted_follower():
         lines = fleet.job_lines(machine)
         machine.run("systemctl", "restart", "electd.service", check=True)
         machine.run("systemctl", "restart", "electd-switch.service", check=True)
-        expect(fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed")
-        expect(not machine.is_active("electd-leader.target"), f"{machine.name} runs electd-leader.target")
-        expect(fleet.job_lines(machine) == lines, f"the job was started on {machine.name}")
+        assert fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed"
+        assert not machine.is_active("electd-leader.target"), f"{machine.name} runs electd-leader.target"
+        assert fleet.job_lines(machine) == lines, f"the job was started on {machine.name}"
 
 
 @contextlib.contextmanager
@@ -312,7 +311,7 @@ def restarted_slowly():
     # The lease is 1 s, but 3 s for a restart. The job would be stopped a third of the lease before its end.
     with started_late(leader, 1.1):
         leader.run("systemctl", "restart", "electd.service", check=True)
-    expect(fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed")
+    assert fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed"
     fleet.job_runs_on(leader)
     fleet.job_went_on(leader, lines)
 
@@ -328,9 +327,9 @@ def restarted_without_its_lease():
         heir = fleet.agreed(fleet.others(leader), above=epoch)
         fleet.job_runs_on(heir)
         eventually("the daemon runs again", lambda: leader.is_active("electd.service"), within=20)
-    expect(fleet.agreed() is heir, "the return of the old leader has changed the leader")
+    assert fleet.agreed() is heir, "the return of the old leader has changed the leader"
     fleet.job_runs_on(heir)
-    expect(fleet.job_lines(leader) == [*lines, "stop"], f"the job was started on {leader.name}")
+    assert fleet.job_lines(leader) == [*lines, "stop"], f"the job was started on {leader.name}"
 
 
 @pytest.mark.case
@@ -344,10 +343,10 @@ def stopped_by_a_wrong_configuration():
     machine.run("systemctl", "restart", "electd.service")
     eventually("the daemon has ended", lambda: not machine.is_active("electd.service"))
     shown = machine.show("electd.service", "ActiveState", "ExecMainStatus")
-    expect(shown == {"ActiveState": "failed", "ExecMainStatus": "78"}, f"the service is {shown}")
+    assert shown == {"ActiveState": "failed", "ExecMainStatus": "78"}, f"the service is {shown}"
     for _ in range(5):
         says_unreachable(machine)
-    expect(starts_of(machine) == before, "systemd has restarted the daemon")
+    assert starts_of(machine) == before, "systemd has restarted the daemon"
     machine.write("/etc/electd/electd.conf", good)
     fleet.ready()
 
@@ -369,17 +368,17 @@ def removed():
     eventually("the daemon has ended", lambda: machine.show("electd.service", *ended) == ended)
     for _ in range(5):
         says_unreachable(machine)
-    expect(starts_of(machine) == before, "systemd has restarted the daemon")
+    assert starts_of(machine) == before, "systemd has restarted the daemon"
     found = findings(machine, expected=69)
-    expect("removed" in found, f"the doctor finds {found}")
+    assert "removed" in found, f"the doctor finds {found}"
     # After a manual start, the daemon finds the file about the removal, and ends with the same status.
     machine.run("systemctl", "reset-failed", "electd.service")
     machine.run("systemctl", "start", "electd.service")
     eventually("the daemon has ended again", lambda: machine.show("electd.service", *ended) == ended)
-    expect(starts_of(machine) == before, "systemd has restarted the daemon")
+    assert starts_of(machine) == before, "systemd has restarted the daemon"
     says_unreachable(machine)
     said = machine.journal("-u", "electd", "-n", "20")
-    expect(f"{machine.name} was removed from the cluster lab" in said, f"the journal says {said}")
+    assert f"{machine.name} was removed from the cluster lab" in said, f"the journal says {said}"
 
     # The host joins again as a new one, as the message tells the user to do.
     machine.run("mv", "/var/lib/electd", "/root/removed", check=True)
@@ -397,7 +396,7 @@ def removed():
 def findings(machine, expected):
     """The findings of `electctl doctor`: the sentence for each word."""
     done = machine.run("electctl", "doctor", "--json")
-    expect(done.returncode == expected, f"the doctor exits with {done.returncode}: {done.stdout}")
+    assert done.returncode == expected, f"the doctor exits with {done.returncode}: {done.stdout}"
     parts = json.loads(done.stdout)["examinations"]
     return {one["word"]: one["sentence"] for part in parts for one in part["findings"]}
 
@@ -410,21 +409,21 @@ def doctor():
     noise = {"slow-disk", "late-loop", "way-long", "memory-not-locked"}
     for machine in fleet.machines:
         done = machine.run("electctl", "doctor")
-        expect("6 network paths" in done.stdout, f"{machine.name}: {done.stdout}")
+        assert "6 network paths" in done.stdout, f"{machine.name}: {done.stdout}"
         text = machine.run("electctl", "doctor", "--json").stdout
         parts = json.loads(text)["examinations"]
         words = {one["word"] for part in parts for one in part["findings"]} - noise
         words -= {"clock-stoppable"}
         # The lab sets neither MaxVoters= nor MoveAfter=.
-        expect(words == {"configuration-default"}, f"the doctor finds on {machine.name}: {text}")
+        assert words == {"configuration-default"}, f"the doctor finds on {machine.name}: {text}"
         groups = [part["group"] for part in parts]
-        expect("process" in groups and "units" in groups, f"the doctor has examined only {groups}")
+        assert "process" in groups and "units" in groups, f"the doctor has examined only {groups}"
     away = fleet.others(leader)[0]
     away.pull_out()
     try:
         found = findings(leader, expected=1)
         said = f"{away.name} does not answer this host"
-        expect(found.get("way-silent") == said, f"the doctor finds {found}")
+        assert found.get("way-silent") == said, f"the doctor finds {found}"
     finally:
         away.plug_in()
 
@@ -441,13 +440,13 @@ def reloaded():
         return leader.show("electd.service", "StatusText")["StatusText"]
 
     leader.write("/etc/electd/electd.conf", good + "Leese=1s\n")
-    expect(leader.run("systemctl", "reload", "electd.service").returncode == 1, "the reload does not fail")
+    assert leader.run("systemctl", "reload", "electd.service").returncode == 1, "the reload does not fail"
     eventually("the refusal in the status", lambda: line().endswith("configuration=refused"))
-    expect(leader.is_active("electd.service"), "the daemon has ended")
+    assert leader.is_active("electd.service"), "the daemon has ended"
     leader.write("/etc/electd/electd.conf", good)
     leader.run("systemctl", "reload", "electd.service", check=True)
     eventually("the status without the refusal", lambda: line().endswith("quorum=ok"))
-    expect(fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed")
+    assert fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed"
 
 
 @pytest.mark.case
@@ -460,7 +459,7 @@ def reloaded_in_a_stall():
     try:
         machine.write("/etc/electd/electd.conf", good + "Leese=1s\n")
         done = machine.run("sh", "-c", f"kill -STOP {pid}; (sleep 3; kill -CONT {pid}) & systemctl reload electd")
-        expect(done.returncode == 1, "the reload does not fail")
+        assert done.returncode == 1, "the reload does not fail"
     finally:
         machine.write("/etc/electd/electd.conf", good)
         machine.run("systemctl", "reload-or-restart", "electd.service", check=True)
@@ -483,7 +482,7 @@ def reloaded_with_another_file():
         machine.run("systemctl", "reload", "electd", check=True)
         machine.write(usual, good)
         machine.write(other, good + "Leese=1s\n")
-        expect(machine.run("systemctl", "reload", "electd").returncode == 1, "the reload does not fail")
+        assert machine.run("systemctl", "reload", "electd").returncode == 1, "the reload does not fail"
     finally:
         machine.write(usual, good)
         machine.run("sh", "-c", f"rm {drop_in} {other}; mv /root/cluster.key /etc/electd; {restart}", check=True)
@@ -495,10 +494,10 @@ def catalog_fits_the_journal():
     fleet.ready()
     for machine in fleet.machines:
         text = machine.run("journalctl", "-x", "-u", "electd", "--no-pager", check=True).stdout
-        expect("Subject: " in text, f"{machine.name} shows no text of the catalog")
+        assert "Subject: " in text, f"{machine.name} shows no text of the catalog"
         # If an entry lacks a field, journalctl shows the name of the field instead.
         lacking = [line for line in text.splitlines() if "ELECTD_" in line]
-        expect(not lacking, f"{machine.name} has no value for {lacking}")
+        assert not lacking, f"{machine.name} has no value for {lacking}"
 
 
 @pytest.mark.case
@@ -506,7 +505,7 @@ def run_under_a_filter():
     """`electctl run` starts its command in a unit that kills the caller of mlockall"""
     unit = ["systemd-run", "--quiet", "--pipe", "--collect", "-p", "SystemCallFilter=~@memlock"]
     done = fleet.ready().run(*unit, "electctl", "run", "--", "echo", "on")
-    expect((done.returncode, done.stdout) == (0, "on\n"), f"{done}")
+    assert (done.returncode, done.stdout) == (0, "on\n"), f"{done}"
 
 
 @pytest.mark.case
@@ -525,13 +524,13 @@ def real_time():
         pid = machine.show("electd.service", "MainPID")["MainPID"]
         stat = machine.run("cat", f"/proc/{pid}/stat", check=True).stdout.rsplit(")", 1)[1].split()
         # See proc(5): fields 40 and 41 are rt_priority and policy, and SCHED_RR is 2.
-        expect((stat[37], stat[38]) == ("10", "2"), f"priority and policy are {stat[37:39]}")
+        assert (stat[37], stat[38]) == ("10", "2"), f"priority and policy are {stat[37:39]}"
         limits = machine.run("cat", f"/proc/{pid}/limits", check=True).stdout
         if not re.search(r"Max locked memory +unlimited", limits):
             pytest.skip("SCHED_RR works, but LimitMEMLOCK= cannot be raised here")
         status_text = machine.run("cat", f"/proc/{pid}/status").stdout
         locked = int(re.search(r"VmLck:\s*(\d+)", status_text)[1])
-        expect(locked > 4096, f"only {locked} kB of the memory are locked")
+        assert locked > 4096, f"only {locked} kB of the memory are locked"
     finally:
         machine.run("rm", "-r", directory)
         machine.run("systemctl", "daemon-reload", check=True)

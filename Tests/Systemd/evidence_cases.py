@@ -22,10 +22,9 @@ from harness.systemd.units import (
     is_silent,
     is_ticking,
     prints,
-    soon,
     transferred,
 )
-from harness.waiting import expect
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(177)
 
@@ -34,7 +33,7 @@ pytestmark = pytest.mark.order(177)
 def keeps_leading(leader):
     epoch = page(leader).epoch
     yield
-    expect(page(leader).epoch == epoch, "the job has moved")
+    assert page(leader).epoch == epoch, "the job has moved"
 
 
 @pytest.mark.case
@@ -61,7 +60,7 @@ def chained_tasks_run_once():
         with keeps_leading(leader):
             time.sleep(5)
         ran = leader.run("cat", "/run/tasks").stdout.split()
-        expect(ran == ["t0", "t1", "t2", "t3", "t4"], f"these ran: {ran}")
+        assert ran == ["t0", "t1", "t2", "t3", "t4"], f"these ran: {ran}"
         leader.run("electctl", "job", check=True)
 
 
@@ -72,7 +71,11 @@ def death_in_a_reload():
     with installed({"app.service": f"[Service]\n{lines}\n{INSTALL}"}) as leader:
         old = leader.run("systemctl", "show", "-P", "MainPID", "app").stdout
         leader.run("systemctl", "reload", "app")
-        soon("a restart", lambda: leader.run("systemctl", "show", "-P", "MainPID", "app").stdout not in (old, "0\n"))
+        eventually(
+            "a restart",
+            lambda: leader.run("systemctl", "show", "-P", "MainPID", "app").stdout not in (old, "0\n"),
+            within=15,
+        )
 
 
 @pytest.mark.case
@@ -175,7 +178,7 @@ def routine_exits_move_nothing():
         since = boottime()
         prints(leader, "systemctl show -P SubState lazy", "auto-restart")
         leader.run("systemctl", "restart", "electd-switch", check=True)
-        soon("three runs of each", lambda: len(ticks.runs([leader], since)) >= 6, within=45)
+        eventually("three runs of each", lambda: len(ticks.runs([leader], since)) >= 6, within=45)
 
 
 @pytest.mark.case
@@ -243,17 +246,17 @@ def script_loses_its_daemon(guess, death):
         try:
             is_ticking(leader, "server", "nameless")
             doctor_says(leader, "unit-no-main-process: the main process of nameless.service")
-            soon("the other daemon is known", lambda: "server.service" not in findings(leader))
+            eventually("the other daemon is known", lambda: "server.service" not in findings(leader), within=15)
             # systemd's own guess does not survive this reload.
             if guess == "no":
                 leader.run("systemctl", "reload", "server", check=True)
             since = boottime()
             time.sleep(6)
-            expect([run.name for run in ticks.runs([leader], since)].count("server") == 1, "the reload has ended it")
+            assert [run.name for run in ticks.runs([leader], since)].count("server") == 1, "the reload has ended it"
             leader.run("sh", "-ec", f"{death}; sleep 1", check=True)
             is_ticking(leader, "server")
             processes = leader.run("systemd-cgls", "--unit", "server.service").stdout
-            expect(processes.count("sleep 999") == 1, f"an orphan is left: {processes}")
+            assert processes.count("sleep 999") == 1, f"an orphan is left: {processes}"
         finally:
             everywhere("systemctl stop server nameless; pkill -fx 'sleep 999' || :; cd /etc/init.d; rm server nameless")
 
@@ -285,6 +288,8 @@ def search_for_escapes_is_bounded():
                 found = findings(leader)
                 return {name for name in sizes if f"processes of {name}.service leave" in found}
 
-            soon("three are reported", lambda: reported() == {"small-scope", "small-line", "huge-container"})
+            eventually(
+                "three are reported", lambda: reported() == {"small-scope", "small-line", "huge-container"}, within=15
+            )
         finally:
             leader.run("systemctl", "stop", "*crowd*.scope")

@@ -8,7 +8,7 @@ import pytest
 from harness import pages
 from harness.pages import example
 from harness.systemd.fleet import fleet
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(130)
 
@@ -17,9 +17,8 @@ def does(machine, script):
     """Runs the lines of an example. Each has to succeed."""
     for line in script.strip().split("\n"):
         done = machine.run("sh", "-c", f"export SYSTEMD_PAGER=; {line}")
-        expect(
-            done.returncode == 0,
-            f"{machine.name}: '{line}' exits with {done.returncode}: {done.stdout}{done.stderr}",
+        assert done.returncode == 0, (
+            f"{machine.name}: '{line}' exits with {done.returncode}: {done.stdout}{done.stderr}"
         )
 
 
@@ -48,7 +47,7 @@ def started_as_the_pages_say():
     for machine in fleet.machines:
         does(machine, example("electd.8", "systemctl enable "))
     does(leader, example("electd-operations.7", "electctl ok-to-stop "))
-    expect(fleet.agreed() is not leader, "the stopped host still leads")
+    assert fleet.agreed() is not leader, "the stopped host still leads"
 
 
 @pytest.mark.case
@@ -87,7 +86,7 @@ def unit_of_the_leader():
         install(machine, "the-one-job", example("electd-switch.8", "[Service]"))
     shown = leader.run("systemctl", "cat", "the-one-job").stdout
     for line in example("supervision", "[Unit]\nCondition").split():
-        expect(line in shown.split(), f"the unit has no {line}: {shown}")
+        assert line in shown.split(), f"the unit has no {line}: {shown}"
     try:
         active = lambda: [m for m in fleet.machines if m.is_active("the-one-job.service")]
         fleet.others(leader)[0].run("electctl", "transfer", check=True)
@@ -112,7 +111,7 @@ def units_that_need_a_leader():
             noted = lambda: log.exists() and log.read_text()
             eventually(f"the start of {log.name} at boot", noted, within=40)
         names = [f"--leader={m.name}\n" for m in fleet.machines]
-        expect(knows.read_text() in names, f"the job is started with {knows.read_text()}")
+        assert knows.read_text() in names, f"the job is started with {knows.read_text()}"
     finally:
         remove(machine, "the-job")
         remove(machine, "needs-one")
@@ -157,4 +156,4 @@ def script_of_keepalived():
         done = machine.run(*who, *script.split())
         machine.run("userdel", user)
         wanted = 0 if machine is leader else 3
-        expect(done.returncode == wanted, f"on {machine.name} the script exits with {done.returncode}: {done}")
+        assert done.returncode == wanted, f"on {machine.name} the script exits with {done.returncode}: {done}"

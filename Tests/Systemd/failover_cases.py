@@ -14,7 +14,7 @@ from harness.paths import TEST_PROGRAMS
 from harness.systemd.fleet import everywhere, fleet, page
 from harness.systemd.following import follow, removed_afterwards
 from harness.systemd.readiness import all_ready, configured
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 pytestmark = [pytest.mark.services(lab="recipes"), pytest.mark.order(10)]
 
@@ -35,7 +35,7 @@ def notify_scripts_that_fail():
             new = fleet.agreed(above=page(old).epoch)
             eventually("it has run on the next leader", lambda m=new: m.is_active("notify"))
             calls = old.run("cat", "/run/notified").stdout.split()
-            expect(calls == ["master", "backup"], f"the old leader has called {calls}")
+            assert calls == ["master", "backup"], f"the old leader has called {calls}"
             everywhere(f"rm {files} /run/notified", [old])
 
 
@@ -82,6 +82,6 @@ def cloud_address_is_corrected():
         (api / "busy").touch()
         eventually("a call is refused", lambda: "refused" in lines("calls"))
         time.sleep(6)
-        expect(lines("calls").count("refused") == 1, "the script does not back off")
-        expect(leader.show("cloud-address", "MainPID") == process, "an error of the API has ended the script")
+        assert lines("calls").count("refused") == 1, "the script does not back off"
+        assert leader.show("cloud-address", "MainPID") == process, "an error of the API has ended the script"
         slow.plug_in()

@@ -28,10 +28,9 @@ from harness.systemd.units import (
     is_promoted,
     is_ticking,
     prints,
-    soon,
     transferred,
 )
-from harness.waiting import expect
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(180)
 
@@ -45,7 +44,7 @@ def without_switch(machine):
     machine.write(drop_in, "[Service]\nRestart=no\n")
     try:
         machine.run("sh", "-ec", "systemctl daemon-reload; systemctl kill -s KILL electd-switch", check=True)
-        soon("electd-switch is gone", lambda: not machine.is_active("electd-switch"))
+        eventually("electd-switch is gone", lambda: not machine.is_active("electd-switch"), within=15)
         yield
     finally:
         machine.run("sh", "-ec", f"rm {drop_in}; systemctl daemon-reload; systemctl start electd-switch", check=True)
@@ -66,9 +65,9 @@ def no_way_to_root():
         runs_on(transferred(leader), "app.service")
         users = re.findall(r"AT_EUID: +(\d+)", leader.run("cat", "/run/loaded").stdout)
         everywhere("rm -f /run/loaded")
-        expect(users == ["1", "1"], f"programs ran as the users {users}")
+        assert users == ["1", "1"], f"programs ran as the users {users}"
     # systemd would follow a link of the user electd to set these.
-    expect(not any(leader.show("electd.socket", "SocketUser", "SocketGroup").values()), "systemd sets the owner")
+    assert not any(leader.show("electd.socket", "SocketUser", "SocketGroup").values()), "systemd sets the owner"
     prints(leader, "stat -c %U:%G:%a /run/electd/electd.sock", "electd:electd:660")
 
 
@@ -100,7 +99,7 @@ def restart_behind_the_gate():
             leader.run("sh", "-ec", script, check=True)
             prints(leader, "systemctl show -p NRestarts again", "=1")
             time.sleep(0.5)
-            expect(leader.show("again", "MainPID") == {"MainPID": "0"}, "the service has started again")
+            assert leader.show("again", "MainPID") == {"MainPID": "0"}, "the service has started again"
         is_ticking(leader, "again")
 
 
@@ -122,7 +121,7 @@ def guard_waits_for_systemd():
                 runs_on(cut_off(leader), "talk.socket", fleet.others(leader))
             finally:
                 os.kill(leader.pid(), signal.SIGCONT)
-            soon("the socket is closed", lambda: not leader.is_active("talk.socket"))
+            eventually("the socket is closed", lambda: not leader.is_active("talk.socket"), within=15)
 
 
 @pytest.mark.case
@@ -136,7 +135,7 @@ def restarted_promotion_is_killed():
             is_ticking(leader, "promoting")
             leader.run("rm", "/run/slow")
             cut_off(leader)
-            expect(leader.run("pgrep", "-f", "[t]icks.promoting").returncode == 1, "the promotion outlasts the lease")
+            assert leader.run("pgrep", "-f", "[t]icks.promoting").returncode == 1, "the promotion outlasts the lease"
 
 
 @pytest.mark.case
@@ -151,7 +150,7 @@ def hidden_subgroup():
     with installed(files) as leader:
         prints(leader, "pgrep -fxa 'sleep 7777'; cat /run/electd-switch/units", "7777\nelectd-leader.target\nhide")
         cut_off(leader)
-        expect(leader.run("pgrep", "-fx", "sleep 7777").returncode == 1, "the job outlasts the lease")
+        assert leader.run("pgrep", "-fx", "sleep 7777").returncode == 1, "the job outlasts the lease"
 
 
 @pytest.mark.case
@@ -195,11 +194,11 @@ def instances_share_a_gate():
             leader.run("systemctl", "start", f"task@{number}", check=True)
         leader.run("sh", "-ec", "systemctl daemon-reload; systemctl restart electd-switch; sleep 1", check=True)
         gates = [gate.parent.name for gate in (leader.root / UNITS[1:]).glob("*/zz-electd.conf")]
-        expect(gates == ["task@.service.d"] and reloads() == before + 1, f"{gates}, {reloads() - before} reloads")
+        assert gates == ["task@.service.d"] and reloads() == before + 1, f"{gates}, {reloads() - before} reloads"
         transferred(leader)
         leader.run("systemctl", "start", "task@9", check=True)
-        expect("Finished task@9" not in leader.journal("-u", "task@9"), "an instance has run on a follower")
-    soon("the gate is gone", lambda: not list((leader.root / UNITS[1:]).glob("*/zz-electd.conf")))
+        assert "Finished task@9" not in leader.journal("-u", "task@9"), "an instance has run on a follower"
+    eventually("the gate is gone", lambda: not list((leader.root / UNITS[1:]).glob("*/zz-electd.conf")), within=15)
 
 
 @pytest.mark.case
@@ -235,14 +234,14 @@ def data_on_a_mount():
     everywhere("rm -rf /srv/data; mkdir /srv/data")
     with installed(files) as leader:
         is_ticking(leader, "db")
-        expect("unit-mount-order: job.service can" in findings(leader), findings(leader))
+        assert "unit-mount-order: job.service can" in findings(leader), findings(leader)
         fleet.others(leader)[0].run("touch", "/run/absent", check=True)
         heir = transferred(leader)
         prints(heir, "journalctl -u db", "Dependency failed")
         heir.run("rm", "/run/absent", check=True)
         is_ticking(heir, "db")
         below = [machine.name for machine in fleet.machines if (machine.root / "srv/data/written").exists()]
-        expect(not below, f"the service has written below the mount point on {below}")
+        assert not below, f"the service has written below the mount point on {below}"
         leader.write(f"{UNITS}/{order}", "")
         leader.run("systemctl", "daemon-reload", check=True)
         doctor_says(leader, "unit-mount-order: db.service, job.service can start without srv-data.mount")
@@ -274,15 +273,15 @@ def isolated():
         before = processes()
         everywhere("systemctl isolate multi-user.target")
         time.sleep(1)
-        expect(processes() == before, f"{before} became {processes()}")
+        assert processes() == before, f"{before} became {processes()}"
         # On systemd 252, the fault depended on the order of a hash table.
         for _ in range(3):
             epoch = page(leader).epoch
             leader.run("systemctl", "isolate", "rescue.target", check=True)
             heir = fleet.agreed(fleet.others(leader), above=epoch)
             is_ticking(heir, "work")
-            soon("the helper has stopped", lambda old=leader: not old.is_active("helper"))
-            expect(not leader.is_active("network-online.target"), "later units would not wait for the network")
+            eventually("the helper has stopped", lambda old=leader: not old.is_active("helper"), within=15)
+            assert not leader.is_active("network-online.target"), "later units would not wait for the network"
             leader.run("systemctl", "isolate", "multi-user.target", check=True)
             leader = fleet.agreed()
         leader.run("systemctl", "stop", address, check=True)
@@ -319,10 +318,10 @@ def interface_in_a_drop_in():
     }
     with installed(files) as leader:
         there_alone(leader, address="10.98.0.100")
-        expect(leader.show(unit, "Slice") == {"Slice": "system.slice"}, "its slice has no weight")
+        assert leader.show(unit, "Slice") == {"Slice": "system.slice"}, "its slice has no weight"
         heir = transferred(leader)
         there_alone(heir, address="10.98.0.100")
-        expect(not status(heir).get("unready"), f"{status(heir)}")
+        assert not status(heir).get("unready"), f"{status(heir)}"
         heir.run("systemctl", "stop", unit, check=True)
 
 
@@ -334,9 +333,9 @@ def guard_of_a_second_cluster():
     leader.run("sh", "-ec", "mkdir -p /run/web-switch; cd /run/web-switch; touch units permitted", check=True)
     guard = ["timeout", "2", "electd-switch", "--guard", "--config"]
     leader.run(*guard, "/root/web.conf")
-    expect(leader.run("test", "-e", "/run/web-switch/permitted").returncode == 1, "its gate is open without a lease")
+    assert leader.run("test", "-e", "/run/web-switch/permitted").returncode == 1, "its gate is open without a lease"
     leader.run("rm", "-r", "/run/web-switch", "/root/web.conf")
-    expect(leader.run(*guard, "/root/web.conf").returncode == 78, "it runs without knowing its cluster")
+    assert leader.run(*guard, "/root/web.conf").returncode == 78, "it runs without knowing its cluster"
 
 
 @pytest.mark.case
@@ -361,11 +360,11 @@ def upgrade_removes_the_commands():
         before = processes()
         for machine in fleet.machines:
             fleet.install(machine)
-            soon("the commands are gone", lambda m=machine: not m.run("sh", "-c", shown).stdout)
+            eventually("the commands are gone", lambda m=machine: not m.run("sh", "-c", shown).stdout, within=15)
             fleet.agreed()
-        expect(processes() == before, "a unit was started again")
+        assert processes() == before, "a unit was started again"
         heir = transferred(leader)
-        expect(leader.show("store", "MainPID") == process, "the service was killed after a good demotion")
+        assert leader.show("store", "MainPID") == process, "the service was killed after a good demotion"
         is_promoted(heir)
         heir.write("/usr/local/bin/before-demotion", "exit 1")
         is_promoted(transferred(heir))

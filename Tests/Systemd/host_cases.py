@@ -14,8 +14,7 @@ from harness.pages import example
 from harness.paths import ROOT
 from harness.systemd.daemon import KEY, follower, moved, says
 from harness.systemd.fleet import fleet, status
-from harness.systemd.units import soon
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(110)
 
@@ -67,8 +66,8 @@ def namesakes_are_told():
             (other, f"this host is called db1, and {other.address}:7377 is the address of db2"),
         ):
             eventually(f"{one.name} reports {said!r}", lambda: said in says(one), within=20)
-            expect(said in one.run("electctl", "status").stdout, f"electctl status does not report {said!r}")
-            expect(said in one.journal("-u", "electd"), f"the journal does not contain {said!r}")
+            assert said in one.run("electctl", "status").stdout, f"electctl status does not report {said!r}"
+            assert said in one.journal("-u", "electd"), f"the journal does not contain {said!r}"
     for one in fleet.machines:
         one.run("systemctl", "start", "electd.service", check=True)
     fleet.agreed()
@@ -95,8 +94,8 @@ def host_name_comes_late():
     with configured(machine, lambda text: text.replace(f"Name={machine.name}\n", "")):
         machine.run("hostname", "localhost", check=True)
         machine.run("systemctl", "restart", "electd.service", check=True)
-        expect(fleet.agreed() is leader, "the leader has changed")
-        expect(status(machine)["self"] == machine.name, f"the name is {status(machine)['self']}")
+        assert fleet.agreed() is leader, "the leader has changed"
+        assert status(machine)["self"] == machine.name, f"the name is {status(machine)['self']}"
         machine.run("hostname", machine.name, check=True)
 
 
@@ -111,11 +110,11 @@ def disk_comes_late():
     reload_units(machine)
     try:
         machine.run("systemctl", "start", "electd.service", check=True)
-        expect("waiting for the file system at /var/lib/electd" in says(machine), lambda: says(machine))
+        assert "waiting for the file system at /var/lib/electd" in says(machine), says(machine)
         left = machine.run("ls", "-A", "/var/lib/electd", check=True).stdout
-        expect(not left, f"the daemon has created {left}")
+        assert not left, f"the daemon has created {left}"
         machine.run("systemctl", "start", "var-lib-electd.mount", check=True)
-        expect(fleet.agreed() is leader, "the leader has changed")
+        assert fleet.agreed() is leader, "the leader has changed"
     finally:
         machine.run("systemctl", "stop", "electd.service")
         machine.run("systemctl", "stop", "var-lib-electd.mount")
@@ -130,10 +129,10 @@ def needs_neither_init_nor_haste():
     machine.run("systemctl", "stop", "electd.service", check=True)
     with moved(machine, "/var/lib/electd") as bring:
         machine.run("systemctl", "start", "electd.service", check=True)
-        expect("waiting for a cluster" in says(machine), lambda: says(machine))
+        assert "waiting for a cluster" in says(machine), says(machine)
         machine.run("rmdir", "/var/lib/electd", check=True)
         bring()
-        expect(fleet.agreed() is leader, "the leader has changed")
+        assert fleet.agreed() is leader, "the leader has changed"
 
 
 # Units that need a leader.
@@ -150,7 +149,7 @@ def waits_for_a_leader():
     machine.run("systemctl", "--no-block", "start", "electd-wait-leader.service", check=True)
     eventually("the unit also starts electd", lambda: machine.is_active("electd.service"))
     state = machine.show("electd-wait-leader.service", "ActiveState")["ActiveState"]
-    expect(state == "activating", f"without a majority the unit is {state}")
+    assert state == "activating", f"without a majority the unit is {state}"
     machine.run("systemctl", "start", "electd.service", check=True)
     fleet.ready()
     eventually("the unit is active", lambda: machine.is_active("electd-wait-leader.service"))
@@ -169,10 +168,10 @@ def fails_with_the_wait(machine):
     machine.run("systemctl", "daemon-reload", check=True)
     try:
         started = machine.run("systemctl", "start", "needs-a-leader.service")
-        expect(started.returncode != 0, "the unit is started without a leader")
+        assert started.returncode != 0, "the unit is started without a leader"
         shown = machine.show(wait, "ExecMainStatus")
-        expect(shown == {"ExecMainStatus": "124"}, f"the wait ends with {shown}")
-        expect(machine.run("test", "-e", "/run/started").returncode == 1, "the unit has run")
+        assert shown == {"ExecMainStatus": "124"}, f"the wait ends with {shown}"
+        assert machine.run("test", "-e", "/run/started").returncode == 1, "the unit has run"
     finally:
         machine.run("rm", unit, hurry)
         machine.run("systemctl", "daemon-reload", check=True)
@@ -222,21 +221,21 @@ def leader_comes_late():
         machine.boot()
         state = machine.run("systemctl", "is-system-running").stdout.strip()
         # The wait for a leader has reached its time limit, so its unit has failed.
-        expect(state == "degraded", f"without a leader the boot ends as {state}")
+        assert state == "degraded", f"without a leader the boot ends as {state}"
         for unit in ("online.service", needs):
-            expect(not machine.is_active(unit), f"{unit} runs without a leader")
+            assert not machine.is_active(unit), f"{unit} runs without a leader"
         for one in others:
             one.boot()
         leader = fleet.agreed()
         for unit in ("online.service", needs):
             eventually(f"{unit} runs", lambda: machine.is_active(unit), within=20)
         seen = machine.run("cat", "/run/online", check=True).stdout.strip()
-        expect(seen == leader.name, f"the unit has read the leader '{seen}'")
+        assert seen == leader.name, f"the unit has read the leader '{seen}'"
         machine.run("systemctl", "stop", "online.service", check=True)
         machine.run("systemctl", "restart", "electd", check=True)
         eventually("the next wait is over", lambda: not machine.is_active("electd-online.service"))
         time.sleep(1)
-        expect(not machine.is_active("online.service"), "a restart of electd has started a stopped unit")
+        assert not machine.is_active("online.service"), "a restart of electd has started a stopped unit"
     finally:
         machine.run("systemctl", "disable", "--now", "online.service", needs)
         machine.run("sh", "-c", f"rm {hurry} /etc/systemd/system/online.service "
@@ -254,20 +253,16 @@ def idle_unit_is_named():
     try:
         leader.run("systemctl", "enable", "--now", "broken.service", check=True)
         said = "broken.service is restarting: exit-code"
-        soon(
-            "electctl status names the unit",
-            lambda: said in leader.run("electctl", "status").stdout,
-            within=20,
-        )
+        eventually("electctl status names the unit", lambda: said in leader.run("electctl", "status").stdout, within=20)
 
         # systemd forgets the reason at each restart, so a single look can miss it.
         def is_a_fault():
             done = leader.run("electctl", "doctor")
             return done.returncode == 1 and said in done.stdout
 
-        soon("the doctor names the unit", is_a_fault, within=20)
+        eventually("the doctor names the unit", is_a_fault, within=20)
         told = leader.journal("-u", "broken.service")
-        expect("Failed with result 'exit-code'" in told, f"the journal says {told}")
+        assert "Failed with result 'exit-code'" in told, f"the journal says {told}"
     finally:
         leader.run("systemctl", "disable", "--now", "broken.service")
         leader.run("rm", unit)
@@ -281,7 +276,7 @@ def idle_unit_is_named():
 def drop_in(said):
     """The text of the drop-in that this message tells the user to write."""
     lines = re.search(r"add the lines '(\[Service\])' and '(\w+=[^']+)'", said)
-    expect(lines, f"the message names no lines: {said}")
+    assert lines, f"the message names no lines: {said}"
     return f"{lines[1]}\n{lines[2]}\n"
 
 
@@ -304,11 +299,11 @@ def state_and_key_elsewhere():
             eventually("the status names ReadWritePaths=", lambda: "ReadWritePaths=" in says(machine))
             machine.write(own, lines + drop_in(says(machine)))
             reload_units(machine)
-            expect(fleet.agreed() is leader, "the leader has changed")
+            assert fleet.agreed() is leader, "the leader has changed"
             # The manual page shows both lines in one file.
             told = set((machine.root / own.lstrip("/")).read_text().splitlines())
             page_has = set(example("electd.8", "[Service]\nReadWrite").splitlines())
-            expect(told == page_has, f"electd(8) has {page_has}, and the status names {told}")
+            assert told == page_has, f"electd(8) has {page_has}, and the status names {told}"
             machine.run("systemctl", "stop", "electd.service", check=True)
     finally:
         machine.run("systemctl", "stop", "electd.service")
@@ -323,7 +318,7 @@ def runtime_directory_removed():
     machine, leader = follower()
     machine.run("rm", "-r", "/run/electd", check=True)
     machine.run("systemctl", "restart", "electd.service", check=True)
-    expect(fleet.agreed() is leader, "the leader has changed")
+    assert fleet.agreed() is leader, "the leader has changed"
     eventually("an answer of the daemon", lambda: status(machine).get("leader") == leader.name)
 
 
@@ -354,13 +349,13 @@ def boot_id_of_a_container():
             capture_output=True,
             text=True,
         )
-        expect(compiled.returncode == 0, compiled.stderr)
+        assert compiled.returncode == 0, compiled.stderr
     done = leader.run("sh", "-c", FILES)
-    expect(done.returncode == 0, f"by the status files, the leader does not lead: {done}")
-    expect(leader.run("/root/reader").returncode == 0, "by the lease page, the leader does not lead")
+    assert done.returncode == 0, f"by the status files, the leader does not lead: {done}"
+    assert leader.run("/root/reader").returncode == 0, "by the lease page, the leader does not lead"
     # With its own /proc, a program reads another boot ID, as in another container that shares /run/electd.
     own = ["unshare", "--mount", "--pid", "--fork", "--mount-proc"]
     ids = [leader.run(*words, "cat", "/proc/sys/kernel/random/boot_id").stdout for words in ([], own)]
-    expect(ids[0] != ids[1], "both programs read the same boot ID")
+    assert ids[0] != ids[1], "both programs read the same boot ID"
     done = leader.run(*own, "/root/reader")
-    expect(done.returncode == 0, f"by the lease page in another container, the leader does not lead: {done}")
+    assert done.returncode == 0, f"by the lease page in another container, the leader does not lead: {done}"

@@ -8,7 +8,7 @@ import pytest
 from harness.paths import ROOT
 from harness.systemd.fleet import DIST, fleet, status
 from harness.systemd.setting_up import UNITS, follow_readme, fresh_hosts, job_began_once, serves
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(60)
 
@@ -33,18 +33,18 @@ def whole_life(file, install, upgrade, remove):
             for machine in (db2, db3, db1):
                 daemon = machine.show("electd.service", "MainPID")
                 does(machine, upgrade)
-                expect(machine.show("electd.service", "MainPID") != daemon, "the old daemon still runs")
+                assert machine.show("electd.service", "MainPID") != daemon, "the old daemon still runs"
                 serves([db1])
             job_began_once(db1)
 
             does(db1, remove)
             serves([db2, db3])
             left = does(db1, "find /usr /etc/systemd/system/multi-user.target.wants -name '*elect[cd]*'").stdout
-            expect(not left, f"these files are left: {left}")
+            assert not left, f"these files are left: {left}"
             running = does(db1, "systemctl list-units --state=running,listening --no-legend 'electd*'").stdout
-            expect(not running, f"these units still run: {running}")
+            assert not running, f"these units still run: {running}"
             db1.run("systemctl", "start", "one-job")
-            expect(not db1.is_active("one-job"), "the job has lost its gate")
+            assert not db1.is_active("one-job"), "the job has lost its gate"
 
             does(db1, f"{install}; systemctl start electd")
             eventually("db1 is a member again", lambda: status(db1).get("role") == "follower")
@@ -68,7 +68,7 @@ def installed_from_the_tar_file():
     machine = fleet.machines[0]
     fleet.install(machine)
     done = machine.run("sh", "-c", f"cd /root; {install}")
-    expect("use the package manager" in done.stderr, f"the script overwrites a package: {done}")
+    assert "use the package manager" in done.stderr, f"the script overwrites a package: {done}"
 
 
 @pytest.mark.case

@@ -15,8 +15,8 @@ from harness.systemd.addresses import there_alone
 from harness.systemd.fleet import DIST, everywhere, fleet, next_release, package
 from harness.systemd.jobs import runs_on
 from harness.systemd.network_watch import Holders
-from harness.systemd.units import UNITS, prints, soon
-from harness.waiting import expect
+from harness.systemd.units import UNITS, prints
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(190)
 
@@ -29,7 +29,7 @@ IN_DEFAULT = "[Install]\nWantedBy=electd-leader.target\n"
 
 def electctl(machine, words, code=0, given=None):
     done = machine.run("electctl", *words.split(), given=given)
-    expect(done.returncode == code, f"electctl {words} on {machine.name}: {done}")
+    assert done.returncode == code, f"electctl {words} on {machine.name}: {done}"
     return done.stdout + done.stderr
 
 
@@ -73,7 +73,7 @@ def create(name="web", port=7379):
 def move(name, machine):
     """Repeats the transfer, which is refused until the host is ready."""
     words = f"electctl --instance {name} transfer --wait --to {machine.name}".split()
-    soon(f"{machine.name} leads {name}", lambda: machine.run(*words).returncode == 0, within=90)
+    eventually(f"{machine.name} leads {name}", lambda: machine.run(*words).returncode == 0, within=90)
 
 
 def invocations(machine, *units):
@@ -89,7 +89,7 @@ def independent_job():
         leader = fleet.agreed()
         lines = fleet.job_lines(leader)
         everywhere("systemctl enable --now web")
-        expect(not any(m.is_active("web") for m in fleet.machines), "the unit of an unknown instance runs")
+        assert not any(m.is_active("web") for m in fleet.machines), "the unit of an unknown instance runs"
         prints(leader, "electctl doctor", "this host has no instance web")
         token = ""
         for machine, command in zip(fleet.machines, re.findall(r"(?m)^h\d# (.*)", session), strict=True):
@@ -101,9 +101,9 @@ def independent_job():
             there_alone(machine, address=ADDRESS)
         try:
             said = electctl(machine, "drain")
-            expect(said.count("is drained") == 2 and "'electctl --all undrain'" in said, said)
-            expect(not machine.is_active("web"), "the job stays on a drained host")
-            expect("does not cover web" in electctl(machine, "undrain"), "an instance stays drained in silence")
+            assert said.count("is drained") == 2 and "'electctl --all undrain'" in said, said
+            assert not machine.is_active("web"), "the job stays on a drained host"
+            assert "does not cover web" in electctl(machine, "undrain"), "an instance stays drained in silence"
         finally:
             electctl(machine, "--all undrain")
         fleet.job_went_on(leader, lines)
@@ -128,11 +128,11 @@ def addresses_of_two_clusters():
         there_alone(other, address="10.88.0.100")
         other.write("/srv/second.conf", "[Cluster]\nName=second\n[Paths]\nState=/srv/second\nRuntime=/run/second\n")
         said = other.run("electctl", "doctor", "--config", "/srv/second.conf").stdout
-        expect("/srv/second" in said and "10.88.0.100" not in said, said)
+        assert "/srv/second" in said and "10.88.0.100" not in said, said
         everywhere("systemctl daemon-reload", [host])
         said = host.run("electctl", "doctor").stdout
-        expect("== web ==" in said and "two clusters" not in said, said)
-        expect(host.is_active(ADDRESS_UNIT) and invocations(host, ADDRESS_UNIT) == before, "the address was stopped")
+        assert "== web ==" in said and "two clusters" not in said, said
+        assert host.is_active(ADDRESS_UNIT) and invocations(host, ADDRESS_UNIT) == before, "the address was stopped"
 
 
 @pytest.mark.case
@@ -149,7 +149,7 @@ def unit_of_two_clusters():
             move("web", machine)
             runs_on(machine, "web")
         runs_on(leader, "db")
-        expect("two clusters" not in leader.run("electctl", "doctor").stdout, "a shared dependency is reported")
+        assert "two clusters" not in leader.run("electctl", "doctor").stdout, "a shared dependency is reported"
 
         everywhere(f"sed -i 's/^Requires=/&db.service /' {UNITS}/web.service; systemctl daemon-reload")
         for chain in ("electd-leader.target > db.service > web.service", "electd-leader@web.target > web.service"):
@@ -158,8 +158,8 @@ def unit_of_two_clusters():
         print(electctl(other, "doctor", code=1))
         move("web", other)
         prints(other, "electctl --instance web job", "web.service failed")
-        expect("MoveAfter=" not in electctl(other, "--all job", code=3), "a setting is blamed")
-        expect(not any(m.is_active("web") for m in fleet.machines), "it runs behind a closed gate")
+        assert "MoveAfter=" not in electctl(other, "--all job", code=3), "a setting is blamed"
+        assert not any(m.is_active("web") for m in fleet.machines), "it runs behind a closed gate"
 
         everywhere(f"systemctl add-wants electd-leader@web.target {ADDRESS_UNIT}; systemctl enable {ADDRESS_UNIT}")
         prints(other, "electctl --instance web doctor", f"{ADDRESS_UNIT} belongs to two clusters")
@@ -185,7 +185,11 @@ def instance_has_all_features():
         move("web", first)
         runs_on(first, "tick.timer")
         prints(first, "cat /run/tick", "Cluster  web")
-        soon("followers follow", lambda: [m for m in fleet.machines if m.is_active("follow")] == fleet.others(first))
+        eventually(
+            "followers follow",
+            lambda: [m for m in fleet.machines if m.is_active("follow")] == fleet.others(first),
+            within=15,
+        )
         gates = "db-user.service.d/zz-electd.conf\nweb-user.service.d/zz-electd@web.conf\n"
         prints(first, f"cd {UNITS}; ls *-user.service.d/*", gates)
         runs_on(first, "web-user")
@@ -205,7 +209,7 @@ def instance_has_all_features():
             names = (unit, f"{unit}@web")
             shown = [first.show(name, "Slice", "User", "CPUWeight", "StateDirectory") for name in names]
             rated = [first.run("systemd-analyze", "security", name, check=True).stdout.split()[-3] for name in names]
-            expect(shown[0] == shown[1] and rated[0] == rated[1], f"{unit}: {shown}, {rated}")
+            assert shown[0] == shown[1] and rated[0] == rated[1], f"{unit}: {shown}, {rated}"
         prints(first, "stat -c %U:%a /var/lib/electd@web /run/electd@web", "electd:700\nelectd:755")
         # As the manual says, instances are no security boundary.
         first.run("runuser", "-u", "electd", "--", "electctl", "--all", "undrain", check=True)
@@ -213,7 +217,7 @@ def instance_has_all_features():
         keys = [first.root / f"etc/{name}/cluster.key" for name in ("electd", "electd@web")]
         before = [key.read_text() for key in keys]
         electctl(first, "--instance web key rotate")
-        expect([key.read_text() in before for key in keys] == [True, False], "the wrong key file has changed")
+        assert [key.read_text() in before for key in keys] == [True, False], "the wrong key file has changed"
 
 
 @pytest.mark.case
@@ -228,8 +232,10 @@ def guard_of_an_instance():
         runs_on(leader, "web")
         leader.write("/etc/electd@web/electd.conf.d/wrong.conf", "Wrong\n")
         everywhere("systemctl restart electd-guard@web; systemctl kill -s STOP electd@web electd-switch@web", [leader])
-        soon("another host runs the job", lambda: any(m.is_active("web") for m in fleet.others(leader)))
-        expect(leader.run("pgrep", "-fx", "sleep 9999").returncode == 1, "the job runs twice")
+        eventually(
+            "another host runs the job", lambda: any(m.is_active("web") for m in fleet.others(leader)), within=15
+        )
+        assert leader.run("pgrep", "-fx", "sleep 9999").returncode == 1, "the job runs twice"
         prints(leader, "journalctl -u electd-guard@web", "killed web.service")
         fleet.job_went_on(leader, lines)
 
@@ -239,7 +245,7 @@ def commands_select_instances():
     """mistakes never reach the default cluster, and work on a host continues after an error in one cluster"""
     with instances():
         first = fleet.machines[0]
-        expect("instance" not in electctl(first, "status"), "a user with one cluster meets the word")
+        assert "instance" not in electctl(first, "status"), "a user with one cluster meets the word"
         token = create("api")
         everywhere("cp -a /etc/electd@api /etc/electd@api.bak", [first])
         for words, code, text in (
@@ -255,24 +261,28 @@ def commands_select_instances():
             ("--instance api create --port 7379", 0, "'electctl --instance api join'"),
         ):
             said = electctl(first, words, code, given=token)
-            expect(text in said, f"electctl {words} says: {said}")
-        expect(not (first.root / "etc/electd@web").exists(), "a refused command has left files")
-        soon("both clusters agree", lambda: first.run("electctl", "ok-to-stop").stdout.count("may be stopped:") == 2)
+            assert text in said, f"electctl {words} says: {said}"
+        assert not (first.root / "etc/electd@web").exists(), "a refused command has left files"
+        eventually(
+            "both clusters agree",
+            lambda: first.run("electctl", "ok-to-stop").stdout.count("may be stopped:") == 2,
+            within=15,
+        )
         for words in ("drain h1", "drain --json", "--instance default drain", "drain --socket /run/electd/electd.sock"):
             electctl(first, words)
-            expect("drained" not in electctl(first, "--instance api members"), f"{words} has drained another cluster")
+            assert "drained" not in electctl(first, "--instance api members"), f"{words} has drained another cluster"
             electctl(first, "undrain")
 
         everywhere("systemctl stop electd@api", [first])
-        expect("electctl: api: " in electctl(first, "wait-ready --timeout 3s", code=124), "half a host counts as back")
+        assert "electctl: api: " in electctl(first, "wait-ready --timeout 3s", code=124), "half a host counts as back"
         everywhere("systemctl start electd@api; electctl wait-ready --timeout 30s; systemctl stop electd", [first])
-        expect("is drained" in electctl(first, "drain", code=69), "an error ends the work")
+        assert "is drained" in electctl(first, "drain", code=69), "an error ends the work"
         everywhere("systemctl start electd; electctl --all wait-ready; electctl --all undrain", [first])
         prints(first, "cd /etc/electd@api; electctl doctor --config electd.conf", "/etc/electd@api/cluster.key")
         electctl(first, "--instance api leave --force --yes")
-        expect("instance" not in electctl(first, "status"), "the instance is still listed")
+        assert "instance" not in electctl(first, "status"), "the instance is still listed"
         left = first.run("systemctl", "list-units", "--state=running", "--no-legend", "*@api*").stdout
-        expect(not left, f"these units still run: {left}")
+        assert not left, f"these units still run: {left}"
 
 
 @pytest.mark.case
@@ -288,21 +298,21 @@ def witness_of_two_clusters():
         electctl(witness, "--instance lab join --witness --port 7380", given=electctl(leader, "token"))
         stack.callback(leader.run, "electctl", "--all", "remove", witness.name)
         said = electctl(witness, "--all status")
-        expect(re.findall(r"Cluster +(\w+)", said) == ["lab", "web"], said)
-        expect("--all status" in electctl(witness, "status", code=69), "the instances are not mentioned")
+        assert re.findall(r"Cluster +(\w+)", said) == ["lab", "web"], said
+        assert "--all status" in electctl(witness, "status", code=69), "the instances are not mentioned"
 
         witness.write(f"{UNITS}/web.service", SLEEPS + INSTALL)
         stack.callback(witness.run, "rm", f"{UNITS}/web.service")
         everywhere("dpkg -r electd; systemctl daemon-reload; systemctl start web", [witness])
-        expect(not witness.is_active("web"), "the unit has lost its gate")
-        expect(witness.run("pgrep", "elect").returncode == 1, "a service has outlasted its package")
+        assert not witness.is_active("web"), "the unit has lost its gate"
+        assert witness.run("pgrep", "elect").returncode == 1, "a service has outlasted its package"
         fleet.install(witness)
-        expect(witness.is_active("electd@web") and witness.is_active("electd@lab"), "an instance has not returned")
+        assert witness.is_active("electd@web") and witness.is_active("electd@lab"), "an instance has not returned"
         everywhere("cp -a /etc/electd@web /etc/electd@web.bak", [witness])
-        expect("bak" not in witness.run("/usr/lib/electd/services.sh", "instances").stdout, "a backup would be enabled")
+        assert "bak" not in witness.run("/usr/lib/electd/services.sh", "instances").stdout, "a backup would be enabled"
         everywhere("dpkg -P electd && test -s /etc/electd@web.bak/cluster.key && rm -r /etc/electd@web.bak", [witness])
         left = witness.run("find", "/etc", "/run", "/var/lib", "-name", "*electd*@*").stdout
-        expect(not left, f"the purge leaves {left}")
+        assert not left, f"the purge leaves {left}"
 
 
 @pytest.mark.case
@@ -318,7 +328,7 @@ def nginx_and_redis_fail_independently():
 
     def place(name, machines=fleet.machines):
         unit, address = jobs[name]
-        host = soon(f"{unit} runs", lambda: next((m for m in machines if m.is_active(unit)), None), within=90)
+        host = eventually(f"{unit} runs", lambda: next((m for m in machines if m.is_active(unit)), None), within=90)
         runs_on(host, unit)
         there_alone(host, address=address)
         return host
@@ -332,7 +342,7 @@ def nginx_and_redis_fail_independently():
         for port, (name, (unit, address)) in enumerate(jobs.items(), 7379):
             create(name, port)
             everywhere(f"systemctl add-wants electd-leader@{name}.target {unit} electd-address@{address}-24")
-        expect(place("web") is h1, "the first host does not lead")
+        assert place("web") is h1, "the first host does not lead"
         nginx = invocations(h1, "nginx", ADDRESS_UNIT)
         with Holders(fleet.machines, ADDRESS) as web, Holders(fleet.machines, jobs["cache"][1]):
             for machine in (h2, h3, h1):
@@ -349,7 +359,7 @@ def nginx_and_redis_fail_independently():
                 time.sleep(1)
                 return h2.is_active("redis-server") or h3.is_active("redis-server")
 
-            soon("the crash loop moves Redis", crash, within=90)
+            eventually("the crash loop moves Redis", crash, within=90)
             host = place("cache", [h2, h3])
             redis = invocations(host, "redis-server")
             services = [f"electd{part}@{name}" for part in ("", "-switch", "-guard") for name in jobs]
@@ -358,10 +368,10 @@ def nginx_and_redis_fail_independently():
                 for machine in fleet.machines:
                     before = set(invocations(machine, *services))
                     fleet.install(machine, later)
-                    expect(len(set(invocations(machine, *services)) - before) == 6, "an old program still runs")
+                    assert len(set(invocations(machine, *services)) - before) == 6, "an old program still runs"
             answer()
-            expect(invocations(host, "redis-server") == redis, "the upgrade has restarted Redis")
-            expect(invocations(h1, "nginx", ADDRESS_UNIT) == nginx and not web.removals(h1), "nginx was disturbed")
+            assert invocations(host, "redis-server") == redis, "the upgrade has restarted Redis"
+            assert invocations(h1, "nginx", ADDRESS_UNIT) == nginx and not web.removals(h1), "nginx was disturbed"
         h1.cut()
         place("web", [h2, h3])
         answer()
@@ -454,12 +464,16 @@ def downgrade_with_an_instance():
         runs_on(host, "web")
         try:
             fleet.install(host, old)
-            expect(not host.is_active("web"), "the job runs without its daemon")
-            soon("another host runs it", lambda: any(machine.is_active("web") for machine in fleet.others(host)))
+            assert not host.is_active("web"), "the job runs without its daemon"
+            eventually(
+                "another host runs it",
+                lambda: any(machine.is_active("web") for machine in fleet.others(host)),
+                within=15,
+            )
             fleet.transfer(host)
             fleet.job_runs_on(host)
             host.run("systemctl", "start", "web")
-            expect(not host.is_active("web"), "the job has lost its gate")
+            assert not host.is_active("web"), "the job has lost its gate"
         finally:
             fleet.install(host)
 
@@ -475,6 +489,10 @@ def maintenance_with_an_instance():
         runs_on(host, "web")
         everywhere("electctl ok-to-stop --wait --timeout 1min && systemctl stop electd electd@web", [host])
         for unit in ("job", "web"):
-            expect(not host.is_active(unit), f"{unit} still runs")
-            soon(f"{unit} has moved", lambda unit=unit: any(other.is_active(unit) for other in fleet.others(host)))
+            assert not host.is_active(unit), f"{unit} still runs"
+            eventually(
+                f"{unit} has moved",
+                lambda unit=unit: any(other.is_active(unit) for other in fleet.others(host)),
+                within=15,
+            )
         everywhere("systemctl start electd electd@web && electctl wait-ready --timeout 1min", [host])

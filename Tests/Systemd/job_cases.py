@@ -13,7 +13,7 @@ from harness.lease_page import boottime
 from harness.systemd import ticks
 from harness.systemd.fleet import fleet, page
 from harness.systemd.jobs import UNIT, WANTED, handing_over, hold_limit, job, runs_on
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(140)
 
@@ -116,7 +116,7 @@ def slow_helpers():
         runs_on(heir)
         heir.run("systemctl", "start", *helpers, check=True)
         ended = {run.name for run in ticks.runs([leader])}
-        expect({*helpers, "timed", "ticking"} <= ended, f"only {ended} have run")
+        assert {*helpers, "timed", "ticking"} <= ended, f"only {ended} have run"
 
 
 @pytest.mark.case
@@ -125,9 +125,9 @@ def called_off():
     with hold_limit("2s"), job(stop=5) as leader:
         epoch = page(leader).epoch
         done = leader.run("electctl", "transfer")
-        expect(done.returncode == 5, f"electctl transfer exits with {done.returncode}")
-        expect("ticking.service" in done.stderr, f"electctl transfer says {done.stderr}")
-        expect(fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed")
+        assert done.returncode == 5, f"electctl transfer exits with {done.returncode}"
+        assert "ticking.service" in done.stderr, f"electctl transfer says {done.stderr}"
+        assert fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed"
         runs_on(leader, within=15)
 
 
@@ -187,7 +187,7 @@ def vpn_stops_last():
             text = heir.run("electctl", "history", "--json", check=True).stdout
             entries = [json.loads(line) for line in text.splitlines()]
             causes = [one["cause"] for one in entries if one["epoch"] == epoch + 1]
-            expect(causes[:1] == ["stop"], f"the cause of the change is {causes}")
+            assert causes[:1] == ["stop"], f"the cause of the change is {causes}"
             runs_on(heir)
         finally:
             leader.run("rm", "-r", vpn, order)
@@ -318,7 +318,7 @@ def crashed():
             eventually("the job runs again", lambda: len(ticks.runs([leader])) > before, within=5)
         leader.run("systemctl", "stop", "ticking", check=True)
         time.sleep(3)
-        expect(not leader.is_active("ticking"), "the job was started, but an administrator had stopped it")
+        assert not leader.is_active("ticking"), "the job was started, but an administrator had stopped it"
 
 
 @pytest.mark.case
@@ -330,9 +330,9 @@ def switch_restarted():
         leader.run("systemctl", "kill", "-s", "KILL", "electd-switch", check=True)
         eventually("electd-switch is back", lambda: leader.is_active("electd-switch"))
         time.sleep(1.5)
-        expect(len(ticks.runs([leader])) == before, "the job was started again")
+        assert len(ticks.runs([leader])) == before, "the job was started again"
         leader.run("systemctl", "stop", "electd-switch", check=True)
-        expect(not leader.is_active("ticking"), "the job runs without electd-switch")
+        assert not leader.is_active("ticking"), "the job runs without electd-switch"
 
 
 @pytest.mark.case

@@ -5,7 +5,7 @@ import pytest
 
 from harness.systemd.daemon import KEY, follower, moved, says
 from harness.systemd.fleet import fleet, page, status
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(120)
 
@@ -24,7 +24,7 @@ def key_is_only_a_credential():
         machine.run("sh", "-c", "systemctl daemon-reload && systemctl restart electd", check=True)
         fleet.agreed()
         said = machine.run("electctl", "doctor").stdout
-        expect("/srv/cluster.key" in said and KEY not in said, said)
+        assert "/srv/cluster.key" in said and KEY not in said, said
         machine.run("electctl", "token", check=True)
 
         second = """electctl create web --config /srv/web.conf && mv /srv/web.key /srv/web.secret &&
@@ -33,7 +33,7 @@ def key_is_only_a_credential():
             export ELECTD_SOCKET=/run/web/electd.sock && electctl wait-leader --timeout 20s &&
             cp /srv/web.secret /srv/web.old && electctl key rotate && ! cmp /srv/web.secret /srv/web.old"""
         machine.run("sh", "-c", second, check=True)
-        expect((machine.root / "srv/cluster.key").read_text() == first, "the key of the first cluster has changed")
+        assert (machine.root / "srv/cluster.key").read_text() == first, "the key of the first cluster has changed"
     finally:
         machine.run("sh", "-c", f"systemctl stop web; rm -rf {drop_in} /srv/web* /run/web; mv /srv/cluster.key {KEY}")
         machine.run("sh", "-c", "systemctl daemon-reload && systemctl restart electd")
@@ -46,12 +46,12 @@ def key_comes_late():
     with moved(machine, KEY) as bring:
         machine.reboot()
         state = machine.run("systemctl", "is-system-running").stdout.strip()
-        expect(state == "running", f"the boot ends as {state}")
-        expect(f"waiting for the cluster key {KEY}" in says(machine), lambda: says(machine))
+        assert state == "running", f"the boot ends as {state}"
+        assert f"waiting for the cluster key {KEY}" in says(machine), says(machine)
         told = machine.run("electctl", "status")
-        expect(told.returncode == 4 and KEY in told.stdout, f"electctl status says {told}")
+        assert told.returncode == 4 and KEY in told.stdout, f"electctl status says {told}"
         bring()
-        expect(fleet.agreed() is leader, "the leader has changed")
+        assert fleet.agreed() is leader, "the leader has changed"
     fleet.job_runs_on(leader)
 
 
@@ -85,15 +85,15 @@ def key_rotates():
     first, second, third = fleet.machines
     old = (first.root / KEY[1:]).read_text()
     first.run("electctl", "key", "rotate", check=True)
-    expect((first.root / KEY[1:]).read_text() != old, "the key file still has the old key")
+    assert (first.root / KEY[1:]).read_text() != old, "the key file still has the old key"
     lack_the_new_key("h2", "h3")
     done = second.run("electctl", "key", "rotate")
-    expect(done.returncode == 5 and "copy the key file from h1" in done.stderr, f"h2 says {done}")
+    assert done.returncode == 5 and "copy the key file from h1" in done.stderr, f"h2 says {done}"
 
     # Restart the host that has both keys, and one that has only the old key.
     for machine in (first, third):
         machine.run("systemctl", "restart", "electd", check=True)
-        expect(fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed")
+        assert fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed"
     lack_the_new_key("h2", "h3")
     copy_key(first, second)
     second.run("electctl", "key", "rotate", check=True)
@@ -107,8 +107,8 @@ def key_rotates():
             lambda: "the old one is no longer accepted" in machine.journal("-b", "-u", "electd"),
         )
         said = machine.run("electctl", "doctor").stdout
-        expect("another cluster key" not in said, said)
-    expect(fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed")
+        assert "another cluster key" not in said, said
+    assert fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed"
     # From now on, systemd passes the new key.
     third.reboot()
     fleet.ready()

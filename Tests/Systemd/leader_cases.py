@@ -9,7 +9,7 @@ import pytest
 from harness.lease_page import boottime
 from harness.systemd.daemon import led_since, said_at
 from harness.systemd.fleet import fleet, page, says_unreachable
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(20)
 
@@ -26,7 +26,7 @@ def started_at_once():
         spans.append((began - led_since(taker)) / 1000)
     print(f"  the job began after {', '.join(f'{span:.0f}' for span in spans)} ms")
     # A busy test machine only adds time, so check the shortest.
-    expect(min(spans) <= 100, f"the job began only after {spans} ms")
+    assert min(spans) <= 100, f"the job began only after {spans} ms"
 
 
 def job_times(machine):
@@ -47,7 +47,7 @@ def never_at_once(since, runs_on):
     times = [one for machine in fleet.machines for one in job_times(machine) if one[0] >= since]
     for _, word, name in sorted(times):
         if word == "Started":
-            expect(runs_on in (None, name), f"the job began on {name} and ran on {runs_on}: {times}")
+            assert runs_on in (None, name), f"the job began on {name} and ran on {runs_on}: {times}"
             runs_on = name
         elif runs_on == name:
             runs_on = None
@@ -67,7 +67,7 @@ def handed_over():
         began = [at for at, word, _ in job_times(heir) if word == "Started"][-1]
         gaps.append((began - ended) / 1000)
     print(f"  the job began {', '.join(f'{gap:.0f}' for gap in gaps)} ms after it had ended")
-    expect(min(gaps) > 0, "the job ran on two hosts at once")
+    assert min(gaps) > 0, "the job ran on two hosts at once"
 
 
 @pytest.mark.case
@@ -84,10 +84,9 @@ def twelve_changes():
     never_at_once(*before)
     for machine in fleet.machines:
         lines = fleet.job_lines(machine)[seen[machine.name] :]
-        expect(
-            # A cancelled start also logs `stop`.
-            all((a, b) != ("start", "start") for a, b in zip(lines, lines[1:])),
-            f"the job on {machine.name} was started twice: {lines}",
+        # A cancelled start also logs `stop`.
+        assert all((a, b) != ("start", "start") for a, b in zip(lines, lines[1:])), (
+            f"the job on {machine.name} was started twice: {lines}"
         )
 
 
@@ -101,7 +100,7 @@ def told_to_stop_ahead_of_the_end():
     eventually("the job is gone", lambda: not leader.is_active("job.service"), within=10)
     late = (boottime() - end) / 1e6
     print(f"  the job was seen gone {-late:.0f} ms before the end of the lease")
-    expect(late < 0, f"the job ended {late:.0f} ms after the lease")
+    assert late < 0, f"the job ended {late:.0f} ms after the lease"
     fleet.agreed(fleet.others(leader), above=page(leader).epoch)
     leader.run("systemctl", "kill", "-s", "CONT", "electd.service")
     fleet.agreed()
@@ -117,14 +116,14 @@ def stopped_leader():
     fleet.job_runs_on(heir)
     gap = (led_since(heir) - said_at(leader, "Stopped ", "UNIT=job.service")) / 1000
     print(f"  the job had ended {gap:.0f} ms before the next leader's lease began")
-    expect(gap > 0, f"the job ended {-gap:.0f} ms after the next leader's lease began")
+    assert gap > 0, f"the job ended {-gap:.0f} ms after the next leader's lease began"
     for _ in range(5):
         says_unreachable(leader)
-    expect(not leader.is_active("electd.service"), "electctl has started the daemon")
-    expect(not leader.is_active("electd.socket"), "the socket is open")
+    assert not leader.is_active("electd.service"), "electctl has started the daemon"
+    assert not leader.is_active("electd.socket"), "the socket is open"
     leader.run("systemctl", "start", "electd.service", check=True)
-    expect(leader.is_active("electd.socket"), "the socket is not open")
-    expect(fleet.agreed() is heir, "the return of the old leader has changed the leader")
+    assert leader.is_active("electd.socket"), "the socket is not open"
+    assert fleet.agreed() is heir, "the return of the old leader has changed the leader"
 
 
 @pytest.mark.case
@@ -155,7 +154,7 @@ def polkit_allows_no_more():
             "setpriv", "--reuid=electd-switch", "--clear-groups", "--no-new-privs", "--",
             "systemctl", "--no-ask-password", *words,
         )
-        expect(done.returncode != 0, f"electd-switch may run systemctl {' '.join(words)}")
+        assert done.returncode != 0, f"electd-switch may run systemctl {' '.join(words)}"
     fleet.job_runs_on(machine)
 
 
@@ -169,7 +168,7 @@ def cable():
     heir = fleet.agreed(fleet.others(leader), above=epoch)
     fleet.job_runs_on(heir)
     leader.plug_in()
-    expect(fleet.agreed() is heir, "the return of the old leader has changed the leader")
+    assert fleet.agreed() is heir, "the return of the old leader has changed the leader"
     fleet.job_runs_on(heir)
 
 
@@ -183,7 +182,7 @@ def power_cut():
     heir = fleet.agreed(fleet.others(leader), above=epoch)
     fleet.job_runs_on(heir, fleet.others(leader))
     leader.boot()
-    expect(fleet.agreed() is heir, "the return of the old leader has changed the leader")
+    assert fleet.agreed() is heir, "the return of the old leader has changed the leader"
     fleet.job_runs_on(heir)
 
 
@@ -205,9 +204,8 @@ def rebooted():
         led = fleet.agreed() is machine
         machine.reboot()
         found = fleet.agreed(above=epoch if led else 0)
-        expect(
-            page(found).epoch == epoch + led,
-            lambda: f"the epoch went from {epoch} to {page(found).epoch} in the reboot of "
-            f"{machine.name}: {found.journal('-u', 'electd', '-n', '12')}",
+        assert page(found).epoch == epoch + led, (
+            f"the epoch went from {epoch} to {page(found).epoch} in the reboot of "
+            f"{machine.name}: {found.journal('-u', 'electd', '-n', '12')}"
         )
         fleet.job_runs_on(found)

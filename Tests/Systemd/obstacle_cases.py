@@ -11,8 +11,8 @@ from harness.systemd.fleet import everywhere, fleet, page
 from harness.systemd.jobs import WANTED
 from harness.systemd.outcomes import NEIGHBOURS
 from harness.systemd.readiness import afresh, all_ready, says
-from harness.systemd.units import INSTALL, ONESHOT, cut_off, installed, is_ticking, prints, soon
-from harness.waiting import expect
+from harness.systemd.units import INSTALL, ONESHOT, cut_off, installed, is_ticking, prints
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(178)
 
@@ -113,7 +113,7 @@ def all_hosts_shut_down():
         for machine in fleet.machines:
             machine.boot()
         fleet.agreed().run("electctl", "set", "jobs=on", check=True)
-        expect(is_orderly, "the job was cut off")
+        assert is_orderly, "the job was cut off"
         is_ticking(fleet.agreed(), "app")
 
 
@@ -123,7 +123,7 @@ def reload_during_a_stop():
     with installed({"app.service": ticks.unit("app", WANTED, stop=20)}) as leader:
         is_ticking(leader, "app")
         leader.run("sh", "-ec", "systemctl stop electd & sleep 2; systemctl daemon-reload; wait", check=True)
-        expect(ended_in_order(leader), "the job was killed")
+        assert ended_in_order(leader), "the job was killed"
         everywhere("systemctl --no-block stop app; systemctl kill -s KILL app || :")
 
 
@@ -182,9 +182,9 @@ def package_reenables_its_unit():
         everywhere("systemctl reenable app; systemctl restart app")
         time.sleep(1)
         is_ticking(leader, "app")
-        expect({run.host for run in ticks.runs(fleet.machines, since)} == {leader.name}, "a follower has run it")
-        soon("no remark", lambda: "app.service is" not in leader.run("electctl", "doctor").stdout)
-        expect(page(leader).epoch == epoch, "the job has moved")
+        assert {run.host for run in ticks.runs(fleet.machines, since)} == {leader.name}, "a follower has run it"
+        eventually("no remark", lambda: "app.service is" not in leader.run("electctl", "doctor").stdout, within=15)
+        assert page(leader).epoch == epoch, "the job has moved"
 
 
 @pytest.mark.case
@@ -195,6 +195,6 @@ def detached_unit_on_a_follower():
         try:
             leader.run("systemctl", "add-wants", "electd-leader.target", "packaged", check=True)
             prints(host, "systemctl start packaged; electctl doctor --json", "job-unit-on-follower")
-            expect(host.run("electctl", "doctor").returncode != 0, "doctor finds no fault")
+            assert host.run("electctl", "doctor").returncode != 0, "doctor finds no fault"
         finally:
             everywhere("systemctl disable packaged")

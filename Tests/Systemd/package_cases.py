@@ -13,7 +13,7 @@ from harness.systemd.fleet import fleet, next_release, package, page, says_unrea
 from harness.systemd.jobs import UNIT, WANTED, runs_on
 from harness.systemd.lab import command
 from harness.systemd.releases import earlier_release, purge
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(200)
 
@@ -22,7 +22,7 @@ def is_running(machine):
     """Checks that no unit of a machine has failed."""
     state = machine.run("systemctl", "is-system-running").stdout.strip()
     failed = machine.run("systemctl", "--failed", "--no-legend").stdout
-    expect(state == "running", f"{machine.name} is {state}: {failed}")
+    assert state == "running", f"{machine.name} is {state}: {failed}"
 
 
 @pytest.mark.case
@@ -34,13 +34,13 @@ def installed_unconfigured():
         fleet.install(machine)
         for unit in ("electd.service", "electd.socket", "electd-switch.service"):
             shown = machine.show(unit, "ActiveState", "Result", "UnitFileState")
-            expect(shown["ActiveState"] == "inactive", f"{unit} on {machine.name} is {shown}")
-            expect(shown["UnitFileState"] == "enabled", f"{unit} on {machine.name} is {shown}")
+            assert shown["ActiveState"] == "inactive", f"{unit} on {machine.name} is {shown}"
+            assert shown["UnitFileState"] == "enabled", f"{unit} on {machine.name} is {shown}"
         says_unreachable(machine)
         started = machine.run("systemctl", "start", "electd.service")
-        expect(started.returncode == 0, f"a start without a configuration fails: {started.stderr}")
+        assert started.returncode == 0, f"a start without a configuration fails: {started.stderr}"
         shown = machine.show("electd.service", "ActiveState", "ConditionResult")
-        expect(shown == {"ActiveState": "inactive", "ConditionResult": "no"}, f"electd.service is {shown}")
+        assert shown == {"ActiveState": "inactive", "ConditionResult": "no"}, f"electd.service is {shown}"
         is_running(machine)
 
 
@@ -56,10 +56,9 @@ def upgraded():
         for machine in fleet.machines:
             before = machine.show("electd.service", "InvocationID")
             fleet.install(machine, later)
-            expect(machine.show("electd.service", "InvocationID") != before, "the old daemon still runs")
-            expect(
-                fleet.agreed() is leader and page(leader).epoch == epoch,
-                f"the upgrade of {machine.name} has changed the leader",
+            assert machine.show("electd.service", "InvocationID") != before, "the old daemon still runs"
+            assert fleet.agreed() is leader and page(leader).epoch == epoch, (
+                f"the upgrade of {machine.name} has changed the leader"
             )
     for machine in fleet.machines:
         fleet.job_went_on(machine, lines[machine.name])
@@ -82,8 +81,8 @@ def upgrade_keeps_the_socket():
     machine.run("rm", "/run/enough")
     fleet.install(machine)
     # A daemon that has just started may answer "unsure": then electctl exits with 4.
-    expect("69" not in codes, f"electctl exits with {codes}")
-    expect(machine.show("electd.socket", "InvocationID") == before, "the socket was restarted")
+    assert "69" not in codes, f"electctl exits with {codes}"
+    assert machine.show("electd.socket", "InvocationID") == before, "the socket was restarted"
 
 
 @pytest.mark.case
@@ -98,11 +97,11 @@ def http_service():
             eventually("an answer of electd-http", lambda: get(machine, "/livez").startswith("200"), within=10)
             is_running(machine)
         fleet.transfer(other)
-        expect(get(other, "/leader").startswith("200"), "the leader does not answer /leader with 200")
-        expect(get(leader, "/leader").startswith("503"), "a follower does not answer /leader with 503")
-        expect("electd_is_leader 0" in get(leader, "/metrics"), get(leader, "/metrics"))
+        assert get(other, "/leader").startswith("200"), "the leader does not answer /leader with 200"
+        assert get(leader, "/leader").startswith("503"), "a follower does not answer /leader with 503"
+        assert "electd_is_leader 0" in get(leader, "/metrics"), get(leader, "/metrics")
 
-        expect(not get(other, "/livez", leader.address), "electd-http answers other hosts by default")
+        assert not get(other, "/livez", leader.address), "electd-http answers other hosts by default"
         leader.write("/etc/default/electd-http", f"ELECTD_HTTP_OPTIONS=--listen {LATE}:7378\n")
         leader.reboot()
         # By default, systemd gives up after five starts in ten seconds.
@@ -162,9 +161,9 @@ def upgraded_from(commit):
             for machine in [*fleet.others(leader), leader]:
                 fleet.install(machine)
                 machine.run("electctl", "wait-ready", "--timeout", "30s", check=True)
-                expect(fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed")
+                assert fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed"
                 runs_on(leader)
-            expect(len(ticks.runs([leader])) == 1, "the job was stopped or started again")
+            assert len(ticks.runs([leader])) == 1, "the job was stopped or started again"
             for heir in (*fleet.others(leader), leader):
                 fleet.transfer(heir)
                 runs_on(heir)
@@ -187,8 +186,8 @@ def key_rotates_after_the_last_upgrade():
         for machine in upgraded:
             done = machine.run("electctl", "key", "rotate")
             said = f"the release on {last.name} supports only one cluster key"
-            expect(done.returncode == 5 and said in done.stderr, f"{machine.name} says {done}")
-        expect(last.run("electctl", "leader").returncode == 0, f"{last.name} knows no leader")
+            assert done.returncode == 5 and said in done.stderr, f"{machine.name} says {done}"
+        assert last.run("electctl", "leader").returncode == 0, f"{last.name} knows no leader"
         fleet.install(last)
         fleet.agreed()
         upgraded[0].run("electctl", "key", "rotate", check=True)
@@ -223,8 +222,8 @@ def removed_and_purged():
     machine.run("systemctl", "start", "electd-switch-root.socket", check=True)
     machine.run("dpkg", "-r", "electd", check=True)
     for unit in ("electd.service", "electd-switch-root.socket"):
-        expect(not machine.is_active(unit), f"{unit} is still active")
-    expect(machine.file("/var/lib/electd/record").exists(), "the record is gone")
+        assert not machine.is_active(unit), f"{unit} is still active"
+    assert machine.file("/var/lib/electd/record").exists(), "the record is gone"
     fleet.install(machine)
     fleet.ready()
     machine.run("systemctl", "disable", "job.service", check=True)
@@ -233,14 +232,14 @@ def removed_and_purged():
     purge(machine)
     machine.run("sh", "-ec", "umount /var/lib/electd; rmdir /var/lib/electd", check=True)
     names = machine.run("sh", "-c", "grep ^electd /etc/passwd /etc/group").stdout
-    expect(not names, f"the package leaves {names}")
+    assert not names, f"the package leaves {names}"
     left = machine.run(
         "sh", "-c", "find / -xdev -name '*electd*' ! -path '/proc/*' ! -path '/root/*' | sort"
     ).stdout.split()
     left = [path for path in left if "/overlay" not in path]
-    expect(not left, f"the package leaves the files {left}")
+    assert not left, f"the package leaves the files {left}"
     units = machine.run("systemctl", "list-units", "--all", "electd*", "--no-legend").stdout.strip()
-    expect(not units, f"the package leaves the units {units}")
+    assert not units, f"the package leaves the units {units}"
 
 
 @pytest.mark.case
@@ -252,5 +251,5 @@ def installed_by_apt():
     machine.run("systemctl", "reset-failed")
     shutil.copy(fleet.package, machine.root / "root/new.deb")
     said = machine.run("apt-get", "install", "--yes", "/root/new.deb", check=True).stdout
-    expect("0 upgraded, 1 newly installed" in said, f"apt says {said}")
+    assert "0 upgraded, 1 newly installed" in said, f"apt says {said}"
     is_running(machine)

@@ -21,7 +21,7 @@ from harness.systemd.readiness import (
     says,
     service_network,
 )
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(70)
 
@@ -30,7 +30,7 @@ pytestmark = pytest.mark.order(70)
 def checks_need_no_second_service():
     """a reload starts the checks, a restart keeps the job, and Strict=yes stops it when no host is ready"""
     leader = fleet.ready()
-    expect(not leader.is_active("electd-check"), "a checker runs without [Ready]")
+    assert not leader.is_active("electd-check"), "a checker runs without [Ready]"
     backend = "systemd-run --quiet --unit=backend sleep infinity"
     everywhere(backend)
     lines = fleet.job_lines(leader)
@@ -40,7 +40,7 @@ def checks_need_no_second_service():
         everywhere(f"echo Wrong >{wrong}; systemctl reload electd || :; sleep 1; rm {wrong}", [leader])
         everywhere(f"printf '[Ready]\\nUnit=job\\n' >{wrong}", [leader])
         said = leader.run("sh", "-c", f"electctl doctor --json; rm {wrong}").stdout
-        expect("ready-leader-unit" in said, f"the doctor accepts a unit of the leader as a condition: {said}")
+        assert "ready-leader-unit" in said, f"the doctor accepts a unit of the leader as a condition: {said}"
         time.sleep(5)
         fleet.job_went_on(leader, lines)
         others = fleet.others(leader)
@@ -49,7 +49,7 @@ def checks_need_no_second_service():
             says(machine, "Unit=backend: not active")
         everywhere("systemctl stop backend", [leader])
         eventually("the job stops", lambda: not leader.is_active("job"))
-        expect(fleet.agreed() is leader, "the leader has changed although no host is ready")
+        assert fleet.agreed() is leader, "the leader has changed although no host is ready"
         everywhere(backend, others[1:])
         eventually("the ready host leads", lambda: fleet.agreed() is others[1])
         fleet.job_runs_on(others[1])
@@ -64,24 +64,24 @@ def once_runs_as_the_service():
 
         def output(file):
             done = leader.run("sh", "-c", f"cd /etc; EXTRA=terminal electctl check --once --config {file} 7</")
-            expect(done.returncode == 0 and not done.stderr, f"{done}")
+            assert done.returncode == 0 and not done.stderr, f"{done}"
             return done.stdout.split("output")[-1].split()
 
         for file in ("/etc/electd/electd.conf", "electd/electd.conf"):
-            expect(output(file) == ["electd-check"], "the terminal has added a variable")
+            assert output(file) == ["electd-check"], "the terminal has added a variable"
         extra = "/etc/systemd/system/electd-check.service.d/extra.conf"
         lines = 'Environment = "EXTRA=of the" \\\n  MORE=service\n# Environment=EXTRA=\nWatchdogSec=9\nUMask=0027\n'
         leader.write(extra, f"[Unit]\nAfter=network.target\n[Service]\n{lines}")
         everywhere("systemctl daemon-reload; systemctl restart electd-check", [leader])
         for file in ("/etc/electd/electd.conf", "electd/electd.conf"):
-            expect(output(file) == ["electd-check", "of", "the", "service"], output(file))
+            assert output(file) == ["electd-check", "of", "the", "service"], output(file)
         leader.write("/etc/fails.conf", "[Cluster]\nName=prod\n[Ready]\nCommand=[ $(umask) != 0027 ]\n")
         done = leader.run("electctl", "check", "--once", "--config", "/etc/fails.conf")
-        expect(done.returncode == 3 and not done.stderr, f"{done}")
+        assert done.returncode == 3 and not done.stderr, f"{done}"
         everywhere(f"rm {extra} /etc/fails.conf; systemctl daemon-reload; echo User=nobdy >>{DROP_IN}", [leader])
-        expect(leader.run("systemctl", "reload", "electd").returncode != 0, "the reload succeeds")
-        expect("no user 'nobdy'" in leader.journal("-u", "electd", "-n", "10"), "the journal does not name the user")
-        expect(leader.is_active("electd-check"), "the old checks have ended")
+        assert leader.run("systemctl", "reload", "electd").returncode != 0, "the reload succeeds"
+        assert "no user 'nobdy'" in leader.journal("-u", "electd", "-n", "10"), "the journal does not name the user"
+        assert leader.is_active("electd-check"), "the old checks have ended"
 
 
 @pytest.mark.case
@@ -98,10 +98,10 @@ def address_needs_a_carrier():
             everywhere("ip link set eth1 down", [second])
             says(second, "eth1: no carrier")
             eventually("the leader knows it", lambda: status(leader).get("unready"))
-            expect(leader.run("electctl", "transfer", "--to", second.name).returncode == 5, "it is not refused")
+            assert leader.run("electctl", "transfer", "--to", second.name).returncode == 5, "it is not refused"
             cable(leader, "down")
             there_alone(third, address=ADDRESS)
-            expect(page(third).epoch == epoch + 1, "there was more than one hand-over")
+            assert page(third).epoch == epoch + 1, "there was more than one hand-over"
         finally:
             everywhere(f"systemctl disable --now {UNIT}")
             afresh()
@@ -126,7 +126,7 @@ def failing_job_reaches_the_third_host():
                 everywhere("systemctl enable --now shaky", [machine])
             says(leader, "shaky.service kept failing")
             eventually("the job runs on the third host", lambda: time.sleep(0.5) or third.is_active("shaky"), within=60)
-            expect(page(third).epoch <= epoch + 2, "a host has had a second turn")
+            assert page(third).epoch <= epoch + 2, "a host has had a second turn"
         finally:
             everywhere(f"systemctl disable --now shaky; rm {path}; systemctl daemon-reload")
 

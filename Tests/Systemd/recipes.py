@@ -22,7 +22,7 @@ from harness.systemd.following import CURRENT, follow, removed_afterwards
 from harness.systemd.lab import command
 from harness.systemd.network_watch import GET, Answers, Holders
 from harness.systemd.readiness import ADDRESS, UNIT, afresh, all_ready, cable, configured, says
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.services(lab="recipes")
 
@@ -81,7 +81,7 @@ def outages(fault, leader, addresses):
         FAULTS[fault](leader)
         broken = time.time() + 0.1
         eventually(f"answers after {fault}", lambda: time.sleep(0.2) or all(c.times()[-1] > broken for c in clients))
-        expect(not has(leader, ADDRESS), f"{leader.name} still has the address")
+        assert not has(leader, ADDRESS), f"{leader.name} still has the address"
         spans = [client.longest_silence(since) for client in clients]
     cable(leader, "up")
     everywhere("systemctl reset-failed haproxy; systemctl restart haproxy", [leader])
@@ -138,11 +138,11 @@ def probe_of_a_hung_job():
             eventually("nginx answers", lambda: answers(leader))
             process = leader.show("nginx", "MainPID")
             time.sleep(3)
-            expect(probes() == [leader] and leader.show("nginx", "MainPID") == process, "a healthy job was killed")
+            assert probes() == [leader] and leader.show("nginx", "MainPID") == process, "a healthy job was killed"
             everywhere("systemctl kill -s STOP nginx", [leader])
             eventually("nginx answers again", lambda: answers(leader))
             eventually("the probe runs again", lambda: probes() == [leader])
-            expect(fleet.agreed() is leader, "one hang has moved the job")
+            assert fleet.agreed() is leader, "one hang has moved the job"
             # With this code nginx closes each connection without an answer.
             everywhere(f"sed -i s/403/444/ {site}; systemctl reload nginx", [leader])
             eventually("the job moves", lambda: any(answers(m) for m in fleet.others(leader)), within=60)
@@ -220,7 +220,7 @@ def redis_with_promotion():
 
     def writer(machines):
         found = [machine for machine in machines if redis(machine, "set", "key", "value") == "OK"]
-        expect(len(found) < 2 or redis(found[0], "set", "key", "value") != "OK", "two hosts accept writes")
+        assert len(found) < 2 or redis(found[0], "set", "key", "value") != "OK", "two hosts accept writes"
         return found and found[-1]
 
     def replicated():
@@ -228,7 +228,7 @@ def redis_with_promotion():
         nonlocal keys
         all_ready()
         primary = eventually("a host accepts writes", lambda: writer(fleet.machines), within=30)
-        expect(redis(primary, "hlen", "keys") == str(keys), f"{redis(primary, 'hlen', 'keys')} of {keys} keys are left")
+        assert redis(primary, "hlen", "keys") == str(keys), f"{redis(primary, 'hlen', 'keys')} of {keys} keys are left"
         redis(primary, "hset", "keys", *(str(word) for key in range(keys, keys + 100) for word in (key, 1)))
         keys += 100
         for machine in fleet.others(primary):
@@ -261,10 +261,10 @@ def redis_with_promotion():
         everywhere("systemctl stop redis-server", [best, *fleet.others(best, stale)])
         everywhere("systemctl start redis-server", fleet.others(stale))
         time.sleep(4)
-        expect(not writer(fleet.machines), "a Redis with old data is promoted")
+        assert not writer(fleet.machines), "a Redis with old data is promoted"
         everywhere(CURRENT, [best])
         everywhere("systemctl start redis-replica")
-        expect(replicated() is best, "another host is promoted")
+        assert replicated() is best, "another host is promoted"
 
 
 @pytest.mark.case
@@ -281,7 +281,7 @@ def worker_with_a_fence():
         eventually("the last host leads", lambda: fleet.agreed() is third)
         eventually("its worker writes", lambda: redis(fleet.client, "get", "fence") == str(page(third).epoch))
         late = leader.run("env", f"ELECTD_EPOCH={epoch}", "timeout", "10", "sh", "/usr/local/lib/worker.sh")
-        expect(late.returncode == 1 and "fenced" in late.stdout + late.stderr, f"a late worker writes: {late}")
+        assert late.returncode == 1 and "fenced" in late.stdout + late.stderr, f"a late worker writes: {late}"
 
 
 @contextlib.contextmanager
@@ -311,7 +311,7 @@ def second_job():
     with second_cluster():
         for _ in range(2):
             running = eventually("the second job runs", hosts)
-            expect(len(running) == 1, "it runs on two hosts")
+            assert len(running) == 1, "it runs on two hosts"
             everywhere("systemctl stop reports", running)
         eventually("it runs on the last host", hosts)
         fleet.job_went_on(leader, lines)
@@ -346,7 +346,7 @@ def second_address():
             old = eventually("a host has the address", lambda: holder(fleet.machines), within=30)
             fault(old)
             eventually(f"the address moves after {name}", lambda m=old: holder(fleet.others(m)), within=30)
-            expect(not has(old, address), f"{old.name} still has the address after {name}")
+            assert not has(old, address), f"{old.name} still has the address after {name}"
             cable(old, "up")
             everywhere("systemctl kill -s CONT reports-election || :; systemctl start reports-election reports", [old])
 
@@ -404,7 +404,7 @@ def nginx_upstreams():
         everywhere("electctl set h3 label=web=10.0.0.3:99999", [h1])
         eventually("nginx rejects the list", lambda: "invalid port" in h1.journal("-u", "upstreams"))
         eventually("the old list is back", lambda: h1.run("nginx", "-t").returncode == 0)
-        expect(servers() == {"h2", "h3"}, "a wrong label has broken nginx")
+        assert servers() == {"h2", "h3"}, "a wrong label has broken nginx"
         everywhere(f"electctl set h3 label=web={h3.address}:8080", [h1])
         # Their web servers continue, so only the list decides.
         everywhere("systemctl stop electd", [h3])
@@ -413,6 +413,6 @@ def nginx_upstreams():
         eventually("the list is old", lambda: h1.run("electctl", "members", "--up").returncode == 4)
         everywhere("systemctl restart upstreams", [h1])
         time.sleep(2)
-        expect(servers() == {"h2"}, "nginx has lost its list")
+        assert servers() == {"h2"}, "nginx has lost its list"
         fleet.ready()
         eventually("both servers answer again", lambda: servers() == {"h2", "h3"})

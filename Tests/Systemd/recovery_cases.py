@@ -12,7 +12,7 @@ from harness.systemd.daemon import electctl
 from harness.systemd.effects import Effects, process
 from harness.systemd.fleet import DIST, fleet, package, status
 from harness.systemd.setting_up import purge
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(50)
 
@@ -57,7 +57,7 @@ def cluster(old=(), twice=False):
         with Effects(machines, {"job": process("the-one-job")}) as watch:
             runs_on(watch, machines[0])
             yield (*fleet.machines, watch)
-        expect(twice or not watch.overlaps, f"the job ran twice: {watch.overlaps}")
+        assert twice or not watch.overlaps, f"the job ran twice: {watch.overlaps}"
     finally:
         for machine in machines:
             if not machine.pid():
@@ -89,9 +89,9 @@ def lose_majority(h1, h2, h3, watch):
 
 def gives_way(machine):
     eventually(f"{machine.name} stops", lambda: machine.show("electd", "ExecMainStatus")["ExecMainStatus"] == "77", 30)
-    expect((machine.root / "var/lib/electd/record").exists(), "the record is gone")
+    assert (machine.root / "var/lib/electd/record").exists(), "the record is gone"
     said = electctl(machine, "status", code=69)
-    expect("run 'electctl token' on h1 and 'electctl join' here" in said, said)
+    assert "run 'electctl token' on h1 and 'electctl join' here" in said, said
 
 
 def fails_over(leader, watch):
@@ -105,15 +105,15 @@ def hosts_return_after_a_recovery():
     """the survivor runs the job; both hosts return, stop, and follow after join; the job never runs twice"""
     with cluster() as (h1, h2, h3, watch):
         said = lose_majority(h1, h2, h3, watch)
-        expect(advice(said) == ["token", "join"] and "the job runs twice" in said, said)
+        assert advice(said) == ["token", "join"] and "the job runs twice" in said, said
         job = job_process(h1)
         for machine in (h2, h3):
             gives_way(machine)
-        expect("h2, h3 are in another cluster" in electctl(h1, "doctor", code=1), "the doctor is silent")
+        assert "h2, h3 are in another cluster" in electctl(h1, "doctor", code=1), "the doctor is silent"
         for machine in (h2, h3):
-            expect("add --yes" in electctl(machine, "join", token_of(h1), code=5), "join does not ask")
+            assert "add --yes" in electctl(machine, "join", token_of(h1), code=5), "join does not ask"
             electctl(machine, "join --yes", token_of(h1))
-        expect(job_process(h1) == job, "the job was interrupted")
+        assert job_process(h1) == job, "the job was interrupted"
         fails_over(h1, watch)
 
 
@@ -152,7 +152,7 @@ def recovery_by_mistake():
         runs_on(watch, h1, h3)
         for machine in (h1, h3):
             eventually("a fault", lambda m=machine: "in another cluster" in electctl(m, "doctor", code=1))
-        expect(job_process(h1) == job, "the job of the majority was interrupted")
+        assert job_process(h1) == job, "the job of the majority was interrupted"
         eventually("both remember it", lambda: all((m.root / "var/lib/electd/outlived").exists() for m in (h1, h2)))
         h1.cut()
         h2.cut()
@@ -161,11 +161,11 @@ def recovery_by_mistake():
         eventually("the majority has a leader again", lambda: status(h2).get("leader"), within=30)
         (step,) = advice(electctl(h3, "join", token_of(h1)))[:1]
         electctl(h3, f"{step} --yes")
-        expect("h3" not in watch.places["job"], "the job still runs on h3")
+        assert "h3" not in watch.places["job"], "the job still runs on h3"
         said = electctl(h3, "join --timeout 15s", token_of(h1), code=124)
         electctl(h1, advice(said)[-1])
         electctl(h3, "join", token_of(h1))
-        expect("another cluster" not in h1.run("electctl", "doctor").stdout, "the fault remains")
+        assert "another cluster" not in h1.run("electctl", "doctor").stdout, "the fault remains"
 
 
 @pytest.mark.case
@@ -180,8 +180,8 @@ def backup_is_restored_elsewhere():
         eventually("the copy stops", lambda: spare.show("electd", "ExecMainStatus")["ExecMainStatus"] == "78")
         leave, join = advice(electctl(spare, "status", code=69))
         electctl(spare, leave)
-        expect("h4 is an observer" in electctl(spare, join, token_of(h1)), "the spare host has not joined")
-        expect(job_process(h1) == job and status(h1)["role"] == "leader", "the original was disturbed")
+        assert "h4 is an observer" in electctl(spare, join, token_of(h1)), "the spare host has not joined"
+        assert job_process(h1) == job and status(h1)["role"] == "leader", "the original was disturbed"
 
 
 @pytest.mark.case
@@ -191,10 +191,10 @@ def first_host_is_reinstalled():
         with cluster(old) as (h1, h2, _, _):
             install(h1)
             eventually("h1 is down", lambda: not status(h2)["members"][0]["up"], within=30)
-            expect(advice(electctl(h1, "status", code=69)) == ["create", "join"], "status gives other advice")
-            expect(advice(electctl(h1, "create prod", code=5)) == ["token", "join"], "create gives other advice")
+            assert advice(electctl(h1, "status", code=69)) == ["create", "join"], "status gives other advice"
+            assert advice(electctl(h1, "create prod", code=5)) == ["token", "join"], "create gives other advice"
             electctl(h2, advice(electctl(h1, "join --timeout 5s", token_of(h2), code=124))[-1])
-            expect("1 of 3 hosts may fail" in electctl(h1, "join", token_of(h2)), "h1 is not back")
+            assert "1 of 3 hosts may fail" in electctl(h1, "join", token_of(h2)), "h1 is not back"
 
 
 @pytest.mark.case
@@ -207,25 +207,25 @@ def slips_are_corrected():
         spare.run("systemctl", "disable", "one-job", check=True)
         spare.write("/etc/electd/electd.conf", "[Node]\nPriority=7\n")
         electctl(spare, "create prdo")
-        expect("cannot fail over" in spare.run("electctl", "doctor").stdout, "the doctor has no remark")
+        assert "cannot fail over" in spare.run("electctl", "doctor").stdout, "the doctor has no remark"
         (step,) = advice(electctl(spare, "create prod", code=5))
-        expect("add --yes" in electctl(spare, step, code=2), "leave ends a cluster without a question")
+        assert "add --yes" in electctl(spare, step, code=2), "leave ends a cluster without a question"
         electctl(spare, f"{step} --yes")
-        expect(spare.run("systemctl", "is-system-running").stdout.strip() == "running", "a unit has failed")
+        assert spare.run("systemctl", "is-system-running").stdout.strip() == "running", "a unit has failed"
         electctl(h1, "key rotate")
         for machine in (h2, h3):
             shutil.copy(h1.root / "etc/electd/cluster.key", machine.root / "etc/electd")
             electctl(machine, "key rotate")
         eventually("all have the new key", lambda: not any(status(m).get("without_new_key") for m in (h1, h2, h3)))
         electctl(spare, "join --timeout 4s", old, code=124)
-        expect("another --name" in electctl(spare, "join --name h2 --timeout 4s", token_of(h1), code=124), "no advice")
-        expect("db4 is an observer" in electctl(spare, "join --name db4", token_of(h1)), "the spare host is not in")
+        assert "another --name" in electctl(spare, "join --name h2 --timeout 4s", token_of(h1), code=124), "no advice"
+        assert "db4 is an observer" in electctl(spare, "join --name db4", token_of(h1)), "the spare host is not in"
         electctl(spare, "leave")
 
         (step,) = advice(electctl(h1, "join --name db1", token_of(h2), code=5))
-        expect("use --force" in electctl(h1, step, code=5), "leave gives other advice")
+        assert "use --force" in electctl(h1, step, code=5), "leave gives other advice"
         electctl(h1, f"{step} --force --yes")
-        expect("1 of 3 hosts may fail" in electctl(h1, "join --name db1", token_of(h2)), "db1 has no vote")
-        expect(sorted(member["name"] for member in status(h2)["members"]) == ["db1", "h2", "h3"], "a dead voter")
-        expect("will not start again" not in h1.run("electctl", "doctor").stdout, "a false fault")
-        expect(watch.places["job"] in (["h2"], ["h3"]), f"the job runs on {watch.places}")
+        assert "1 of 3 hosts may fail" in electctl(h1, "join --name db1", token_of(h2)), "db1 has no vote"
+        assert sorted(member["name"] for member in status(h2)["members"]) == ["db1", "h2", "h3"], "a dead voter"
+        assert "will not start again" not in h1.run("electctl", "doctor").stdout, "a false fault"
+        assert watch.places["job"] in (["h2"], ["h3"]), f"the job runs on {watch.places}"

@@ -22,10 +22,9 @@ from harness.systemd.units import (
     is_silent,
     is_ticking,
     prints,
-    soon,
     transferred,
 )
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(170)
 
@@ -69,14 +68,14 @@ def stop_stays():
         is_ticking(leader, "clean", "rough")
         epoch = page(leader).epoch
         leader.run("rm", "/run/electd-switch/permitted", check=True)
-        soon("the gate is open again", lambda: permitted(leader))
+        eventually("the gate is open again", lambda: permitted(leader), within=15)
         prints(leader, "echo $(grep -c $(cut -d' ' -f2 /run/electd-switch/permitted) /run/electd-switch/notes)", "5")
         leader.run("systemctl", "stop", "db@clean", "db@rough", check=True)
         for name in ("clean", "rough"):
             prints(leader, REPORT, f"missing db@{name}.service inactive stopped")
         leader.run("systemctl", "restart", "electd-switch", check=True)
         is_silent(leader, "clean", "rough")
-        expect(page(leader).epoch == epoch, "the job has moved")
+        assert page(leader).epoch == epoch, "the job has moved"
         doctor_says(leader, "db@rough.service")
 
 
@@ -92,14 +91,14 @@ def stop_outlasts_a_call_off():
         leader.run("systemctl", "stop", "db@cold", "member", check=True)
         prints(leader, REPORT, "missing member.service inactive stopped")
         since = boottime()
-        expect(leader.run("electctl", "transfer").returncode == 5, "the transfer was not called off")
+        assert leader.run("electctl", "transfer").returncode == 5, "the transfer was not called off"
         prints(leader, REPORT, "running slow.service")
         is_ticking(leader, "warm", "slow")
         prints(leader, "echo $(systemctl is-active db electd-leader.target)", "active active")
         for unit in ("db@cold", "member"):
             prints(leader, REPORT, f"missing {unit}.service inactive stopped")
         ticked = {run.name for run in ticks.runs([leader], since)}
-        expect(ticked == {"warm", "slow"}, lambda: f"{ticked} ran: {leader.journal('-n', '40')}")
+        assert ticked == {"warm", "slow"}, f"{ticked} ran: {leader.journal('-n', '40')}"
 
 
 @pytest.mark.case
@@ -126,7 +125,7 @@ def scripts_restart():
         crash(leader, "daemon")
         prints(leader, REPORT, "missing daemon.service active no-process")
         is_ticking(fleet.agreed(above=epoch), "daemon")
-        expect(leader.run("cat", "/run/rules").stdout == "start\n", "the script without a daemon was restarted")
+        assert leader.run("cat", "/run/rules").stdout == "start\n", "the script without a daemon was restarted"
         everywhere("systemctl stop daemon rules; rm -f /run/broken /run/rules /etc/init.d/daemon /etc/init.d/rules")
     afresh()
 
@@ -259,7 +258,7 @@ def stop_begins_without_the_switch(stopped):
         leader.run("systemctl", "start", "db", check=True)
         (is_ticking if stopped == "db" else is_silent)(leader, "app")
         leader.run("systemctl", "start", "electd-leader.target", check=True)
-        expect(page(leader).epoch == epoch, "the job has moved")
+        assert page(leader).epoch == epoch, "the job has moved"
 
 
 @pytest.mark.case
@@ -296,11 +295,11 @@ def failing_everywhere():
     with installed({"broken.service": f"[Service]\nExecStart=/bin/false\n{INSTALL}"}, switch="MoveAfter=1s") as leader:
         epoch, times = page(leader).epoch, []
         while len(times) < 8:
-            soon("the job moves", lambda last=epoch: page(leader).epoch > last, within=90)
+            eventually("the job moves", lambda last=epoch: page(leader).epoch > last, within=90)
             epoch = page(leader).epoch
             times.append(time.monotonic())
         stays = [later - earlier for earlier, later in itertools.pairwise(times)]
-        expect(times[7] - times[4] > times[4] - times[1] + 5, f"it has stayed for {stays} s")
+        assert times[7] - times[4] > times[4] - times[1] + 5, f"it has stayed for {stays} s"
     afresh()
 
 
@@ -317,7 +316,7 @@ def failed_stop_is_repeated():
         leader.run("sh", "-ec", "rmdir /run/route; touch /run/broken", check=True)
         crash(leader, "work")
         is_ticking(fleet.agreed(above=epoch), "work")
-        expect("the stop command of route.service failed" in leader.journal("-u", "electd"), "no stop has failed")
+        assert "the stop command of route.service failed" in leader.journal("-u", "electd"), "no stop has failed"
         leader.run("rm", "/run/broken")
     afresh()
 
@@ -327,7 +326,7 @@ def default_limits():
     """with all defaults, systemd kills a unit that ignores SIGTERM before the transfer is called off"""
     with job(stop=999) as leader:
         asked = leader.start("electctl", "transfer")
-        expect(asked.wait() == 0, "the transfer was refused")
+        assert asked.wait() == 0, "the transfer was refused"
         runs_on(fleet.agreed())
 
 
@@ -342,7 +341,7 @@ def transfer_after_a_restart():
             asked = leader.start("electctl", "transfer", "--to", heir.name)
             prints(leader, "ls /run/electd", "handover")
             crash(leader, "electd-switch")
-            expect(asked.wait() == 0, lambda host=leader: host.journal("-n", "30"))
+            assert asked.wait() == 0, leader.journal("-n", "30")
             runs_on(heir)
 
 
@@ -362,7 +361,7 @@ def stop_without_switch():
             leader.run("sh", "-ec", "systemctl kill -s KILL electd-switch; systemctl stop electd", check=True)
             # This succeeds only if the demotion has not stopped it.
             was_left = leader.run("systemctl", "stop", "primary").returncode == 0
-            expect(not was_left, lambda host=leader: host.journal("-n", "30"))
+            assert not was_left, leader.journal("-n", "30")
             heir = fleet.agreed(fleet.others(leader), above=epoch)
             is_ticking(heir, "primary")
         # The clean-up would interrupt the promotion, and leave its primary to the next case.

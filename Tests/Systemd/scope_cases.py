@@ -5,7 +5,6 @@ import pytest
 
 from harness.systemd.fleet import fleet
 from harness.systemd.units import INSTALL, TICKS, cut_off, doctor_says, installed, is_ticking, prints, transferred
-from harness.waiting import expect
 
 pytestmark = pytest.mark.order(161)
 
@@ -38,7 +37,7 @@ def own_scope_ends_in_a_hand_over():
         is_known(leader)
         successor = transferred(leader)
         is_ticking(successor, *NAMES)
-        expect(not leader.is_active("snap.app.scope"), "the scope has outlived the job")
+        assert not leader.is_active("snap.app.scope"), "the scope has outlived the job"
         successor.run("systemctl", "stop", "--no-block", "app", "snap.app.scope")
 
 
@@ -75,7 +74,7 @@ def large_scope_is_killed_in_time():
             prints(leader, "cut -d ' ' -f 3- /run/electd-switch/containers | wc -w", "801")
             cut_off(leader)
             prints(leader, "systemctl is-active many.scope", "inactive")
-            expect(leader.run(*processes).stdout == before, "electd-switch or the guard was restarted")
+            assert leader.run(*processes).stdout == before, "electd-switch or the guard was restarted"
         finally:
             for machine in fleet.machines:
                 machine.run("sh", "-c", "systemctl stop --no-block many; systemctl kill --signal=KILL many.scope")

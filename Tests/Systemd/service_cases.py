@@ -12,7 +12,7 @@ from harness.systemd.addresses import UNIT as ADDRESS
 from harness.systemd.addresses import address, there_alone
 from harness.systemd.fleet import everywhere, fleet, package, page
 from harness.systemd.readiness import all_ready, configured
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(100)
 
@@ -67,11 +67,10 @@ def is_replaced(machine, unit):
     machine.run("systemctl", "kill", "-s", "STOP", unit, check=True)
 
     def look():
-        time.sleep(0.1)
         return main_process(machine, unit) not in (before, "0") and machine.is_active(unit)
 
     eventually(f"{unit} is restarted", look)
-    expect("Watchdog timeout" in machine.journal("-u", unit, "-n", "20"), f"{unit} has ended in another way")
+    assert "Watchdog timeout" in machine.journal("-u", unit, "-n", "20"), f"{unit} has ended in another way"
 
 
 @pytest.mark.case
@@ -81,13 +80,13 @@ def one_program_file():
         files = set()
         for unit, name in NAMES.items():
             process = f"/proc/{main_process(leader, unit)}"
-            expect(leader.run("cat", f"{process}/comm").stdout.strip() == name, f"{unit} is not named {name}")
+            assert leader.run("cat", f"{process}/comm").stdout.strip() == name, f"{unit} is not named {name}"
             files.add(leader.run("stat", "-Lc", "%i", f"{process}/exe", check=True).stdout)
-        expect(len(files) == 1, f"the services run from the files {files}")
-        expect(leader.run("pidof", "electd").stdout.split() == [main_process(leader, "electd")], "pidof finds more")
+        assert len(files) == 1, f"the services run from the files {files}"
+        assert leader.run("pidof", "electd").stdout.split() == [main_process(leader, "electd")], "pidof finds more"
         # The page faults of all children that have ended.
         stat = leader.run("cat", f"/proc/{main_process(leader, 'electd-check')}/stat").stdout
-        expect(stat.split()[10] == "0", f"the checker has started a process: {stat}")
+        assert stat.split()[10] == "0", f"the checker has started a process: {stat}"
 
 
 @pytest.mark.case
@@ -112,7 +111,7 @@ def stopped_http_restarts():
     try:
         is_replaced(machine, "electd-http")
         machine.write("/etc/default/electd-http", "ELECTD_HTTP_OPTIONS=--listen 10.88.0.222:7378\n")
-        expect(machine.run("systemctl", "restart", "electd-http").returncode != 0, "the start succeeds")
+        assert machine.run("systemctl", "restart", "electd-http").returncode != 0, "the start succeeds"
     finally:
         machine.run("sh", "-c", "rm -f /etc/default/electd-http; dpkg -P electd-http")
 
@@ -130,7 +129,7 @@ def released_command_lines():
             units = ("electd-check", ADDRESS)
             before = [main_process(leader, unit) for unit in units]
             time.sleep(4)
-            expect([main_process(leader, unit) for unit in units] == before, "a watchdog has expired")
+            assert [main_process(leader, unit) for unit in units] == before, "a watchdog has expired"
             for unit in units:
                 is_replaced(leader, unit)
     finally:
@@ -150,10 +149,10 @@ def watchdogs_respect_the_silence():
         time.sleep(9)
         leader.run("systemctl", "kill", "-s", "CONT", *NAMES)
         time.sleep(2)
-        expect(all_ready() is leader and page(leader).epoch == epoch, "the leader has changed")
+        assert all_ready() is leader and page(leader).epoch == epoch, "the leader has changed"
         fleet.job_went_on(leader, lines)
-        expect(not holders.removals(leader) and main_process(leader, ADDRESS) == holder, "the address was dropped")
-        expect(leader.journal("-u", "electd-check").count("Watchdog timeout") == timeouts, "the checker was killed")
+        assert not holders.removals(leader) and main_process(leader, ADDRESS) == holder, "the address was dropped"
+        assert leader.journal("-u", "electd-check").count("Watchdog timeout") == timeouts, "the checker was killed"
 
 
 @pytest.mark.case
@@ -183,9 +182,9 @@ def stuck_process_is_named():
                 with disk.hanging():
                     time.sleep(2)
                     said = leader.run("electctl", "transfer").stderr
-                    expect("(touch) waits in the kernel" in said and "power the host off" in said, said)
-                    expect("unit-stuck" in leader.run("electctl", "doctor", "--json").stdout, "the doctor is silent")
-                    expect(fleet.agreed() is leader, "another host leads")
+                    assert "(touch) waits in the kernel" in said and "power the host off" in said, said
+                    assert "unit-stuck" in leader.run("electctl", "doctor", "--json").stdout, "the doctor is silent"
+                    assert fleet.agreed() is leader, "another host leads"
             finally:
                 everywhere(f"systemctl disable --now writer; rm {unit}; systemctl daemon-reload", [leader])
 

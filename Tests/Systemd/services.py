@@ -12,8 +12,8 @@ from harness.systemd import effects, following
 from harness.systemd.daemon import led_since
 from harness.systemd.fleet import everywhere, fleet, page
 from harness.systemd.services import add, is_on, write
-from harness.systemd.units import INSTALL, UNITS, cut_off, doctor_says, findings, installed, prints, soon, transferred
-from harness.waiting import expect
+from harness.systemd.units import INSTALL, UNITS, cut_off, doctor_says, findings, installed, prints, transferred
+from harness.waiting import eventually
 
 pytestmark = [pytest.mark.services(lab="services"), pytest.mark.timeout(1800)]
 
@@ -22,7 +22,7 @@ ADDRESS = "10.88.0.100"
 
 def longest_start(machine, since):
     """The seconds of the slowest start of a service since then. After a crash, a database recovers first."""
-    soon("all starts have finished", lambda: not machine.run("systemctl", "list-jobs", "--no-legend").stdout, 60)
+    eventually("all starts have finished", lambda: not machine.run("systemctl", "list-jobs", "--no-legend").stdout, 60)
     times = "InactiveExitTimestampMonotonic,ActiveEnterTimestampMonotonic"
     seconds = [int(word) / 1e6 for word in machine.run("systemctl", "show", "-P", times, "*.service").stdout.split()]
     starts = zip(seconds[::2], seconds[1::2], strict=True)
@@ -84,16 +84,16 @@ def survive(units, packages, probes, settle=lambda: None):
             # The first event bounds the time to stop. A leftover process has another second.
             limit = failover + by_hand + 1 + longest_start(fleet.agreed(), began)
             print(f"  {event.__name__.replace('_', ' ')}: longest gap {gap:.1f} s ({name}), limit {limit:.1f} s")
-            expect(not watch.overlaps, f"on two hosts at once: {watch.overlaps}")
-            expect(gap <= limit, "the gap is too long")
+            assert not watch.overlaps, f"on two hosts at once: {watch.overlaps}"
+            assert gap <= limit, "the gap is too long"
         # On the leader, the scripts of the packages decide for how long their services are down. A check may fail
         # meanwhile and move the job. A script then fails if it starts its service during the hand-over.
         leader = fleet.agreed()
         if install_packages(leader, check=False).returncode != 0:
-            soon("dpkg completes", lambda: leader.run("dpkg", "--configure", "-a").returncode == 0, within=60)
-        soon("the job runs", lambda: fleet.agreed().run("electctl", "job").returncode == 0, within=60)
+            eventually("dpkg completes", lambda: leader.run("dpkg", "--configure", "-a").returncode == 0, within=60)
+        eventually("the job runs", lambda: fleet.agreed().run("electctl", "job").returncode == 0, within=60)
         is_on(fleet.agreed(), watch)
-        expect(not watch.overlaps, f"on two hosts at once: {watch.overlaps}")
+        assert not watch.overlaps, f"on two hosts at once: {watch.overlaps}"
 
 
 @pytest.mark.case
@@ -227,4 +227,4 @@ def host_unharmed():
         for text in ("needs ssh.service", "openvpn@lab.service may carry", "unit-escapes: processes of work.service"):
             doctor_says(leader, text)
         cut_off(transferred(leader))
-        expect("0" not in before and processes() == before, f"{before} became {processes()}")
+        assert "0" not in before and processes() == before, f"{before} became {processes()}"

@@ -6,7 +6,7 @@ import pytest
 
 from harness.systemd.fleet import DIST, fleet, package, status
 from harness.systemd.setting_up import UNITS, become, follow_readme, fresh_hosts, job_began_once, purge, serves
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(40)
 
@@ -23,9 +23,9 @@ def newcomer_follows_the_readme():
         for machine, words in ((db1, ["create", "prod-db"]), (db2, ["join"]), (db3, ["join"])):
             daemon = machine.show("electd.service", "MainPID")
             said = machine.run("electctl", *words, given=token, check=True).stderr
-            expect("wrote" not in said and machine.show("electd.service", "MainPID") == daemon, f"repeated: {said}")
+            assert "wrote" not in said and machine.show("electd.service", "MainPID") == daemon, f"repeated: {said}"
             state = machine.run("systemctl", "is-system-running").stdout.strip()
-            expect(state == "running", f"a machine is {state}")
+            assert state == "running", f"a machine is {state}"
         job_began_once(db1)
         db1.cut()
         serves([db2, db3])
@@ -45,7 +45,7 @@ def readme_then_upgrade(release):
             fleet.install(machine)
             serves([db1])
         job_began_once(db1)
-        expect(db1.show(UNITS[1], "MainPID") == address, "the address was interrupted")
+        assert db1.show(UNITS[1], "MainPID") == address, "the address was interrupted"
         eventually("a transfer", lambda: db1.run("electctl", "transfer").returncode == 0)
         serves([db2, db3])
 
@@ -60,11 +60,11 @@ def two_hosts_and_a_witness():
         serves([db2])
         fleet.install(db1)
         done = db1.run("electctl", "join", "--timeout", "20s", given=token)
-        expect(done.returncode == 124 and "electctl replace db1 --by db1" in done.stderr, f"{done}")
+        assert done.returncode == 124 and "electctl replace db1 --by db1" in done.stderr, f"{done}"
         eventually("db1 is replaced", lambda: db2.run("electctl", "replace", "db1", "--by", "db1").returncode == 0)
         said = db1.run("electctl", "join", given=token, check=True).stderr
-        expect(said.endswith("1 of 3 hosts may fail\n"), said)
-        expect(status(db1)["cluster_id"] == status(db2)["cluster_id"], "there are two clusters")
+        assert said.endswith("1 of 3 hosts may fail\n"), said
+        assert status(db1)["cluster_id"] == status(db2)["cluster_id"], "there are two clusters"
 
 
 @pytest.mark.case
@@ -73,7 +73,7 @@ def setup_meets_obstacles():
     with fresh_hosts() as (db1, db2, db3):
         db1.run("ip", "address", "add", "172.17.0.1/16", "dev", "eth0", check=True)
         done = db1.run("electctl", "create", "prod-db")
-        expect(done.returncode == 2 and "10.0.0.1:7377, 172.17.0.1:7377" in done.stderr, f"{done}")
+        assert done.returncode == 2 and "10.0.0.1:7377, 172.17.0.1:7377" in done.stderr, f"{done}"
         token = ""
         for machine, words in ((db1, ["create", "prod-db", "--address", "10.0.0.1:7400"]), (db2, ["join"])):
             machine.run("systemctl", "disable", "electd", check=True)
@@ -81,14 +81,14 @@ def setup_meets_obstacles():
                 for before in ("", '/bin/systemctl "$@"'):
                     machine.write("/usr/local/bin/systemctl", KILLER.format(verb=verb, before=before), mode=0o755)
                     done = machine.run("electctl", *words, given=token)
-                    expect(done.returncode in (-9, 137), f"it was not killed: {done}")
+                    assert done.returncode in (-9, 137), f"it was not killed: {done}"
             machine.run("rm", "/usr/local/bin/systemctl")
             token += machine.run("electctl", *words, given=token, check=True).stdout
             machine.run("systemctl", "is-enabled", "electd", check=True)
         db3.run("ip", "rule", "add", "dport", "7400", "blackhole", check=True)
         done = db3.run("electctl", "join", "--timeout", "5s", given=token)
         db3.run("ip", "rule", "del", "dport", "7400", "blackhole", check=True)
-        expect(done.returncode == 124 and "10.0.0.1:7400: a firewall may block" in done.stderr, f"{done}")
+        assert done.returncode == 124 and "10.0.0.1:7400: a firewall may block" in done.stderr, f"{done}"
         said = db3.run("electctl", "join", given=token, check=True).stderr
-        expect(said.endswith("1 of 3 hosts may fail\n"), said)
-        expect(len({status(machine)["cluster_id"] for machine in fleet.machines}) == 1, "there are two clusters")
+        assert said.endswith("1 of 3 hosts may fail\n"), said
+        assert len({status(machine)["cluster_id"] for machine in fleet.machines}) == 1, "there are two clusters"

@@ -9,7 +9,7 @@ import pytest
 from harness.systemd.fleet import everywhere, fleet, page, status
 from harness.systemd.jobs import WANTED
 from harness.systemd.readiness import configured
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(90)
 
@@ -19,12 +19,12 @@ def all_say(state, words="", machines=None):
     for machine in machines or fleet.machines:
         eventually(f"{machine.name} says {state}", lambda: time.sleep(0.1) or status(machine)["job"]["state"] == state)
         line = machine.run("electctl", "status").stdout.splitlines()[0]
-        expect(words in line, f"{machine.name} says: {line}")
+        assert words in line, f"{machine.name} says: {line}"
 
 
 def doctor_finds(machine, word, exit_status):
     done = machine.run("electctl", "doctor", "--json")
-    expect(f'"{word}"' in done.stdout and done.returncode == exit_status, f"the doctor of {machine.name}: {done}")
+    assert f'"{word}"' in done.stdout and done.returncode == exit_status, f"the doctor of {machine.name}: {done}"
 
 
 @pytest.mark.case
@@ -42,11 +42,11 @@ def followers_know_the_job():
         leader.write(drop_in, "[Service]\nExecStartPre=false\nRestartSec=1h\n")
         everywhere("systemctl daemon-reload; systemctl start --no-block job", [leader])
         all_say("failed", "exit-code); it stays there without MoveAfter=")
-        expect(follower.run("electctl", "job").returncode == 3, "a script takes it for running")
+        assert follower.run("electctl", "job").returncode == 3, "a script takes it for running"
         everywhere(f"rm {drop_in}; systemctl daemon-reload; systemctl restart job", [leader])
         follower.run("electctl", "job", "--wait", "--timeout", "20s", check=True)
         outage = status(follower)["last_outage"]
-        expect(outage["length_ms"] > 1000 and "job.service was stopped" in outage["text"], outage)
+        assert outage["length_ms"] > 1000 and "job.service was stopped" in outage["text"], outage
         leader.write(late, "[Service]\nExecStartPre=sleep 600\n")
         everywhere("systemctl daemon-reload; systemctl kill -s KILL electd-switch", [leader])
         all_say("unknown", "electd-switch does not report")
@@ -76,12 +76,12 @@ def host_without_the_job():
         time.sleep(2)
         everywhere("systemctl enable --now job", [leader])
         all_say("running")
-        expect(page(leader).epoch == epoch, "the leadership has moved")
+        assert page(leader).epoch == epoch, "the leadership has moved"
         doctor_finds(heir, "job-not-installed", 0)
         leader.pull_out()
-        expect(fleet.agreed(others, above=epoch) is heir and page(heir).epoch == epoch + 1, "a wrong host has led")
+        assert fleet.agreed(others, above=epoch) is heir and page(heir).epoch == epoch + 1, "a wrong host has led"
         all_say("running", f"the job runs on {heir.name}", others)
-        expect(status(heir)["without_job"] == [lacking.name], status(heir))
+        assert status(heir)["without_job"] == [lacking.name], status(heir)
     finally:
         leader.plug_in()
         everywhere("systemctl enable --now job")
@@ -111,11 +111,11 @@ def blocking_program_is_named():
         eventually("the journal names it", lambda: name in leader.journal("-u", "electd", "-n", "20"))
         for machine in fleet.machines:
             eventually("the status names it", lambda m=machine: name in m.run("electctl", "status").stdout)
-            expect(name in machine.run("electctl", "doctor").stdout, f"the doctor of {machine.name} does not name it")
+            assert name in machine.run("electctl", "doctor").stdout, f"the doctor of {machine.name} does not name it"
     finally:
         everywhere("systemctl stop deaf", [leader])
     said = transfer.communicate()[0]
-    expect(transfer.returncode == 0, f"the transfer fails: {said}")
+    assert transfer.returncode == 0, f"the transfer fails: {said}"
 
 
 @contextlib.contextmanager

@@ -7,8 +7,8 @@ import time
 import pytest
 
 from harness.systemd.fleet import everywhere, fleet, page
-from harness.systemd.units import INSTALL, cut_off, doctor_says, installed, prints, soon, transferred
-from harness.waiting import expect
+from harness.systemd.units import INSTALL, cut_off, doctor_says, installed, prints, transferred
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(176)
 
@@ -37,9 +37,9 @@ def fired(machines=None):
 
 
 def settles_at(*names):
-    soon(f"{names} have run", lambda: set(fired()) >= set(names), within=45)
+    eventually(f"{names} have run", lambda: set(fired()) >= set(names), within=45)
     time.sleep(5)
-    expect(fired() == sorted(names), lambda: f"these ran: {fired()}")
+    assert fired() == sorted(names), f"these ran: {fired()}"
 
 
 @pytest.mark.case
@@ -72,7 +72,7 @@ def missed_run_is_made_up(gap):
         else:
             first.run("electctl", "set", "jobs=off", check=True)
         time.sleep(tick + 1 - time.time())
-        expect(not fired(), "a timer has fired in the gap")
+        assert not fired(), "a timer has fired in the gap"
         if gap == "failover":
             third.plug_in()
         else:
@@ -100,12 +100,12 @@ def stopped_timer_skips_its_run():
 def interval_timer_after_a_reboot():
     """an interval timer with a needless Persistent= fires on a host that leads long after its boot"""
     with timers({"often": "OnBootSec=1s\nOnUnitActiveSec=1s\nPersistent=yes"}) as leader:
-        soon("a run", fired)
+        eventually("a run", fired, within=15)
         leader.reboot()
         time.sleep(2)
         before = fired([leader])
         fleet.transfer(leader)
-        soon("runs after the reboot", lambda: len(fired([leader])) > len(before) + 1)
+        eventually("runs after the reboot", lambda: len(fired([leader])) > len(before) + 1, within=15)
 
 
 @pytest.mark.case
@@ -116,7 +116,7 @@ def failed_run_is_reported():
         doctor_says(leader, "unit-run-failed: the last run of nightly.service")
         prints(leader, "electctl status", "the last run of nightly.service has failed")
         settles_at("nightly")
-        expect(page(leader).epoch == epoch, "the job has moved")
+        assert page(leader).epoch == epoch, "the job has moved"
 
 
 @pytest.mark.case
@@ -124,7 +124,7 @@ def timer_without_a_first_run():
     """doctor reports a timer that would never fire on a new leader"""
     with timers({"idle": "OnUnitActiveSec=1h", "good": "OnUnitActiveSec=1h\nOnActiveSec=1h"}) as leader:
         doctor_says(leader, "unit-timer-idle: idle.timer")
-        expect("good.timer counts" not in leader.run("electctl", "doctor").stdout, "a working timer is reported")
+        assert "good.timer counts" not in leader.run("electctl", "doctor").stdout, "a working timer is reported"
 
 
 @pytest.mark.case
@@ -133,4 +133,4 @@ def timer_with_a_random_delay():
     delayed = "OnCalendar=daily\nRandomizedDelaySec=3h"
     with timers({"lossy": delayed, "kept": f"{delayed}\nPersistent=true"}) as leader:
         doctor_says(leader, "unit-timer-drops-run: lossy.timer")
-        expect("kept.timer has" not in leader.run("electctl", "doctor").stdout, "a persistent timer is reported")
+        assert "kept.timer has" not in leader.run("electctl", "doctor").stdout, "a persistent timer is reported"

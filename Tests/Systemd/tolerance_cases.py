@@ -12,7 +12,7 @@ from harness.systemd.addresses import there_alone
 from harness.systemd.fleet import everywhere, fleet, page, status
 from harness.systemd.network_watch import Holders
 from harness.systemd.readiness import ADDRESS, UNIT, afresh, all_ready, cable, configured, says, service_network
-from harness.waiting import Failed, eventually, expect
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(80)
 
@@ -57,15 +57,14 @@ def job_leaves(leader, within=30):
     """Waits until another machine runs the job, and returns that one."""
 
     def look():
-        time.sleep(0.2)
         return next((machine for machine in fleet.others(leader) if machine.is_active("job")), None)
 
     try:
         taker = eventually(f"the job leaves {leader.name}", look, within=within)
-    except Failed as failed:
+    except AssertionError as failed:
         journals = "\n".join(machine.journal("-u", "electd*", "-n", "20") for machine in fleet.machines)
-        raise Failed(f"{failed}: {journals}") from None
-    expect(leader.run("pgrep", "-fx", "sleep infinity").returncode == 1, "the job runs on two hosts")
+        raise AssertionError(f"{failed}: {journals}") from None
+    assert leader.run("pgrep", "-fx", "sleep infinity").returncode == 1, "the job runs on two hosts"
     return taker
 
 
@@ -78,13 +77,13 @@ def switch_fails_for_good():
         with without_switch(second):
             says(second, MISSING)
             with without_switch(leader):
-                expect(job_leaves(leader) is third, "a host without electd-switch leads")
-                expect(leader.show("job", "Result") == {"Result": "success"}, "the job was killed, not stopped")
+                assert job_leaves(leader) is third, "a host without electd-switch leads"
+                assert leader.show("job", "Result") == {"Result": "success"}, "the job was killed, not stopped"
                 says(leader, MISSING)
                 for machine in fleet.machines:
                     history = machine.run("electctl", "history", "-n", "3").stdout
                     for text in (history, machine.journal("-u", "electd")):
-                        expect(f"leader {leader.name} to {third.name} (abdicated: " in text, text)
+                        assert f"leader {leader.name} to {third.name} (abdicated: " in text, text
         all_ready()
         fleet.transfer(leader)
         fleet.job_runs_on(leader)
@@ -102,7 +101,7 @@ def switch_never_ran():
     lines = fleet.job_lines(leader)
     with without_switch(leader):
         time.sleep(7)
-        expect(fleet.agreed() is leader, "a running job has moved without MoveAfter=")
+        assert fleet.agreed() is leader, "a running job has moved without MoveAfter="
         fleet.job_went_on(leader, lines)
         leader.run("electctl", "transfer")
         job_leaves(leader)
@@ -135,7 +134,7 @@ def run_is_full():
     fleet.ready()
     with full_run(leader):
         everywhere("systemctl kill -s KILL electd-switch; timeout 20 systemctl stop electd", [leader])
-        expect(leader.show("job", "Result") == {"Result": "success"}, "the job was killed, not stopped")
+        assert leader.show("job", "Result") == {"Result": "success"}, "the job was killed, not stopped"
         job_leaves(leader)
     fleet.ready()
     afresh()
@@ -170,7 +169,7 @@ def short_carrier_loss():
                 time.sleep(0.2)
                 cable(leader, "up")
                 time.sleep(2.5)
-            expect(page(leader).epoch == epoch and not status(leader).get("unready"), "the leader has changed")
+            assert page(leader).epoch == epoch and not status(leader).get("unready"), "the leader has changed"
             fleet.job_went_on(leader, lines)
             cable(leader, "down")
             there_alone(job_leaves(leader), address=ADDRESS)
@@ -195,5 +194,5 @@ def stalled_host():
         finally:
             os.kill(leader.pid(), signal.SIGCONT)
         time.sleep(3)
-        expect(all_ready() is leader and page(leader).epoch == epoch, "the leader has changed")
+        assert all_ready() is leader and page(leader).epoch == epoch, "the leader has changed"
         fleet.job_went_on(leader, lines)

@@ -22,10 +22,9 @@ from harness.systemd.units import (
     is_promoted,
     is_ticking,
     prints,
-    soon,
     transferred,
 )
-from harness.waiting import expect
+from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(160)
 
@@ -78,7 +77,7 @@ def queued_start():
     with installed(files) as leader:
         prints(leader, "systemctl list-jobs", "work.service")
         heir = transferred(leader)
-        expect("work.service" not in leader.run("systemctl", "list-jobs").stdout, "the start is still queued")
+        assert "work.service" not in leader.run("systemctl", "list-jobs").stdout, "the start is still queued"
         for machine in (leader, heir):
             machine.run("touch", "/run/go")
         is_ticking(heir, "work")
@@ -101,16 +100,16 @@ def calendar_timers():
         return [int(second) // 10 for second in machine.run("cat", "/run/shared-runs").stdout.split()]
 
     with installed(files) as leader:
-        soon("the leader does a run", lambda: runs(leader))
+        eventually("the leader does a run", lambda: runs(leader), within=15)
         heir = transferred(leader)
-        soon("the next leader does a run", lambda: runs(heir))
+        eventually("the next leader does a run", lambda: runs(heir), within=15)
         fleet.transfer(leader)
         time.sleep(1)
         periods = [period for machine in fleet.machines for period in runs(machine)]
         everywhere("rm -f /run/shared-runs")
-        expect(len(periods) == len(set(periods)), f"a run was repeated: {periods}")
+        assert len(periods) == len(set(periods)), f"a run was repeated: {periods}"
         doctor_says(leader, "unit-timer-repeats: member.timer has OnActiveSec=")
-        expect("shared.timer" not in findings(leader), "the doctor names the timer of every host")
+        assert "shared.timer" not in findings(leader), "the doctor names the timer of every host"
 
 
 @pytest.mark.case
@@ -140,8 +139,8 @@ def mount_and_socket():
         last = fleet.agreed(above=epoch)
         runs_on(last, "srv-data.mount")
         said = heir.journal("-b", "-1")
-        expect("ordering cycle" not in said + heir.journal("-b"), "there is an ordering cycle")
-        expect(said.rindex("Unmounted srv-data") < said.rindex("Stopping electd.service"), said[-3000:])
+        assert "ordering cycle" not in said + heir.journal("-b"), "there is an ordering cycle"
+        assert said.rindex("Unmounted srv-data") < said.rindex("Stopping electd.service"), said[-3000:]
         last.run("systemctl", "stop", "srv-data.mount", check=True)
 
 
@@ -156,13 +155,13 @@ def gate_in_etc():
     with installed(files) as leader:
         follower = fleet.others(leader)[0]
         prints(follower, "systemctl show -P DropInPaths srv-data.mount", gate)
-        expect(not (follower.root / UNITS[1:] / "other.service.d").exists(), "there is a needless gate")
+        assert not (follower.root / UNITS[1:] / "other.service.d").exists(), "there is a needless gate"
         follower.run("systemctl", "start", "srv-data.mount", check=True)
-        expect(follower.show("srv-data.mount", "ConditionResult") == {"ConditionResult": "no"}, "it was mounted")
+        assert follower.show("srv-data.mount", "ConditionResult") == {"ConditionResult": "no"}, "it was mounted"
         runs_on(leader, "srv-data.mount")
         runs_on(transferred(leader), "srv-data.mount")
         everywhere("systemctl stop srv-data.mount")
-    soon("the gate is gone", lambda: not (follower.root / gate[1:]).exists())
+    eventually("the gate is gone", lambda: not (follower.root / gate[1:]).exists(), within=15)
 
 
 @pytest.mark.case
@@ -172,7 +171,7 @@ def fenced():
     with installed(STORE, switch="Fence=store.service") as first:
         process = is_promoted(first)
         second = transferred(first)
-        expect(first.show("store", "MainPID") == process, "the service was killed after a good demotion")
+        assert first.show("store", "MainPID") == process, "the service was killed after a good demotion"
         is_promoted(second)
         second.write("/usr/local/bin/before-demotion", "exit 1")
         fleet.transfer(first)
@@ -192,7 +191,7 @@ def not_demoted():
         doctor_says(leader, "unit-no-fence")
         epoch = page(leader).epoch
         prints(leader, "electctl transfer 2>&1", "the stop command of promote.service failed")
-        expect(page(fleet.agreed()).epoch == epoch, "the leader has changed")
+        assert page(fleet.agreed()).epoch == epoch, "the leader has changed"
         runs_on(leader, "promote.service")
         fleet.job_runs_on(leader)
         leader.run("timeout", "20", "systemctl", "stop", "electd", check=True)
@@ -239,7 +238,7 @@ def followers():
         time.sleep(0.5)
         leader.plug_in()
         fleet.agreed()
-        expect(leader.show("follow", "MainPID", "ActiveState") == process, "the unit was stopped")
+        assert leader.show("follow", "MainPID", "ActiveState") == process, "the unit was stopped"
 
 
 @pytest.mark.case
@@ -268,11 +267,13 @@ def blocked_without_the_package():
     with installed(SHELL) as leader:
         machine = fleet.others(leader)[0]
         said = machine.run("dpkg", "-r", "electd", check=True).stdout
-        expect("db.service stays blocked" in said and "db@.service stays blocked" in said, said)
+        assert "db.service stays blocked" in said and "db@.service stays blocked" in said, said
         machine.reboot()
         runs_on(leader, "db@main.service")
         fleet.ready()
-        soon("no gate is left in /etc", lambda: not list((machine.root / UNITS[1:]).glob("*/zz-electd.conf")))
+        eventually(
+            "no gate is left in /etc", lambda: not list((machine.root / UNITS[1:]).glob("*/zz-electd.conf")), within=15
+        )
 
 
 @pytest.mark.case
@@ -298,7 +299,7 @@ def upgrade_stops_nothing():
         everywhere("systemctl restart electd-switch")
         for machine in fleet.others(leader):
             doctor_says(machine, "(electd-leader.target > db.service > db@main.service), and has run here since")
-        expect("0" not in before and processes() == before, f"{before} became {processes()}")
+        assert "0" not in before and processes() == before, f"{before} became {processes()}"
 
 
 @pytest.mark.case
@@ -309,7 +310,7 @@ def daemon_that_a_kill_leaves_down():
     with installed(units) as leader:
         is_ticking(leader, "on-failure", "always")
         doctor_says(leader, "unit-no-restart: on-failure.service")
-        expect(findings(leader).count("unit-no-restart") == 1, findings(leader))
+        assert findings(leader).count("unit-no-restart") == 1, findings(leader)
         leader.run("sh", "-c", "kill $(systemctl show -P MainPID on-failure always)", check=True)
         prints(leader, "systemctl show -P NRestarts always", "1")
         doctor_says(leader, "on-failure.service is inactive: stopped")

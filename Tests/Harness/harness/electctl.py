@@ -10,7 +10,7 @@ import subprocess
 from harness.hosts import Cluster, Host, free_ports
 from harness.lease_page import boottime
 from harness.paths import PROGRAMS
-from harness.waiting import PATIENCE, Failed, eventually, expect
+from harness.waiting import PATIENCE, eventually
 
 # These findings depend on the test machine and its load, not on the hosts.
 NOISE = {"slow-disk", "late-loop", "way-long", "clock-stoppable", "process-root", "process-privileges"}
@@ -19,7 +19,7 @@ NOISE = {"slow-disk", "late-loop", "way-long", "clock-stoppable", "process-root"
 def does(host, *words, status=0, **options):
     """Runs electctl, checks its exit status, and returns its output."""
     code, text = host.electctl(*words, **options)
-    expect(code == status, (words, code, text))
+    assert code == status, (words, code, text)
     return text
 
 
@@ -71,7 +71,7 @@ def result(process):
 
 def hears(process, text):
     line = process.stdout.readline()
-    expect(text in line, line)
+    assert text in line, line
 
 
 def ends_with_the_lease(host, script, inside=(), allowance=0):
@@ -85,7 +85,7 @@ def ends_with_the_lease(host, script, inside=(), allowance=0):
         # electctl writes this when no process of the job is left.
         hears(run, b"the command was ended")
         late = boottime() - host.page().valid_until
-        expect(late < allowance * 1e9, f"the job ends {late / 1e9} s after the lease")
+        assert late < allowance * 1e9, f"the job ends {late / 1e9} s after the lease"
 
 
 def hand_over(giver, taker, allowed=(0,)):
@@ -96,8 +96,7 @@ def hand_over(giver, taker, allowed=(0,)):
         return done if done[0] != 5 else None
 
     code, text = eventually(f"the transfer to {taker.name}", asked)
-    if code not in allowed:
-        raise Failed(f"electctl transfer exits with {code}: {text}")
+    assert code in allowed, f"electctl transfer exits with {code}: {text}"
 
 
 def doctor(host, inside=None, more=()):
@@ -110,8 +109,7 @@ def doctor(host, inside=None, more=()):
 
 
 def same(found, *words):
-    if set(found) != set(words):
-        raise Failed(f"the doctor finds {found} instead of {words}")
+    assert set(found) == set(words), f"the doctor finds {found} instead of {words}"
 
 
 def lease_of(host: Host) -> int:

@@ -15,7 +15,7 @@ import subprocess
 import tempfile
 
 from harness.lease_page import PageFile, boottime
-from harness.waiting import PATIENCE, Failed, eventually
+from harness.waiting import PATIENCE, eventually
 
 # A busy machine can stall a daemon for a second, so use the long lease unless the test waits for an expiry.
 # Joins and commands wait for heartbeats, which therefore stay frequent.
@@ -89,8 +89,7 @@ class Host:
 
     def status(self):
         code, text = self.electctl("status", "--json")
-        if code not in (0, 4):
-            raise Failed(f"electctl status of {self.name} exits with {code}: {text}")
+        assert code in (0, 4), f"electctl status of {self.name} exits with {code}: {text}"
         return json.loads(text)
 
     def start(self):
@@ -114,7 +113,7 @@ class Host:
         try:
             status = self.process.wait(within)
         except subprocess.TimeoutExpired:
-            raise Failed(f"{self.name} does not end, after: {self.journal[-300:]}") from None
+            raise AssertionError(f"{self.name} does not end, after: {self.journal[-300:]}") from None
         self.process = None
         return status
 
@@ -172,8 +171,7 @@ class Cluster:
     def prepare(self):
         for host in self.hosts:
             code, text = host.init(self.members)
-            if code != 0:
-                raise Failed(f"electctl init of {host.name} exits with {code}: {text}")
+            assert code == 0, f"electctl init of {host.name} exits with {code}: {text}"
 
     def start(self):
         """Prepares and starts all hosts, and waits for a leader."""
@@ -224,7 +222,7 @@ def reserve_ports():
                 for port in range(first + 1, first + blocks.step):
                     bound_socket(port).close()
                     yield port
-    raise Failed("no block of UDP ports is free")
+    raise AssertionError("no block of UDP ports is free")
 
 
 reserved_ports = reserve_ports()

@@ -7,7 +7,7 @@ import threading
 from harness.electctl import does
 from harness.hosts import Host
 from harness.lease_page import boottime
-from harness.waiting import Failed, eventually
+from harness.waiting import eventually
 
 
 def leads_on(leader, epoch, nanoseconds=2_000_000_000):
@@ -18,8 +18,7 @@ def leads_on(leader, epoch, nanoseconds=2_000_000_000):
         page = leader.page()
         if page is None:
             return False
-        if not page.leads(page.seen_at) or page.epoch != epoch:
-            raise Failed(f"{leader.name} no longer leads")
+        assert page.leads(page.seen_at) and page.epoch == epoch, f"{leader.name} no longer leads"
         return page.written_at > until
 
     eventually(f"{leader.name} renews its lease", look)
@@ -84,19 +83,16 @@ class Readers(threading.Thread):
             gap, look = self.longest_gap, self.longest_look
             self.longest_gap, self.longest_look = 0, 0
         promise = max(map(promised, hosts)) + 2 * look
-        if self.overlap:
-            raise Failed(f"these hosts led at the same time: {sorted(self.overlap)}")
-        if gap > promise:
-            raise Failed(
-                f"no host led for {gap / 1e6:.0f} ms, but the limit is {promise / 1e6:.0f} ms for "
-                + ", ".join(host.name for host in hosts)
-            )
+        assert not self.overlap, f"these hosts led at the same time: {sorted(self.overlap)}"
+        assert gap <= promise, (
+            f"no host led for {gap / 1e6:.0f} ms, but the limit is {promise / 1e6:.0f} ms for "
+            + ", ".join(host.name for host in hosts)
+        )
 
     def check(self, *hosts):
         """Does the same after the end, and checks that there were enough looks for a result."""
         self.judge(*hosts)
-        if self.looks < 1000:
-            raise Failed(f"only {self.looks} looks were taken")
+        assert self.looks >= 1000, f"only {self.looks} looks were taken"
 
 
 def promised(host):
@@ -117,8 +113,7 @@ def found(*hosts):
     members = [f"{host.name}={host.endpoint}" for host in hosts]
     for host in hosts:
         code, text = host.init(members)
-        if code != 0:
-            raise Failed(f"electctl init of {host.name} exits with {code}: {text}")
+        assert code == 0, f"electctl init of {host.name} exits with {code}: {text}"
         host.start()
 
 

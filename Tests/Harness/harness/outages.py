@@ -12,7 +12,7 @@ from harness.electctl import does
 from harness.hosts import Cluster, Host
 from harness.machine import Network, memory_disk
 from harness.paths import PROGRAMS
-from harness.waiting import Failed, eventually
+from harness.waiting import eventually
 
 NARROW = "rate 2mbit burst 3000 latency 20ms"
 
@@ -88,8 +88,7 @@ def silence(network: Network, index: int, seconds: float, keeps_sending: bool = 
 def ran_once(job: Job) -> None:
     # An ended job would start again within this time.
     time.sleep(1.5)
-    if len(job.starts()) != 1:
-        raise Failed(f"the job was started under the epochs {job.starts()}")
+    assert len(job.starts()) == 1, f"the job was started under the epochs {job.starts()}"
 
 
 @contextlib.contextmanager

@@ -8,7 +8,7 @@ import subprocess
 
 from harness.hosts import Cluster
 from harness.paths import PROGRAMS
-from harness.waiting import PATIENCE, eventually, expect
+from harness.waiting import PATIENCE, eventually
 
 
 def own_paths(host):
@@ -84,7 +84,7 @@ def blank(host, programs=PROGRAMS):
 
 def has_left(host, done):
     """Checks that `leave` has succeeded, that the daemon has exited, and that the state and the key are set aside."""
-    expect(done.returncode == 0, f"leave on {host.name} exits with {done.returncode}: {done.stderr}")
-    expect(host.ended() == 77, host.journal)
+    assert done.returncode == 0, f"leave on {host.name} exits with {done.returncode}: {done.stderr}"
+    assert host.ended() == 77, host.journal
     files = [file.name for file in (*host.state.iterdir(), *host.directory.glob("cluster.key*"))]
-    expect(files and all(".left." in name for name in files), files)
+    assert files and all(".left." in name for name in files), files

@@ -7,7 +7,6 @@ import subprocess
 import pytest
 
 from harness.paths import ROOT
-from harness.waiting import Failed
 
 
 def build(source, program, programs):
@@ -20,6 +19,5 @@ def build(source, program, programs):
     imports = subprocess.check_output([ROOT / "Packaging/import-flags.sh"], text=True).split()
     command = [f"{swift}c", *imports, "-o", program, program.with_suffix(".swift"), archive]
     built = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
-    if built.returncode != 0:
-        raise Failed(built.stderr)
+    assert built.returncode == 0, built.stderr
     return program

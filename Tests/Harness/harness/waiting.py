@@ -4,30 +4,21 @@
 import time
 
 PATIENCE = 30.0
-# Some suites measure times with `eventually`. Tests/Loopback does not, and raises this limit.
-LONGEST_POLL_INTERVAL = 0.0005
-
-
-class Failed(Exception):
-    """A failure of a test, as a sentence."""
+SHORTEST_PAUSE = 0.0005
+LONGEST_PAUSE = 0.1
 
 
 def eventually(what, look, within=PATIENCE):
-    """Calls `look` until it returns something, and returns that. Fails after `within` seconds."""
-    end = time.monotonic() + within
-    interval = 0.0005
+    """Calls `look` until it returns a true value, and returns that value. Fails after `within` seconds.
+
+    The daemons need the processor, so the pause after a call is longer if the call was expensive, for example because
+    it started a process. A cheap call is repeated often enough to measure the length of the wait to 1 %."""
+    began = time.monotonic()
     while True:
-        began = time.monotonic()
-        seen = look()
-        if seen:
+        called = time.monotonic()
+        if seen := look():
             return seen
-        if time.monotonic() > end:
-            raise Failed(f"{what}: not within {within:g} s")
-        # A poll that starts a process is expensive, so the back-off also grows with the time that it took.
-        interval = min(max(2 * interval, 5 * (time.monotonic() - began)), LONGEST_POLL_INTERVAL)
-        time.sleep(interval)
-
-
-def expect(condition, sentence):
-    if not condition:
-        raise Failed(sentence() if callable(sentence) else sentence)
+        now = time.monotonic()
+        assert now - began <= within, f"{what}: not within {within:g} s"
+        pause = max(SHORTEST_PAUSE, 5 * (now - called), (now - began) / 100)
+        time.sleep(min(pause, LONGEST_PAUSE))

@@ -16,7 +16,7 @@ import tempfile
 
 from harness.hosts import journals
 from harness.paths import ROOT
-from harness.waiting import PATIENCE, Failed, eventually
+from harness.waiting import PATIENCE, eventually
 
 VIEW = """
 for pair in etc:/etc/electd run:/run/electd lib:/var/lib/electd; do
@@ -29,8 +29,7 @@ exec "$@"
 
 def command(*words):
     done = subprocess.run(words, capture_output=True, text=True)
-    if done.returncode != 0:
-        raise Failed(f"{' '.join(words)}: {done.stderr.strip()}")
+    assert done.returncode == 0, f"{' '.join(words)}: {done.stderr.strip()}"
 
 
 def begin(words, **more):
@@ -126,8 +125,7 @@ class Host:
     def does(self, script):
         """Runs a script that must succeed. Returns the output."""
         status, said = self.run(script)
-        if status != 0:
-            raise Failed(f"on {self.name}, '{script.strip()}' exits with {status}: {said}")
+        assert status == 0, f"on {self.name}, '{script.strip()}' exits with {status}: {said}"
         return said
 
     def start(self, script="exec electd"):

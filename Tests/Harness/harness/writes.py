@@ -8,7 +8,6 @@ import itertools
 from harness.checkers.linearizability import Outcome, Read, Write, contradictions
 from harness.lease_page import boottime
 from harness.socket_calls import Connection, call
-from harness.waiting import Failed
 
 KEY = "register"
 ERRORS = {
@@ -57,7 +56,7 @@ class Recorder:
                 error = f"{reply['error'].removeprefix('io.electd.')}: {reply.get('parameters')}"
                 write = Write(value, began, boottime(), ERRORS[reply["error"]], error=error)
             else:
-                raise Failed(f"the reply to {value} is none of the three outcomes: {reply}")
+                raise AssertionError(f"the reply to {value} is none of the three outcomes: {reply}")
         self.writes.append(write)
         return write
 

@@ -15,7 +15,6 @@ from harness.clients import client_rows as rows
 from harness.clients import installing
 from harness.clients.trial import Trial
 from harness.hosts import Cluster
-from harness.waiting import Failed
 
 # The situations cut hosts off with a firewall.
 pytestmark = pytest.mark.usefixtures("own_namespaces")
@@ -28,7 +27,7 @@ def play(number, row, command):
         for name, (situation, longest_gap) in row.situations.items():
             try:
                 gaps[name] = f"{trial.judge(situation, longest_gap):.1f}"
-            except Failed as failure:
+            except AssertionError as failure:
                 gaps[name] = "FAIL"
                 return gaps, f"{row.name}, {name}: {failure}\n{trial.evidence()}"
     return gaps, None
@@ -57,8 +56,8 @@ def run_tables(*tables):
             results = list(threads.map(play, range(len(chosen)), chosen, [commands[row.build] for row in chosen]))
     for table in tables:
         print_table([(row, gaps) for row, (gaps, _) in zip(chosen, results) if row in table])
-    if failures := [failure for _, failure in results if failure]:
-        raise Failed("\n".join(failures))
+    failures = [failure for _, failure in results if failure]
+    assert not failures, "\n".join(failures)
 
 
 @pytest.mark.case

@@ -45,7 +45,6 @@ def host(monkeypatch):
     endpoints = [f"127.0.0.1:{port}" for port in free_ports(1)]
     with Cluster(PROGRAMS, endpoints, election=f"Lease={LEASE}s\nHeartbeat=100ms") as cluster:
         cluster.prepare()
-        monkeypatch.setattr("harness.waiting.LONGEST_POLL_INTERVAL", 0.02)
         monkeypatch.setenv("ELECTD_SOCKET", str(cluster.hosts[0].socket))
         monkeypatch.setenv("PYTHONPATH", str(installing.python_package()))
         monkeypatch.setenv("TMPDIR", str(cluster.directory))

@@ -18,7 +18,6 @@ from harness import pages, swift_program
 from harness.clients import installing, situations
 from harness.clients.trial import TIME_TO_STOP
 from harness.paths import PROGRAMS, ROOT, TEST_PROGRAMS
-from harness.waiting import expect
 
 # Debian's gevent, eventlet and APScheduler belong to Debian's Python.
 PYTHON = "/usr/bin/python3"
@@ -49,7 +48,7 @@ def listing(page, beginning):
 
 def with_work(text, pattern, work):
     text, count = re.subn(pattern, lambda _: work, text, flags=re.S | re.M)
-    expect(count == 1, f"the listing has no function {pattern}")
+    assert count == 1, f"the listing has no function {pattern}"
     return text
 
 
@@ -92,7 +91,8 @@ def web_server(path, files, *arguments):
     path.mkdir()
     for name, text in files.items():
         (path / name).write_text(text)
-    return ["env", f"PYTHONPATH={installing.python_package()}:{TEST_PROGRAMS}:{path}", sys.executable, "-Bm", *arguments]
+    modules = f"{installing.python_package()}:{TEST_PROGRAMS}:{path}"
+    return ["env", f"PYTHONPATH={modules}", sys.executable, "-Bm", *arguments]
 
 
 def in_uvicorn(path):

@@ -12,7 +12,6 @@ import sys
 import tempfile
 
 from harness.paths import ROOT
-from harness.waiting import Failed
 
 
 def example(language, part):
@@ -25,8 +24,7 @@ def example(language, part):
 def run(script, directory, **variables):
     environment = {**os.environ, **variables}
     done = subprocess.run(["sh", "-ec", script], cwd=directory, env=environment, capture_output=True, text=True)
-    if done.returncode != 0:
-        raise Failed(f"{script}: {done.stdout}{done.stderr}")
+    assert done.returncode == 0, f"{script}: {done.stdout}{done.stderr}"
 
 
 def lasting_directory():

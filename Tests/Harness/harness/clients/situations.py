@@ -13,7 +13,6 @@ import time
 import electd
 
 from harness.clients.trial import LEASE
-from harness.waiting import expect
 
 
 def no_daemon_yet(trial):
@@ -45,7 +44,7 @@ def short_cut(trial):
     with trial.cut_off(trial.leader):
         trial.wait_for_job("stops")
     line = trial.wait_for_job("works")
-    expect(line.epoch == trial.epoch, f"the job continues as {line}")
+    assert line.epoch == trial.epoch, f"the job continues as {line}"
 
 
 def cut_and_transfer(trial):
@@ -75,9 +74,9 @@ def restarted_daemons(trial):
         host.ended()
         host.start()
         trial.settle()
-    expect(trial.epoch == epoch, "the leadership has moved")
+    assert trial.epoch == epoch, "the leadership has moved"
     has_stopped = any(line.state == "stops" for line in trial.lines()[known:])
-    expect(not (has_stopped and trial.row.outlasts_a_restart), "the job was stopped")
+    assert not (has_stopped and trial.row.outlasts_a_restart), "the job was stopped"
 
 
 def slow_restart_and_transfer(trial):
@@ -141,11 +140,11 @@ def takeover(trial):
     trial.wait("a host that is ready", lambda: any(map(is_ready, trial.cluster.others(trial.leader))))
     yield
     line = trial.wait_for_job("works", above=trial.epoch)
-    expect(line.host != trial.leader.name, f"the job has stayed on {line.host}")
+    assert line.host != trial.leader.name, f"the job has stayed on {line.host}"
 
 
 def expect_a_clean_up(trial):
-    expect(any((line.epoch, line.state) == (trial.epoch, "ended") for line in trial.lines()), "the job was cut short")
+    assert any((line.epoch, line.state) == (trial.epoch, "ended") for line in trial.lines()), "the job was cut short"
 
 
 def expect_an_answer(trial):
@@ -153,7 +152,7 @@ def expect_an_answer(trial):
         client.settimeout(LEASE)
         client.connect(str(trial.leader.directory / "http"))
         client.sendall(b"GET /docs HTTP/1.0\r\n\r\n")
-        expect(b" 200 " in client.recv(100), "the web server does not answer")
+        assert b" 200 " in client.recv(100), "the web server does not answer"
 
 
 def work_ends(trial, order, status):
@@ -165,7 +164,7 @@ def work_ends(trial, order, status):
 
 def work_fails(trial):
     work_ends(trial, "fail", 1)
-    expect("the job has failed" in trial.output(trial.leader), "the failure is not reported")
+    assert "the job has failed" in trial.output(trial.leader), "the failure is not reported"
 
 
 def work_returns(trial):

@@ -14,14 +14,13 @@ import os
 import signal
 import subprocess
 import threading
-import time
 import typing
 
 import electd
 
 from harness.hosts import Cluster
 from harness.paths import PROGRAMS
-from harness.waiting import expect
+from harness.waiting import eventually
 
 LEASE = 10
 # electd-operations(7) allows a job 2.4 s to stop with this lease.
@@ -116,7 +115,7 @@ class Trial:
         program = self._programs[host]
         yield program
         self.wait("the exit of the program", lambda: program.poll() is not None)
-        expect(program.returncode in statuses, f"the program has exited with {program.returncode}, not {statuses}")
+        assert program.returncode in statuses, f"the program has exited with {program.returncode}, not {statuses}"
         self.kill_program(host)
         self._may_exit = None
 
@@ -143,15 +142,16 @@ class Trial:
         return self._lines
 
     def wait(self, what, is_so):
-        """Like `eventually`, but slow enough for many rows side by side. No program may end meanwhile."""
-        end = time.monotonic() + 3 * LEASE
-        while not (seen := is_so()):
+        """Like `eventually`, but no program may end meanwhile."""
+
+        def look():
+            if seen := is_so():
+                return seen
             for host, program in self._programs.items():
                 is_fine = program.poll() is None or host is self._may_exit
-                expect(is_fine, f"the program on {host.name} has exited with {program.returncode}")
-            expect(time.monotonic() < end, f"{what}: not within {3 * LEASE} s")
-            time.sleep(0.05)
-        return seen
+                assert is_fine, f"the program on {host.name} has exited with {program.returncode}"
+
+        return eventually(what, look, within=3 * LEASE)
 
     def wait_for_job(self, state, above=0):
         """Waits for a new line with this state and an epoch above `above`, and returns it."""
@@ -185,11 +185,11 @@ class Trial:
         for one, after in pairs:
             # All hosts append to one file, so its order shows an overlap without any clock.
             is_in_order = after.epoch > one.epoch or (after.epoch, after.host) == (one.epoch, one.host)
-            expect(is_in_order, f"the job runs on two hosts: {after} follows {one}")
+            assert is_in_order, f"the job runs on two hosts: {after} follows {one}"
         runs = [run for run, _ in itertools.groupby((line.epoch, line.process) for line in lines)]
-        expect(len(runs) == len(set(runs)), f"the job runs in two processes of one host: {runs[:6]}")
+        assert len(runs) == len(set(runs)), f"the job runs in two processes of one host: {runs[:6]}"
         gap = max((after.time - one.time for one, after in pairs), default=0)
-        expect(gap <= longest_gap, f"the job ran nowhere for {gap:.1f} s, but {longest_gap} s are allowed")
+        assert gap <= longest_gap, f"the job ran nowhere for {gap:.1f} s, but {longest_gap} s are allowed"
         return gap
 
     def evidence(self):

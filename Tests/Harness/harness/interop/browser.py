@@ -8,7 +8,7 @@ import json
 import pathlib
 
 from harness.interop.servers import ask, free_port, running
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 
 class Browser:
@@ -32,7 +32,7 @@ class Browser:
         connection.request(method, path, json.dumps(parameters) if method == "POST" else None)
         value = json.loads(connection.getresponse().read())["value"]
         connection.close()
-        expect(not (isinstance(value, dict) and value.get("error")), f"{verb}: {value}")
+        assert not (isinstance(value, dict) and value.get("error")), f"{verb}: {value}"
         return value
 
     def open(self, url):

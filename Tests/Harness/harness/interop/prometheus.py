@@ -6,7 +6,6 @@ import urllib.parse
 
 from harness.interop.servers import SERVERS, ask, example, free_port, running
 from harness.paths import ROOT
-from harness.waiting import expect
 
 MONITORING = ROOT / "Packaging" / "monitoring"
 
@@ -42,7 +41,7 @@ class Prometheus:
     def value(self, expression):
         """The values of an expression by instance."""
         reply = self.ask("query", query=expression)
-        expect(reply and reply["status"] == "success", f"{expression}: {reply}")
+        assert reply and reply["status"] == "success", f"{expression}: {reply}"
         return {one["metric"].get("instance"): one["value"][1] for one in reply["data"]["result"]}
 
     def alerts(self, state="firing"):

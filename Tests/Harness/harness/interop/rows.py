@@ -70,7 +70,8 @@ def local_rows(host, inside, stack):
             return False
         return True
 
-    subprocess.run(["gcc", "-I", ROOT / "Packaging/dev", TEST_PROGRAMS / "reader.c", "-o", place / "reader"], check=True)
+    source = TEST_PROGRAMS / "reader.c"
+    subprocess.run(["gcc", "-I", ROOT / "Packaging/dev", source, "-o", place / "reader"], check=True)
     return [
         Row("socket", python("socket")),
         *(Row(name, client(command)) for name, command in socket_clients.commands(place).items()),

@@ -5,7 +5,7 @@ import contextlib
 
 from harness.systemd.fleet import fleet
 from harness.systemd.network_watch import Holders
-from harness.waiting import Failed, eventually
+from harness.waiting import eventually
 
 ADDRESS = "10.88.0.100"
 UNIT = f"electd-address@{ADDRESS}-24.service"
@@ -23,9 +23,9 @@ def there_alone(leader, machines=None, address=ADDRESS):
 
     try:
         eventually(f"{address} is on {leader.name} alone", look, within=10)
-    except Failed as failed:
+    except AssertionError as failed:
         said = leader.run("systemctl", "status", "-n", "20", UNIT).stdout
-        raise Failed(f"{failed}: {said}") from None
+        raise AssertionError(f"{failed}: {said}") from None
 
 
 @contextlib.contextmanager

@@ -5,7 +5,6 @@ import contextlib
 import json
 
 from harness.systemd.fleet import fleet
-from harness.waiting import expect
 
 KEY = "/etc/electd/cluster.key"
 
@@ -42,11 +41,11 @@ def said_at(machine, beginning, *matches):
     text = machine.run("journalctl", *matches, "-b", "-o", "json", "-n", "50", "--no-pager").stdout
     entries = [json.loads(line) for line in text.splitlines()]
     found = [e for e in entries if str(e["MESSAGE"]).startswith(beginning)]
-    expect(found, f"{machine.name} does not say {beginning!r}")
+    assert found, f"{machine.name} does not say {beginning!r}"
     return int(found[-1]["__MONOTONIC_TIMESTAMP"])
 
 
 def electctl(machine, line, token=None, code=0):
     done = machine.run("electctl", *line.split(), given=token)
-    expect(done.returncode == code, lambda: f"{machine.name}: {line}: {done}\n{machine.journal('-n', '30')}")
+    assert done.returncode == code, f"{machine.name}: {line}: {done}\n{machine.journal('-n', '30')}"
     return done.stdout + done.stderr

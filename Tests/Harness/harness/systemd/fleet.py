@@ -16,7 +16,7 @@ from harness.lease_page import PageFile
 from harness.paths import ROOT
 from harness.systemd import named
 from harness.systemd.lab import Lab, command, need
-from harness.waiting import Failed, eventually, expect
+from harness.waiting import eventually
 
 DIST = ROOT / "dist"
 
@@ -122,13 +122,13 @@ class Fleet:
         def asked():
             done = leader.run("electctl", "transfer", "--to", taker.name)
             # 5 means that the taker still lags behind.
-            expect(done.returncode in (0, 5), f"electctl transfer fails: {done}")
+            assert done.returncode in (0, 5), f"electctl transfer fails: {done}"
             return done.returncode == 0
 
         leader = self.agreed()
         epoch = page(leader).epoch
         eventually(f"{taker.name} takes over", asked, within=20)
-        expect(self.agreed(above=epoch) is taker, "another host leads")
+        assert self.agreed(above=epoch) is taker, "another host leads"
 
     # Observations.
 
@@ -146,9 +146,9 @@ class Fleet:
 
         try:
             return eventually("one leader on all pages", look, within=20)
-        except Failed as failed:
+        except AssertionError as failed:
             pages = {m.name: page(m) for m in machines}
-            raise Failed(f"{failed}: {pages}") from None
+            raise AssertionError(f"{failed}: {pages}") from None
 
     def job_runs_on(self, leader, machines=None):
         """Waits until the job runs on that machine and on no other."""
@@ -159,10 +159,10 @@ class Fleet:
 
         try:
             eventually(f"the job runs on {leader.name} alone", look, within=10)
-        except Failed as failed:
+        except AssertionError as failed:
             shown = leader.run("systemctl", "status", "-n", "20", "job.service").stdout
             said = leader.journal("-u", "electd-switch", "-n", "10")
-            raise Failed(f"{failed}: {shown}\n{said}") from None
+            raise AssertionError(f"{failed}: {shown}\n{said}") from None
 
     def journals(self):
         return "\n".join(f"{m.name}:\n{m.journal('-n', '60', '-o', 'short-precise')}" for m in self.machines)
@@ -174,9 +174,8 @@ class Fleet:
 
     def job_went_on(self, machine, lines):
         """Checks that the job of a machine was neither stopped nor started since these lines."""
-        expect(
-            self.job_lines(machine) == lines,
-            lambda: f"the job was stopped or started on {machine.name}: {machine.journal('-n', '60')}",
+        assert self.job_lines(machine) == lines, (
+            f"the job was stopped or started on {machine.name}: {machine.journal('-n', '60')}"
         )
 
 
@@ -197,9 +196,8 @@ def says_unreachable(machine):
     """Checks that electctl finds no daemon, exits with 69 and reports that."""
     done = machine.run("electctl", "leader")
     text = done.stderr.strip()
-    expect(
-        done.returncode == 69 and "electd is not running here" in text,
-        f"{machine.name}: electctl leader exits with {done.returncode}: {text}",
+    assert done.returncode == 69 and "electd is not running here" in text, (
+        f"{machine.name}: electctl leader exits with {done.returncode}: {text}"
     )
 
 

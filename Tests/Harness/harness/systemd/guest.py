@@ -9,7 +9,7 @@ import time
 from harness.lease_page import boottime
 from harness.systemd import ticks
 from harness.systemd.lab import command
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 PACKAGES = ("tiny-initramfs", "linux-image-cloud-amd64")
 # The guest is emulated, and may be a hundred times slower than this machine.
@@ -47,7 +47,7 @@ class Guest:
 
     def runs_job(self):
         time.sleep(0.1)
-        expect(self._qemu.poll() is None, lambda: "\n".join(["qemu has ended", *self.lines]))
+        assert self._qemu.poll() is None, "\n".join(["qemu has ended", *self.lines])
         return boottime() - self.last_tick < 1e9
 
     def run(self, line):

@@ -6,7 +6,7 @@ import contextlib
 from harness.lease_page import boottime
 from harness.systemd import ticks
 from harness.systemd.fleet import fleet
-from harness.waiting import Failed, eventually
+from harness.waiting import eventually
 
 UNIT = "/etc/systemd/system/ticking.service"
 WANTED = "WantedBy=electd-leader.target"
@@ -55,10 +55,10 @@ def runs_on(leader, unit="ticking.service", machines=None, within=10):
 
     try:
         eventually(f"{unit} runs on {leader.name} alone", look, within=within)
-    except Failed as failed:
+    except AssertionError as failed:
         said = leader.journal("-u", "electd-switch", "-u", "electd-guard", "-n", "20")
         shown = leader.run("systemctl", "status", "-n", "10", unit).stdout
-        raise Failed(f"{failed}: {shown}\n{said}") from None
+        raise AssertionError(f"{failed}: {shown}\n{said}") from None
 
 
 @contextlib.contextmanager

@@ -18,7 +18,7 @@ import subprocess
 import pytest
 
 from harness.systemd import named
-from harness.waiting import Failed, eventually
+from harness.waiting import eventually
 
 CACHE = pathlib.Path(os.environ.get("ELECTD_LAB_CACHE", "/var/cache/electd-lab"))
 PACKAGES = (
@@ -45,12 +45,11 @@ def need():
     if os.geteuid() != 0:
         pytest.skip("needs root")
     for program in ("mmdebstrap", "systemd-nspawn", "ip", "nsenter", "setpriv"):
-        if not shutil.which(program):
-            raise Failed(f"needs {program}")
-    if not any(pathlib.Path("/sys/fs/cgroup").glob("*/cgroup.procs")) and not os.path.exists(
-        "/sys/fs/cgroup/cgroup.procs"
-    ):
-        raise Failed("needs writable cgroups")
+        assert shutil.which(program), f"needs {program}"
+    assert not (
+        not any(pathlib.Path("/sys/fs/cgroup").glob("*/cgroup.procs"))
+        and not os.path.exists("/sys/fs/cgroup/cgroup.procs")
+    ), "needs writable cgroups"
 
 
 def mirror():
@@ -62,7 +61,7 @@ def mirror():
             found = re.match(r"(?:URIs:|deb(?: \[.*?\])?) *(\S*/debian)/?(?: |$)", line)
             if found:
                 return found[1]
-    raise Failed("no Debian mirror in /etc/apt")
+    raise AssertionError("no Debian mirror in /etc/apt")
 
 
 def root_file_system(suite, more=()):
@@ -96,7 +95,7 @@ def root_file_system(suite, more=()):
         )
     except OSError as error:
         shutil.rmtree(fresh, ignore_errors=True)
-        raise Failed(f"no root file system can be built here: {error}") from None
+        raise AssertionError(f"no root file system can be built here: {error}") from None
     (fresh / ".done").touch()
     if root.exists():
         shutil.rmtree(fresh)
@@ -166,7 +165,7 @@ class Machine:
         def state():
             if self._nspawn.poll() is not None:
                 text = (self.directory / "console").read_text(errors="replace")[-600:]
-                raise Failed(f"{self.name} does not boot here: {text}")
+                raise AssertionError(f"{self.name} does not boot here: {text}")
             said = self.run("systemctl", "is-system-running").stdout.strip()
             return said in ("running", "degraded")
 
@@ -268,7 +267,7 @@ class Machine:
             return subprocess.CompletedProcess(words, 255, "", str(error))
         if check and done.returncode != 0:
             text = (done.stdout + done.stderr).strip()
-            raise Failed(f"{self.name}: {' '.join(words)} exits with {done.returncode}: {text}")
+            raise AssertionError(f"{self.name}: {' '.join(words)} exits with {done.returncode}: {text}")
         return done
 
     def start(self, *words):
@@ -326,7 +325,7 @@ class Lab:
                 machine.boot()
         except OSError as error:
             self.__exit__()
-            raise Failed(f"no machines here: {error}") from None
+            raise AssertionError(f"no machines here: {error}") from None
         except BaseException:
             self.__exit__()
             raise

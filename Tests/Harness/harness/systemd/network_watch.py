@@ -9,8 +9,6 @@ import sys
 import tempfile
 import time
 
-from harness.waiting import Failed
-
 # Sends an echo request every 5 ms, and for each answer prints when the request was sent.
 ECHO = """
 import os, select, socket, struct, sys, time
@@ -137,8 +135,9 @@ class Holders:
         holder = None
         self._changes.sort()
         for _, name, has in self._changes:
-            if has and holder not in (None, name):
-                raise Failed(f"{holder} and {name} have {self._address} at once: {json.dumps(self._changes)}")
+            assert not (has and holder not in (None, name)), (
+                f"{holder} and {name} have {self._address} at once: {json.dumps(self._changes)}"
+            )
             if has:
                 holder = name
             elif holder == name:

@@ -9,8 +9,8 @@ from harness.paths import ROOT
 from harness.systemd import ticks
 from harness.systemd.fleet import fleet, page
 from harness.systemd.readiness import afresh
-from harness.systemd.units import INSTALL, TICKS, installed, is_ticking, soon
-from harness.waiting import expect
+from harness.systemd.units import INSTALL, TICKS, installed, is_ticking
+from harness.waiting import eventually
 
 MOVE_AFTER = 4
 SIGNAL = "kill -{} $(systemctl show -P MainPID app)"
@@ -65,14 +65,14 @@ def check_outcome(case, observer=contextlib.nullcontext):
     with installed(NEIGHBOURS | {"app.service": unit}, switch=f"MoveAfter={MOVE_AFTER}s", waits=False) as leader:
         try:
             is_ticking(leader, "app")
-            soon("the job runs", lambda: leader.run("electctl", "job").returncode == 0)
+            eventually("the job runs", lambda: leader.run("electctl", "job").returncode == 0, within=15)
             since, epoch = boottime(), page(leader).epoch
             with observer(leader):
                 leader.run("sh", "-ec", EVENTS[event], check=True)
                 if wanted != ["moves"]:
                     time.sleep(MOVE_AFTER + 2)
-                soon(f"the job {wanted}", lambda: outcome(leader, since) in wanted)
-            expect("moves" in wanted or page(leader).epoch == epoch, "the leader has changed")
+                eventually(f"the job {wanted}", lambda: outcome(leader, since) in wanted, within=15)
+            assert "moves" in wanted or page(leader).epoch == epoch, "the leader has changed"
         finally:
             leader.run("rm", "-f", "/run/once", "/run/broken")
             if event == "shutdown":

@@ -2,7 +2,6 @@
 """Health checks on the fleet, and a second network for them to watch."""
 
 import contextlib
-import time
 
 from harness.systemd.fleet import everywhere, fleet, status
 from harness.systemd.lab import command
@@ -15,7 +14,6 @@ DROP_IN = "/etc/electd/electd.conf.d/ready.conf"
 
 def says(machine, text):
     def look():
-        time.sleep(0.2)
         return text in " ".join(status(machine).get("unready_reasons", []))
 
     eventually(f"{machine.name} says '{text}'", look)

@@ -5,8 +5,8 @@ import pathlib
 
 from harness.pages import example
 from harness.systemd.fleet import everywhere, fleet
-from harness.systemd.units import UNITS, findings, soon
-from harness.waiting import Failed
+from harness.systemd.units import UNITS, findings
+from harness.waiting import eventually
 
 
 def write(files):
@@ -26,6 +26,6 @@ def is_on(leader, watch):
         return watch.rounds >= rounds and all(place == [leader.name] for place in watch.places.values())
 
     try:
-        soon(f"everything is on {leader.name}", look, within=60)
-    except Failed as failed:
-        raise Failed(f"{failed}: {watch.places}\n{findings(leader)}{leader.journal('-n', '40')}") from None
+        eventually(f"everything is on {leader.name}", look, within=60)
+    except AssertionError as failed:
+        raise AssertionError(f"{failed}: {watch.places}\n{findings(leader)}{leader.journal('-n', '40')}") from None

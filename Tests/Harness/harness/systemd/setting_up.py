@@ -8,7 +8,7 @@ import textwrap
 
 from harness.paths import ROOT
 from harness.systemd.fleet import fleet
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 UNITS = ["one-job", "electd-address@10.0.0.100-24"]
 
@@ -70,9 +70,9 @@ def follow_readme(witness=False, any_release=False):
         done = machine.run("sh", "-c", command, given=token, check=True)
         token = token or done.stdout
         if not any_release:
-            expect(machine.file("/var/lib/electd/machine").exists(), "nothing ties the state to its machine")
-            expect(done.stderr.splitlines()[-1] == last, f"'{command}' says: {done.stderr}")
-        expect(token.strip() not in machine.journal(), "the token is in the journal")
+            assert machine.file("/var/lib/electd/machine").exists(), "nothing ties the state to its machine"
+            assert done.stderr.splitlines()[-1] == last, f"'{command}' says: {done.stderr}"
+        assert token.strip() not in machine.journal(), "the token is in the journal"
         if "witness" not in last:
             machine.write("/etc/systemd/system/one-job.service", unit)
             machine.run("sh", "-c", enable, check=True)
@@ -94,4 +94,4 @@ def serves(candidates):
 
 def job_began_once(machine):
     starts = (machine.root / "var/log/one-job").read_text().split()
-    expect(len(starts) == 1, lambda: f"the job was interrupted: {machine.journal('-n', '60')}")
+    assert len(starts) == 1, f"the job was interrupted: {machine.journal('-n', '60')}"

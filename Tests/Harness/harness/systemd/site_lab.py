@@ -48,11 +48,6 @@ def install_job(machine):
     shell(machine, f"systemctl enable --now web electd-address@{VIRTUAL_IP}-24")
 
 
-def wait_until(what, condition):
-    """Polls slowly, because most conditions start a process."""
-    return eventually(what, lambda: condition() or time.sleep(0.5), within=120)
-
-
 class Client(threading.Thread):
     """Fetches the page every 50 ms from the switch, and gives up a request after 0.5 s. It knows nothing of electd."""
 
@@ -77,7 +72,7 @@ class Client(threading.Thread):
     def next_reply(self):
         """Waits for a reply, and returns its index."""
         index = len(self.replies)
-        wait_until("the client gets a reply", lambda: len(self.replies) > index)
+        eventually("the client gets a reply", lambda: len(self.replies) > index, within=120)
         return index
 
 

@@ -4,7 +4,6 @@
 All machines of the lab share one kernel, and so one CLOCK_BOOTTIME.
 """
 
-from harness.waiting import Failed
 
 LOG = "/var/log/ticks"
 PROGRAM = "/usr/local/bin/ticks"
@@ -70,7 +69,7 @@ def never_at_once(machines, since=0):
     for run in found:
         if latest and run.host != latest.host and run.begin < latest.end:
             span = (min(run.end, latest.end) - run.begin) / 1e6
-            raise Failed(f"two hosts at once for {span:.0f} ms: {latest}; {run}")
+            raise AssertionError(f"two hosts at once for {span:.0f} ms: {latest}; {run}")
         if not latest or run.end > latest.end:
             latest = run
     return found

@@ -10,7 +10,7 @@ from harness.lease_page import boottime
 from harness.systemd import ticks
 from harness.systemd.fleet import everywhere, fleet, page
 from harness.systemd.jobs import WANTED
-from harness.waiting import eventually, expect
+from harness.waiting import eventually
 
 REPORT = "cat /run/electd-switch/report"
 UNITS = "/etc/systemd/system"
@@ -51,7 +51,7 @@ def is_silent(machine, *names, seconds=3):
     since = boottime()
     time.sleep(seconds)
     ticked = {run.name for run in ticks.runs([machine], since)} & set(names)
-    expect(not ticked, lambda: f"{ticked} ran: {machine.journal('-n', '30')}")
+    assert not ticked, f"{ticked} ran: {machine.journal('-n', '30')}"
 
 
 @contextlib.contextmanager
@@ -100,22 +100,25 @@ def findings(machine):
     return "".join(f"{one['word']}: {one['sentence']}\n" for one in found)
 
 
-def soon(what, look, within=15):
-    """Like `eventually`, for a look that starts processes."""
-    return eventually(what, lambda: look() or time.sleep(0.1), within=within)
-
-
 def doctor_says(machine, text):
-    soon(f"the doctor of {machine.name} says {text!r}", lambda: text in findings(machine))
+    eventually(f"the doctor of {machine.name} says {text!r}", lambda: text in findings(machine), within=15)
 
 
 def prints(machine, command, text):
-    soon(f"{command} on {machine.name} prints {text!r}", lambda: text in machine.run("sh", "-c", command).stdout)
+    eventually(
+        f"{command} on {machine.name} prints {text!r}",
+        lambda: text in machine.run("sh", "-c", command).stdout,
+        within=15,
+    )
 
 
 def is_ticking(machine, *names):
     since = boottime()
-    soon(f"{names} tick on {machine.name}", lambda: set(names) <= {run.name for run in ticks.runs([machine], since)})
+    eventually(
+        f"{names} tick on {machine.name}",
+        lambda: set(names) <= {run.name for run in ticks.runs([machine], since)},
+        within=15,
+    )
 
 
 def transferred(leader):
