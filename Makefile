@@ -63,6 +63,7 @@ lint: $(VENV)/ready ## check the format of the code, and pages, documents and mu
 	@Tests/Lint/clients.sh
 	@Tests/Lint/ansible.sh
 	@Tests/Lint/man.sh
+	@$(PYTHON) Tests/Lint/examples.py
 	@python3 -B Tests/Lint/modules.py
 	@python3 -B Tests/Search/Mutants/mutants.py --list >/dev/null
 

@@ -11,9 +11,12 @@ import subprocess
 
 import pytest
 
-CLONE_NEWNS, CLONE_NEWUSER, CLONE_NEWNET = 0x20000, 0x10000000, 0x40000000
-
+# Failed assertions in the harness show their values too. This call must come before the first import.
 pytest.register_assert_rewrite("harness")
+
+from harness import pages  # noqa: E402
+
+CLONE_NEWNS, CLONE_NEWUSER, CLONE_NEWNET = 0x20000, 0x10000000, 0x40000000
 
 
 def pytest_configure():
@@ -42,6 +45,18 @@ def pytest_collection_modifyitems(config, items):
         config.hook.pytest_deselected(items=long)
         items[:] = [item for item in items if item not in long]
     items.sort(key=place)
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_call(item):
+    """A case that claims an example must have taken it from its page."""
+    result = yield
+    for marker in item.iter_markers("example"):
+        page, *beginnings = marker.args
+        for beginning in beginnings:
+            untaken = set(pages.named(page, beginning)) - pages.taken
+            assert not untaken, f"the case has not run these examples of {page}: {untaken}"
+    return result
 
 
 @pytest.hookimpl(wrapper=True)

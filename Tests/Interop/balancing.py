@@ -9,8 +9,9 @@ import time
 import electd
 import pytest
 
-from harness.interop.servers import SERVERS, Site, ask, example, free_port, running
+from harness.interop.servers import SERVERS, Site, ask, free_port, running
 from harness.lease_page import boottime
+from harness.pages import example
 from harness.waiting import eventually
 
 
@@ -51,7 +52,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 def configuration(site, backends, port):
     """The example of the manual page, with the ports of this test."""
-    text = example("backend leader").replace(" port 7378", "")
+    text = example("electd-http.8", "backend leader").replace(" port 7378", "")
     for number, backend in enumerate(backends, 1):
         address, check = backend.server_address[1], site.port(backend.host)
         server = f"127.0.0.1:{address} port {check}"
@@ -64,6 +65,7 @@ def configuration(site, backends, port):
 
 
 @pytest.mark.case
+@pytest.mark.example("electd-http.8", "backend leader")
 def haproxy_follows_the_leader():
     """HAProxy moves traffic to the next leader, and the old one answers nothing after its lease"""
     with Site(election="Lease=2s") as site:

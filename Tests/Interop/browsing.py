@@ -10,7 +10,8 @@ import electd.aio
 import pytest
 
 from harness.interop.browser import chromium
-from harness.interop.servers import SERVERS, Site, ask, example, free_port, running
+from harness.interop.servers import SERVERS, Site, ask, free_port, running
+from harness.pages import example
 from harness.waiting import eventually
 
 
@@ -196,6 +197,7 @@ def the_page_gives_each_reason():
 
 
 @pytest.mark.case
+@pytest.mark.example("electd-http.8", "location ")
 def the_page_works_behind_nginx():
     """behind nginx with TLS the page gets its events, and connects again after electd-http was away"""
     with Site(election="Lease=3s") as site, chromium(site) as one:
@@ -206,7 +208,7 @@ def the_page_works_behind_nginx():
         (place / "nginx.conf").write_text(
             f"daemon off; master_process off; pid pid; events {{}} http {{ access_log off; {paths}"
             f"server {{ listen 127.0.0.1:{port} ssl; ssl_certificate cert; ssl_certificate_key key;"
-            + example("location ").replace("7378", str(site.port(host)))
+            + example("electd-http.8", "location ").replace("7378", str(site.port(host)))
             + "}}"
         )
         with running(SERVERS / "usr/sbin/nginx", "-p", place, "-c", "nginx.conf", "-e", "stderr", log=place / "log"):

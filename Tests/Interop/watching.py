@@ -30,6 +30,7 @@ def job_on(host):
 
 
 @pytest.mark.case
+@pytest.mark.example("monitoring", "scrape_configs:")
 def prometheus_fires_an_alert():
     """Prometheus scrapes for a minute without an alert, then names the host that is stopped"""
     with Site() as site:
@@ -72,7 +73,7 @@ def board_is_answered(prometheus):
 @pytest.mark.case
 def a_textfile_of_a_dead_cluster_alerts():
     """with node_exporter and the line of the guide, a dead cluster names no leader and fires a critical alert"""
-    line = next(text for _, text in pages.examples() if text.startswith("electctl metrics "))
+    line = pages.example("monitoring", "electctl metrics ")
     with Site() as site, contextlib.ExitStack() as stack:
 
         def write_files():

@@ -462,10 +462,6 @@ sed -n 's/.*below 2^\([0-9]*\).*/\1/p' docs/wire-format.adoc >"$work/page"
 code Paxos | sed -n 's/.* receivedNumberLimit: UInt64 = 1 << \([0-9]*\)$/\1/p' >"$work/code"
 same "docs/wire-format: the limit of numbers"
 
-between docs/wire-format "example heartbeat" | tr -d ' \n' >"$work/page"
-sed 's/ *#.*//' Tests/Unit/WireTests/testdata/1/heartbeat.hex | tr -d ' \n' >"$work/code"
-same "docs/wire-format: the example is the golden heartbeat"
-
 # --- The simulator, and the examples.
 
 sed -n 's/^| `\([A-Za-z]*\)` .*/\1/p' Tests/Search/Seeds/README.md >"$work/page"

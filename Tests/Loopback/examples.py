@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs every example of the manual, of the guides, of README.md and of ElectClient's first page.
+"""Runs examples of the manual, of the guides, of README.md and of ElectClient's first page.
 
-An example is named by its page and the beginning of its first line. An example that no test runs is a
-failure, and so is a test whose example does not exist.
+Other suites run the examples that need them; Tests/Lint/examples.py checks that each example has its case.
 """
 
 import json
@@ -18,70 +17,6 @@ from harness import pages, swift_program, world
 from harness.paths import PROGRAMS, ROOT
 from harness.waiting import eventually
 
-MACHINES = "Tests/Systemd/example_cases.py"
-CLIENTS = "Tests/Harness/harness/clients/client_rows.py"
-NEWCOMER = ("Tests/Systemd/setup_cases.py", "def newcomer_follows_the_readme")
-
-# Examples that another test runs, or that cannot be run. Each has the file of that test and a text in it that
-# names the example, or None if the file has the lines of the example.
-ELSEWHERE = {
-    ("wire-format", "initiator  "): "a drawing",
-    ("wire-format", "01 08 "): ("Tests/Lint/man.sh", '"example heartbeat"'),
-    ("lease-page", "var page = "): ("Tests/Unit/ElectClientTests/LeasePageReaderTests.swift", None),
-    ("electd-socket.7", "printf "): ("Tests/Loopback/socket_calls.py", "pages.listings(PAGE)[0]"),
-    ("electd-socket.7", "> "): ("Tests/Loopback/socket_calls.py", "pages.exchanges(PAGE)"),
-    ("socket-api", "> "): ("Tests/Loopback/socket_calls.py", '"socket-api"'),
-    ("README.md", "import electd"): (CLIENTS, '"import electd"'),
-    ("ElectClient.md", "import ElectClient\n\ntry await"): (CLIENTS, r'"import ElectClient\n\ntry await"'),
-    ("ElectClient.md", "import ElectClient\nimport Service"): ("Tests/Interop/Clients/swift_service.py", "import Service"),
-    ("applications", "electctl sandbox "): ("Tests/Loopback/sandbox.py", '"electctl sandbox "'),
-    ("electd-http.8", "backend leader"): ("Tests/Interop/balancing.py", '"backend leader"'),
-    ("electd-http.8", "location "): ("Tests/Interop/browsing.py", '"location "'),
-    ("monitoring", "scrape_configs:"): ("Tests/Harness/harness/interop/prometheus.py", '"scrape_configs:"'),
-    ("simulator", "$ electsim run "): ("Tests/Unit/ElectsimTests/PageTests.swift", 'onThePage("run")'),
-    ("simulator", "$ electsim shrink "): ("Tests/Unit/ElectsimTests/PageTests.swift", 'onThePage("shrink")'),
-    ("README.md", "make demo"): (".ci/run", "make demo"),
-    ("ansible", "electd:"): ("Tests/Operations/playbooks.py", '"electd:"'),
-    ("sidecar", "ELECTD_CONF_"): ("Tests/Root/container_recipe.py", '"ELECTD_CONF_"'),
-    ("sidecar", "install -d "): ("Tests/Root/container_recipe.py", '"install -d "'),
-    ("sidecar", "podman run "): ("Tests/Root/container_recipe.py", '"podman run "'),
-    ("supervision", "[Unit]\nCondition"): (MACHINES, r'"[Unit]\nCondition"'),
-    ("electd-switch.8", "[Unit]\nWants=isc"): ("Tests/Systemd/crashes.py", r'"[Unit]\nWants=isc'),
-    ("electd.8", "[Service]\nExecStart"): (MACHINES, r'"[Service]\nExecStart"'),
-    ("electd.8", "[Service]\nReadWrite"): (MACHINES, r'"[Service]\nReadWrite"'),
-    ("README.md", "db1# electctl create "): NEWCOMER,
-    ("README.md", "[Service]"): NEWCOMER,
-    ("README.md", "systemctl enable "): NEWCOMER,
-}
-# Recipes, which are followed section by section.
-for page, beginning in [
-    ("electd-recipes.7", ""),
-    ("autoscaling", ""),
-    ("service-discovery", ""),
-    ("fencing", "# /"),
-    ("fencing", "systemctl "),
-    ("migrating", "# /"),
-    ("migrating", "systemctl "),
-]:
-    ELSEWHERE[page, beginning] = ("Tests/Harness/harness/systemd/following.py", f'"{page}"')
-# Other examples that need a real systemd.
-for page, beginning in [
-    ("electd-operations.7", "electctl ok-to-stop "),
-    ("electd-address.8", "systemctl enable "),
-    ("electd-address.8", "INTERFACE="),
-    ("electd-address.8", "ip address show "),
-    ("README.md", "db1# systemctl show "),
-    ("electd-switch.8", "[Service]"),
-    ("electd-switch.8", "# systemctl edit electd.service"),
-    ("electd.8", "systemctl enable "),
-    ("migrating", "vrrp_script "),
-]:
-    ELSEWHERE[page, beginning] = (MACHINES, f'"{page}", "{beginning}"')
-for beginning in ("systemctl disable ", "# systemctl edit electd-leader", "# systemctl edit postgresql"):
-    ELSEWHERE["electd-switch.8", beginning] = ("Tests/Systemd/services.py", f'"electd-switch.8", "{beginning}"')
-
-used = set()
-
 
 @pytest.fixture(scope="module", autouse=True)
 def shared_world(own_namespaces):
@@ -94,8 +29,7 @@ def shared_world(own_namespaces):
 
 def text(page, beginning):
     """The example of this page that begins with this text. If there are several, they are joined."""
-    used.add((page, beginning))
-    found = [t for p, t in pages.examples() if p == page and t.startswith(beginning)]
+    found = pages.take(pages.named(page, beginning))
     assert found, f"{page} has no example that begins with '{beginning}'"
     return "\n".join(found)
 
@@ -111,6 +45,7 @@ def expect_fit(example, output):
 
 
 @pytest.mark.case
+@pytest.mark.example("electctl.1", "electctl init ")
 def founds_a_cluster():
     """the same command on three hosts founds a cluster, after the key is copied; a second time it does nothing"""
     script = text("electctl.1", "electctl init ")
@@ -129,11 +64,11 @@ def founds_a_cluster():
 
 
 @pytest.mark.case
+@pytest.mark.example("electd.conf.5", "[Cluster]")
 def configuration_files():
     """each configuration in electd.conf(5) passes --check-config"""
     host = hosts[0]
-    found = [t for p, t in pages.examples() if p == "electd.conf.5"]
-    text("electd.conf.5", "[")
+    found = pages.take(pages.named("electd.conf.5", "[Cluster]"))
     assert len(found) == 2, f"electd.conf(5) has {len(found)} examples"
     for example in found:
         (host.directory / "etc/example.conf").write_text(example)
@@ -141,6 +76,8 @@ def configuration_files():
 
 
 @pytest.mark.case
+@pytest.mark.example("README.md", "electctl run --forever ")
+@pytest.mark.example("electctl.1", "electctl run --forever ")
 def begins_a_job():
     """a job starts on the leader and on no other host"""
     world_.program("the-one-job", "echo it runs")
@@ -152,12 +89,15 @@ def begins_a_job():
 
 
 @pytest.mark.case
+@pytest.mark.example("README.md", "demo: ")
 def readme_shows_the_demo():
     """the demo prints the lines that README.md quotes"""
     expect_fit(text("README.md", "demo: "), hosts[0].does(f"ELECTD_BIN='{PROGRAMS}' '{ROOT}/Demo/demo.sh'"))
 
 
 @pytest.mark.case
+@pytest.mark.example("README.md", "import electd")
+@pytest.mark.example("electd-socket.7", "import electd")
 def one_example_in_python():
     """electd-socket(7) and the module have the same example as README.md, which Tests/Interop/Clients runs"""
     example = text("README.md", "import electd")
@@ -166,6 +106,9 @@ def one_example_in_python():
 
 
 @pytest.mark.case
+@pytest.mark.example("README.md", "$ ")
+@pytest.mark.example("electd-status.5", "$ ")
+@pytest.mark.example("electctl.1", "electctl leader ")
 def asks_electd():
     """the commands, the socket and the status file show the leader"""
     for step in re.split(r"(?m)^\$ ", text("README.md", "$ ") + text("electd-status.5", "$ "))[1:]:
@@ -176,6 +119,8 @@ def asks_electd():
 
 
 @pytest.mark.case
+@pytest.mark.example("README.md", "{")
+@pytest.mark.example("electd-status.5", "{")
 def samples_of_the_status_file():
     """the excerpts of status.json have the values of a real leader's file, except for the numbers"""
     real = json.loads(hosts[0].does("cat /run/electd/status.json"))
@@ -216,6 +161,7 @@ def keeps_its_epoch(*command):
 
 
 @pytest.mark.case
+@pytest.mark.example("electctl.1", "* * * * *")
 def runs_by_cron():
     """the line of a crontab runs its command on the leader, and prints nothing on other hosts"""
     line = text("electctl.1", "* * * * *").split(maxsplit=5)[5]
@@ -225,6 +171,7 @@ def runs_by_cron():
 
 
 @pytest.mark.case
+@pytest.mark.example("electctl.1", "#!/bin/sh\n# One report", "electctl run --no-wait -- flock ")
 def repeated_and_lost_ticks():
     """the daily job makes up for a failed run and ignores a repeated one, and flock keeps two runs apart"""
     reports = pathlib.Path("/srv/reports")
@@ -240,6 +187,7 @@ def repeated_and_lost_ticks():
 
 
 @pytest.mark.case
+@pytest.mark.example("electctl.1", "electctl is-leader ")
 def three_answers():
     """is-leader has three different answers"""
     script = text("electctl.1", "electctl is-leader ")
@@ -249,6 +197,7 @@ def three_answers():
 
 
 @pytest.mark.case
+@pytest.mark.example("electctl.1", "epoch=0")
 def each_change_of_leader():
     """a loop of wait-leader prints each change of the leader once"""
     script = text("electctl.1", "epoch=0")
@@ -270,6 +219,7 @@ def each_change_of_leader():
 
 
 @pytest.mark.case
+@pytest.mark.example("electd-status.5", "#!/bin/sh")
 def status_file_in_a_shell():
     """a script that reads only status.env always knows whether this host leads"""
     script = text("electd-status.5", "#!/bin/sh")
@@ -309,6 +259,7 @@ def no_example_trusts_the_daemons_files():
 
 
 @pytest.mark.case
+@pytest.mark.example("lease-page", "#include ")
 def lease_page_in_c():
     """the program in C prints the epoch in which this host leads"""
     source = world_.directory / "lease.c"
@@ -325,6 +276,7 @@ def lease_page_in_c():
 
 
 @pytest.mark.case
+@pytest.mark.example("applications", "import sys, electd")
 def batch_job_in_python():
     """the batch job in Python writes nothing more after another host has led, although its own host leads again"""
     script = text("applications", "import sys, electd")
@@ -332,6 +284,7 @@ def batch_job_in_python():
 
 
 @pytest.mark.case
+@pytest.mark.example("ElectClient.md", "import ElectClient\n\nlet epoch")
 def batch_job_in_swift():
     """the batch job on ElectClient's first page writes nothing more after another host has led"""
     source = text("ElectClient.md", "import ElectClient\n\nlet epoch")
@@ -353,6 +306,7 @@ def compiles(*words):
 
 
 @pytest.mark.case
+@pytest.mark.example("electd.7", "-- one row")
 def fence_in_a_database():
     """the database accepts newer epochs and rejects older ones"""
     create, insert, update = text("electd.7", "-- one row").split(";", 2)
@@ -364,6 +318,7 @@ def fence_in_a_database():
 
 
 @pytest.mark.case
+@pytest.mark.example("fencing", "#!/bin/sh", "reply=")
 def fence_in_a_shell():
     """a job writes with the epoch in which it began, and a job with an older epoch writes nothing"""
     world_.program("fenced", text("fencing", "#!/bin/sh"))
@@ -382,6 +337,7 @@ def fence_in_a_shell():
 
 
 @pytest.mark.case
+@pytest.mark.example("electctl.1", "7 snapshot: ")
 def watched_events():
     """watch prints the events of a transfer as on the page"""
     example = text("electctl.1", "7 snapshot: ")
@@ -396,6 +352,7 @@ def watched_events():
 
 
 @pytest.mark.case
+@pytest.mark.example("electctl.1", "Settings ", "  MEMBER ", "the leader is ", "fault: ")
 def members_and_status():
     """members, status, timing and doctor print the lines of the pages, with other numbers"""
     db1, db2, db3 = hosts
@@ -418,6 +375,7 @@ def members_and_status():
 
 
 @pytest.mark.case
+@pytest.mark.example("monitoring", "electctl metrics ")
 def metrics_in_a_file():
     """the file for node_exporter has all metrics, and no other file is left"""
     script = text("monitoring", "electctl metrics ")
@@ -427,6 +385,7 @@ def metrics_in_a_file():
 
 
 @pytest.mark.case
+@pytest.mark.example("electctl.1", "electctl replace ")
 def replaces_a_lost_host():
     """a new host joins with Join= and the key, and replaces a lost one"""
     new = world_.host(6, "[Cluster]\nName=prod-db\nJoin=10.0.0.1\n[Node]\nName=db6\n")
@@ -444,6 +403,7 @@ def replaces_a_lost_host():
 
 
 @pytest.mark.case
+@pytest.mark.example("simulator", "first=", "electsim scenario ")
 def simulator():
     """electsim runs seed after seed, and draws a paused leader"""
     script = text("simulator", "first=")
@@ -456,20 +416,20 @@ def simulator():
     assert (world_.directory / "paused.svg").read_text().count("<svg") == 1, "there is no drawing"
 
 
+# Examples that are copies of what a Swift test runs.
+
+
 @pytest.mark.case
-def none_is_forgotten(request):
-    """every example of every page is run by a test"""
-    if request.config.option.keyword:
-        pytest.skip("needs all other cases of this file, and -k may have left some out")
-    for example, where in ELSEWHERE.items():
-        lines = text(*example).split("\n")
-        if where != "a drawing":
-            file, name = where
-            code = (ROOT / file).read_text()
-            # Without a name, the file has the lines themselves.
-            runs = name in code if name else all(line.strip() in code for line in lines)
-            assert runs, f"{file} does not run {example}"
-    for page, example in pages.examples():
-        assert any(page == p and example.startswith(beginning) for p, beginning in used), (
-            f"{page}: no test runs this example:\n{example}"
-        )
+@pytest.mark.example("wire-format", "01 08 ")
+def golden_heartbeat():
+    """the bytes in the guide to the wire format are those that the encoder must produce"""
+    golden = re.sub("#.*", "", (ROOT / "Tests/Unit/WireTests/testdata/1/heartbeat.hex").read_text())
+    assert bytes.fromhex(text("wire-format", "01 08 ")) == bytes.fromhex(golden)
+
+
+@pytest.mark.case
+@pytest.mark.example("lease-page", "var page = ")
+def lease_page_in_swift():
+    """the tests of LeasePageReader have the lines of the guide"""
+    code = (ROOT / "Tests/Unit/ElectClientTests/LeasePageReaderTests.swift").read_text()
+    assert [line for line in text("lease-page", "var page = ").splitlines() if line.strip() not in code] == []

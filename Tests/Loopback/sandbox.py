@@ -64,9 +64,10 @@ def runs_a_command(tmp_path):
 
 
 @pytest.mark.case
+@pytest.mark.example("applications", "electctl sandbox ")
 def transfer_and_dead_daemon():
     """the example of docs/applications.adoc ends with another leader"""
-    [script] = [text for page, text in pages.examples() if page == "applications" and "electctl sandbox " in text]
+    script = pages.example("applications", "electctl sandbox ")
     done = shell(script)
     assert done.stdout in ("db1\n", "db3\n"), done.stderr
 

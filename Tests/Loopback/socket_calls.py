@@ -29,6 +29,8 @@ def shape(reply):
 
 
 @pytest.mark.case
+@pytest.mark.example("electd-socket.7", "printf ", "> ")
+@pytest.mark.example("socket-api", "> ")
 def each_call_gets_its_reply():
     """each call of the page, in its order, gets a reply with the keys and types that the page shows"""
     endpoints = [f"127.0.0.1:{port}" for port in free_ports(4)]
@@ -36,7 +38,7 @@ def each_call_gets_its_reply():
         cluster.start()
         host = cluster.hosts[0]
         eventually("db1 leads", lambda: host.electctl("transfer", "--to", "db1", "--wait")[0] == 0)
-        line = pages.listings(PAGE)[0].replace("/run/electd/electd.sock", str(host.socket))
+        line = pages.example("electd-socket.7", "printf ").replace("/run/electd/electd.sock", str(host.socket))
         assert json.loads(subprocess.check_output(line, shell=True))["parameters"]["leader"] == "db1"
         for call, shown in pages.exchanges(PAGE):
             # A change is refused until the members have caught up with the one before.

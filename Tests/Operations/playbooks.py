@@ -28,7 +28,7 @@ class Controller:
     def __init__(self, site, directory):
         self.site = site
         self.directory = shutil.copytree(ROOT / "Packaging/ansible", directory / "ansible")
-        [example] = [block for block in pages.listings(PAGE) if block.startswith("electd:")]
+        example = pages.example("ansible", "electd:")
         self.inventory = yaml.safe_load(example)
         self.hosts = self.inventory["electd"]["hosts"]
         self.variables = self.inventory["electd"]["vars"]
@@ -104,6 +104,7 @@ def creates_only_when_told_to(site, ansible):
 
 
 @pytest.mark.case
+@pytest.mark.example("ansible", "electd:")
 def creates_a_cluster(site, ansible):
     db1, db2, *_ = site.machines
     ansible.run_as_printed("cluster.yml -e electd_create=true")

@@ -20,7 +20,7 @@ from harness.waiting import eventually
 
 OPERATIONS = pages.read("electd-operations.7", "autoscaling", "ansible")
 UPGRADE = (ROOT / "UPGRADING.md").read_text()
-[(STOP, START)] = [text.splitlines() for text in pages.listings(OPERATIONS) if text.startswith("electctl ok-to-stop ")]
+STOP, START = pages.example("electd-operations.7", "electctl ok-to-stop ").splitlines()
 NO = 3
 REFUSED = 5
 TIMED_OUT = 124
@@ -108,6 +108,7 @@ def move_the_leader(site):
 
 
 @pytest.mark.case
+@pytest.mark.example("electd-operations.7", "electctl ok-to-stop ")
 def patch_each_host(site):
     with site.watched("stop, reboot and start each host", starts=1):
         for machine in reversed(site.members):

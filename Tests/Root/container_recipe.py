@@ -12,8 +12,8 @@ import tempfile
 
 import pytest
 
-from harness import pages
 from harness.machine import Network, command, need
+from harness.pages import example
 from harness.paths import ROOT
 from harness.waiting import eventually
 
@@ -25,10 +25,6 @@ log_driver = "k8s-file"
 cgroup_manager = "cgroupfs"
 events_logger = "none"
 """
-
-
-def example(page, beginning):
-    return next(text for name, text in pages.examples() if name == page and text.startswith(beginning))
 
 
 def make_image(directory):
@@ -44,6 +40,7 @@ def make_image(directory):
 
 
 @pytest.mark.case
+@pytest.mark.example("sidecar", "ELECTD_CONF_", "install -d ", "podman run --rm ", "podman run -d ")
 def containers_follow_the_manual():
     """three containers with a read-only root, an unknown user and no configuration file elect and fail over"""
     need("ip")
@@ -80,7 +77,7 @@ def containers_follow_the_manual():
         def leader_on(number):
             return on(number, "podman run --rm $options electd electctl wait-leader --timeout 20s")
 
-        create, join, start = example("sidecar", "podman run ").splitlines()
+        create, join, start = example("sidecar", "podman run --rm ").splitlines()
         containers = [on(number, f"{join if number else create}\n{start}") for number in range(3)]
         eventually("three voters", lambda: "1 of 3 hosts may fail" in on(2, f"exec 2>&1\n{join}"))
         assert leader_on(1) == "db0"

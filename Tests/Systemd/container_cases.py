@@ -89,6 +89,7 @@ def survives_the_faults():
 
 
 @pytest.mark.case
+@pytest.mark.example("electd-recipes.7", "# /etc/systemd/system/app.service", "mkdir -p /srv/app\nsystemctl enable ")
 def container_as_the_job():
     """a container that ignores SIGTERM never runs on two hosts, in a transfer or after a cut, and can return"""
     with container("A container as the job"):
@@ -96,6 +97,11 @@ def container_as_the_job():
 
 
 @pytest.mark.case
+@pytest.mark.example(
+    "electd-recipes.7",
+    "# /etc/containers/systemd/app.container",
+    "mkdir -p /srv/app\nsystemctl daemon-reload",
+)
 def quadlet_as_the_job():
     """the same holds for a container that a quadlet defines"""
     if not (fleet.client.root / "usr/libexec/podman/quadlet").exists():

@@ -41,6 +41,7 @@ def is_gone(watch, name):
 
 
 @pytest.mark.case
+@pytest.mark.example("electd-switch.8", "[Unit]\nWants=isc-dhcp-server")
 def crashed_services_restart():
     """PostgreSQL, nginx, dhcpd, exim4 and slapd return after SIGKILL, exim4 after an upgrade; a stop by hand lasts"""
     leader = set_up("0")

@@ -41,6 +41,7 @@ def remove(machine, unit):
 
 
 @pytest.mark.case
+@pytest.mark.example("electd.8", "systemctl enable ")
 def started_as_the_pages_say():
     """the commands in the pages that start electd succeed, and so does the procedure for maintenance"""
     leader = fleet.ready()
@@ -51,6 +52,7 @@ def started_as_the_pages_say():
 
 
 @pytest.mark.case
+@pytest.mark.example("README.md", "db1# systemctl show ")
 def systemd_knows_the_daemon():
     """systemd shows the readiness, the watchdog and the status line of README.md"""
     leader = fleet.ready()
@@ -60,6 +62,8 @@ def systemd_knows_the_daemon():
 
 
 @pytest.mark.case
+@pytest.mark.example("electd.8", "[Service]\nReadWrite")
+@pytest.mark.example("electd-switch.8", "# systemctl edit electd.service")
 def drop_ins_of_the_pages():
     """electd starts with each drop-in that the pages show"""
     machine = fleet.others(fleet.ready())[0]
@@ -79,6 +83,8 @@ def drop_ins_of_the_pages():
 
 
 @pytest.mark.case
+@pytest.mark.example("electd-switch.8", "[Service]")
+@pytest.mark.example("supervision", "[Unit]\nCondition")
 def unit_of_the_leader():
     """the unit in electd-switch(8) runs only on the leader, also after a reboot of the leader"""
     leader = fleet.ready()
@@ -99,6 +105,7 @@ def unit_of_the_leader():
 
 
 @pytest.mark.case
+@pytest.mark.example("electd.8", "[Service]\nExecStart")
 def units_that_need_a_leader():
     """units that need a leader or its name are started at boot as soon as there is one"""
     machine = fleet.others(fleet.ready())[0]
@@ -118,6 +125,7 @@ def units_that_need_a_leader():
 
 
 @pytest.mark.case
+@pytest.mark.example("electd-address.8", "INTERFACE=", "systemctl enable ", "ip address show ")
 def address_of_the_page():
     """the leader has the addresses in electd-address(8), on the interface that the example file names"""
     leader = fleet.ready()
@@ -145,6 +153,7 @@ def address_of_the_page():
 
 
 @pytest.mark.case
+@pytest.mark.example("migrating", "vrrp_script ")
 def script_of_keepalived():
     """the script for keepalived in the guide has access to electd, and succeeds only on the leader"""
     leader = fleet.ready()

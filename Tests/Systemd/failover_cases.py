@@ -20,6 +20,7 @@ pytestmark = [pytest.mark.services(lab="recipes"), pytest.mark.order(10)]
 
 
 @pytest.mark.case
+@pytest.mark.example("migrating", "# /etc/systemd/system/notify.service", "systemctl enable --now ")
 def notify_scripts_that_fail():
     """a leader that is not ready hands over although its notify scripts fail or hang"""
     with removed_afterwards("notify"), configured("[Ready]\nCommand=test ! -e /run/broken\n"):
@@ -54,6 +55,12 @@ def cloud():
 
 
 @pytest.mark.case
+@pytest.mark.example(
+    "electd-recipes.7",
+    "# /usr/local/bin/cloud-address",
+    "# /etc/systemd/system/cloud-address.service",
+    "systemctl enable --now cloud-address",
+)
 def cloud_address_is_corrected():
     """the address returns to the leader after a late request of the old one, and errors of the API move nothing"""
 

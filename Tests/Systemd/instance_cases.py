@@ -10,7 +10,6 @@ import time
 import pytest
 
 from harness import pages
-from harness.paths import ROOT
 from harness.systemd.addresses import there_alone
 from harness.systemd.fleet import DIST, everywhere, fleet, next_release, package
 from harness.systemd.jobs import runs_on
@@ -35,8 +34,8 @@ def electctl(machine, words, code=0, given=None):
 
 def recipe():
     """The listings of the manual, with the addresses of the lab."""
-    text = (ROOT / "man/electd-recipes.7.adoc").read_text().split("=== Independent jobs")[1].split("\n==")[0]
-    return pages.listings(text.replace("10.0.0.", "10.88.0."))
+    beginnings = ("h1# electctl --instance web create ", "systemctl add-wants electd-leader@web.target ")
+    return [pages.example("electd-recipes.7", one).replace("10.0.0.", "10.88.0.") for one in beginnings]
 
 
 @contextlib.contextmanager
@@ -82,9 +81,14 @@ def invocations(machine, *units):
 
 @pytest.mark.case
 @pytest.mark.ci
+@pytest.mark.example(
+    "electd-recipes.7",
+    "h1# electctl --instance web create ",
+    "systemctl add-wants electd-leader@web.target ",
+)
 def independent_job():
     """the job and address of the manual's instance move without the default job, and a drain covers both clusters"""
-    session, attach = recipe()[:2]
+    session, attach = recipe()
     with instances({"web.service": SLEEPS + INSTALL}):
         leader = fleet.agreed()
         lines = fleet.job_lines(leader)

@@ -56,6 +56,12 @@ FAULTS = {
 
 
 @contextlib.contextmanager
+@pytest.mark.example(
+    "electd-recipes.7",
+    "# /etc/haproxy/haproxy.cfg",
+    "# /etc/electd/electd.conf.d/haproxy.conf",
+    "electctl set h3 ",
+)
 def haproxy_pair():
     pair = fleet.machines[:2]
     with removed_afterwards(f"{UNIT} haproxy", pair), Holders(fleet.machines, ADDRESS):
@@ -120,6 +126,12 @@ def checks_beside_keepalived():
 
 
 @pytest.mark.case
+@pytest.mark.example(
+    "electd-recipes.7",
+    "# /etc/systemd/system/nginx-probe.service",
+    "# /etc/systemd/system/electd-leader.target.d/nginx.conf",
+    "systemctl enable nginx-probe",
+)
 def probe_of_a_hung_job():
     """a job that hangs is restarted, one that keeps failing its probe moves, and the probe runs only beside it"""
 
@@ -152,6 +164,11 @@ def probe_of_a_hung_job():
 
 
 @pytest.mark.case
+@pytest.mark.example(
+    "electd-recipes.7",
+    "# /etc/systemd/system/leader-route.service",
+    "systemctl enable --now electd-address@10.0.0.100-24 ",
+)
 def route_with_the_address():
     """the route is only on the leader, returns with its address, and does not delay a move from a dead interface"""
 
@@ -178,6 +195,7 @@ def route_with_the_address():
 
 
 @pytest.mark.case
+@pytest.mark.example("electd-recipes.7", "# /etc/electd/electd.conf.d/gateway.conf", "systemctl reload electd")
 def gateway_behind_a_dead_port():
     """the address leaves a port that has a carrier and forwards nothing, and stays if the gateway itself fails"""
 
@@ -214,6 +232,15 @@ def redis(machine, *words):
 @pytest.mark.case
 # The last two recipes cut the power of a machine, which then lacks its address in the second network.
 @pytest.mark.order(30)
+@pytest.mark.example(
+    "electd-recipes.7",
+    "# /etc/redis/redis.conf",
+    "# /etc/electd/electd.conf.d/redis.conf",
+    "# /etc/systemd/system/redis-primary.service",
+    "# /etc/systemd/system/redis-replica.service",
+    "systemctl restart redis-server ",
+    "runuser -u redis ",
+)
 def redis_with_promotion():
     """each replicated key survives when Redis, electd or the host fails; only the leader accepts writes"""
     keys = 0
@@ -268,6 +295,13 @@ def redis_with_promotion():
 
 
 @pytest.mark.case
+@pytest.mark.example(
+    "fencing",
+    "# /usr/local/lib/worker.sh",
+    "# /etc/systemd/system/worker.service",
+    "# /etc/electd/electd.conf.d/worker.conf",
+    "systemctl enable --now ",
+)
 def worker_with_a_fence():
     """the worker moves to the only host where its service is left, and a write with the old epoch is rejected"""
     with removed_afterwards("worker"):
@@ -358,6 +392,13 @@ def listed(machine):
 
 @pytest.mark.case
 @pytest.mark.order(30)
+@pytest.mark.example(
+    "service-discovery",
+    "# /usr/local/bin/member-hook",
+    "# /etc/systemd/system/member-hook.service",
+    "systemctl enable --now ",
+)
+@pytest.mark.example("autoscaling", "electctl join --observer ")
 def autoscaling_group_with_a_hook():
     """an instance joins, is forgotten after its stop and returns; the hook logs that, and a crash"""
 
@@ -386,6 +427,13 @@ def autoscaling_group_with_a_hook():
 
 
 @pytest.mark.case
+@pytest.mark.example(
+    "service-discovery",
+    "# /usr/local/bin/upstreams",
+    "# /etc/systemd/system/upstreams.service",
+    "# /etc/systemd/system/upstreams.path",
+    "electctl set h2 ",
+)
 def nginx_upstreams():
     """nginx sends requests to the hosts that are up, and keeps its list while there is no majority"""
     h1, h2, h3 = fleet.machines

@@ -135,6 +135,12 @@ def many_units():
 
 
 @pytest.mark.case
+@pytest.mark.example(
+    "electd-switch.8",
+    "systemctl disable ",
+    "# systemctl edit electd-leader",
+    "# systemctl edit postgresql",
+)
 def named_services():
     """PostgreSQL, Redis, nginx on an address, cron, a mount, a socket and a timer are never on two hosts"""
     fleet.ready()

@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """The examples of the manual, of the guides, of README.md and of ElectClient's first page, as a reader copies them."""
 
+import functools
 import json
 import re
 
-from harness import pages
 from harness.paths import ROOT
+
+# The examples that cases have asked for. Tests/conftest.py compares them with the marker `example`.
+taken = set()
 
 
 def sources():
@@ -19,6 +22,7 @@ def read(*names):
     return "\n".join(paths[name].read_text() for name in names)
 
 
+@functools.cache
 def examples():
     """Each example with its page, in the order of the text: `(page, text)`."""
     found = []
@@ -30,6 +34,24 @@ def examples():
     return found + [("ElectClient.md", block) for block in blocks]
 
 
+def named(page, beginning):
+    """The examples of this page that begin with this text."""
+    return [text for name, text in examples() if name == page and text.startswith(beginning)]
+
+
+def take(texts):
+    """Notes that a case is about to run these examples, and returns them."""
+    taken.update(texts)
+    return texts
+
+
+def example(page, beginning):
+    """The one example of this page that begins with this text, for a case to run."""
+    found = named(page, beginning)
+    assert len(found) == 1, f"{page} has {len(found)} examples that begin with {beginning!r}"
+    return take(found)[0]
+
+
 def listings(text):
     """The code blocks of AsciiDoc: the lines between two lines of four hyphens."""
     return re.findall(r"(?ms)^----\n(.*?)^----$", text)
@@ -37,7 +59,8 @@ def listings(text):
 
 def exchanges(text):
     """The calls in a text about the socket, each with its reply. Omitted objects and arrays are empty."""
-    pairs = [block[2:].split("\n< ") for block in listings(text) if block.startswith("> ")]
+    blocks = take([block for block in listings(text) if block.startswith("> ")])
+    pairs = [block[2:].split("\n< ") for block in blocks]
     return [(json.loads(call), json.loads(re.sub(r"(?<=[{\[])\.\.\.", "", reply))) for call, reply in pairs]
 
 
@@ -71,7 +94,3 @@ def words(line):
     line = re.sub(r"\d+(\.\d+)?", "0", line)
     line = re.sub(r"\b0 ?(d|h|min|s|ms|us)\b( 0(h|min|s|ms|us)\b)*", "0s", line)
     return re.sub(r"\s+", " ", line).strip()
-
-
-def example(page, beginning):
-    return next(t for p, t in pages.examples() if p == page and t.startswith(beginning))

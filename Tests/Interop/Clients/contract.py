@@ -74,6 +74,8 @@ def no_call_outlasts_its_timeout():
 
 
 @pytest.mark.case
+@pytest.mark.example("README.md", "import electd")
+@pytest.mark.example("ElectClient.md", "import ElectClient\n\ntry await")
 def every_client_keeps_the_contract():
     """no client's job runs on two hosts, or stays away for long, in any situation"""
     run_tables(rows.CURRENT, rows.ENDINGS)

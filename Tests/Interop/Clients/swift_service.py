@@ -70,7 +70,7 @@ def server(tmp_path):
     package = tmp_path / "server"
     (package / "Sources").mkdir(parents=True)
     (package / "Package.swift").write_text(MANIFEST.replace("REPOSITORY", repository.as_uri()))
-    [service] = [text for _, text in pages.examples() if "import ServiceLifecycle" in text]
+    service = pages.example("ElectClient.md", "import ElectClient\nimport ServiceLifecycle")
     (package / "Sources/main.swift").write_text(service + MAIN)
     products = package / ".build/debug"
     subprocess.run([ROOT / "Packaging/build.sh", products, "--quiet", "--product", "server"], cwd=package, check=True)
@@ -79,6 +79,7 @@ def server(tmp_path):
 
 @pytest.mark.case
 @pytest.mark.long
+@pytest.mark.example("ElectClient.md", "import ElectClient\nimport ServiceLifecycle")
 def service_follows_the_leader(server):
     """the work moves without an overlap after a transfer, a graceful shutdown and an error"""
     settings = f"{LONG_LEASE}\n[Ready]\nProgram=app"

@@ -41,11 +41,6 @@ class Row:
     situations: dict = dataclasses.field(default_factory=situations.ALL.copy)
 
 
-def listing(page, beginning):
-    [found] = [text for name, text in pages.examples() if name == page and text.startswith(beginning)]
-    return found
-
-
 def with_work(text, pattern, work):
     text, count = re.subn(pattern, lambda _: work, text, flags=re.S | re.M)
     assert count == 1, f"the listing has no function {pattern}"
@@ -84,7 +79,7 @@ async def main():
 asyncio.run(main())
 """
 PYTHON_WORK = r"^(async )?def work\(.*?\n\n"
-LEAD = with_work(listing("README.md", "import electd"), PYTHON_WORK, "from job import work_in_a_thread as work\n")
+LEAD = with_work(pages.example("README.md", "import electd"), PYTHON_WORK, "from job import work_in_a_thread as work\n")
 
 
 def web_server(path, files, *arguments):
@@ -111,7 +106,7 @@ def in_gunicorn(*options):
 
 
 def under_run(_):
-    return [*listing("README.md", "electctl run --forever ").split()[:-1], PYTHON, "-B", TEST_PROGRAMS / "job.py"]
+    return [*pages.example("README.md", "electctl run --forever ").split()[:-1], PYTHON, "-B", TEST_PROGRAMS / "job.py"]
 
 
 def in_go(path):
@@ -162,7 +157,7 @@ while let notice = try hold.next() {
 
 
 def in_swift(path):
-    example = listing("ElectClient.md", "import ElectClient\n\ntry await").removeprefix("import ElectClient")
+    example = pages.example("ElectClient.md", "import ElectClient\n\ntry await").removeprefix("import ElectClient")
     example = with_work(example, r"^    while true.*?^    }", "try await Job(epoch: epoch).run()")
     source = (TEST_PROGRAMS / "job.swift").read_text() + f"func example() async throws {{{example}}}"
     return [swift_program.build(source, path, PROGRAMS)]

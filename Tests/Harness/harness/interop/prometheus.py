@@ -4,7 +4,8 @@
 import json
 import urllib.parse
 
-from harness.interop.servers import SERVERS, ask, example, free_port, running
+from harness.interop.servers import SERVERS, ask, free_port, running
+from harness.pages import example
 from harness.paths import ROOT
 
 MONITORING = ROOT / "Packaging" / "monitoring"
@@ -19,7 +20,8 @@ class Prometheus:
         self._directory.mkdir()
         rules = (MONITORING / "electd.rules.yml").read_text()
         (self._directory / "electd.rules.yml").write_text(rules)
-        text = "global: {scrape_interval: 1s, evaluation_interval: 1s}\n" + example("scrape_configs:")
+        text = "global: {scrape_interval: 1s, evaluation_interval: 1s}\n"
+        text += example("monitoring", "scrape_configs:")
         for number, port in enumerate(site.ports.values(), 1):
             text = text.replace(f"10.0.0.{number}:7378", f"127.0.0.1:{port}")
         (self._directory / "prometheus.yml").write_text(text)

@@ -10,7 +10,6 @@ import resource
 import socket
 import subprocess
 
-from harness import pages
 from harness.hosts import Cluster
 from harness.paths import ROOT
 from harness.waiting import eventually
@@ -61,11 +60,6 @@ def ask(port, path, method="GET", timeout=10, headers=None):
         return None
     finally:
         connection.close()
-
-
-def example(beginning):
-    """An example of electd-http(8) or docs/monitoring.adoc."""
-    return next(t for p, t in pages.examples() if p in ("electd-http.8", "monitoring") and t.startswith(beginning))
 
 
 class Site:

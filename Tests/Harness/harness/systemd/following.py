@@ -15,6 +15,7 @@ CURRENT = "runuser -u redis -- touch /run/redis/current"
 def follow(title, machines, adapt=str, page=RECIPES):
     """Writes the files of a recipe, and runs its commands. `adapt` may change the text for the lab."""
     section = page.split(f"== {title}")[1].split("\n==")[0]
+    pages.take([block for block in pages.listings(section) if not block.startswith(CURRENT)])
     for machine in machines:
         for block in pages.listings(adapt(section)):
             if block.startswith("# /"):

@@ -4,8 +4,8 @@
 import contextlib
 import re
 import shutil
-import textwrap
 
+from harness import pages
 from harness.paths import ROOT
 from harness.systemd.fleet import fleet
 from harness.waiting import eventually
@@ -15,9 +15,7 @@ UNITS = ["one-job", "electd-address@10.0.0.100-24"]
 
 def readme():
     """The blocks under "Use it": the session on three hosts, the unit of the job, and the last command."""
-    text = (ROOT / "README.md").read_text().split("## Use it\n")[1].split("\n## ")[0]
-    blocks = [textwrap.dedent(block) for block in re.findall(r"(?m)(?:^    .*\n)+", text)]
-    return [block for block in blocks if block.startswith(("db1# electctl ", "[Service]", "systemctl enable "))]
+    return [pages.example("README.md", one) for one in ("db1# electctl create ", "[Service]", "systemctl enable ")]
 
 
 def purge(machine):

@@ -1,0 +1,50 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Checks that each example of the documents has a case that runs it, which says so with the marker `example`.
+
+Tests/conftest.py checks that a case has asked for every example that its marker matches. Only Loopback runs in
+`make test`, so a marker of another suite must match exactly one example, or a new example could hide behind it.
+"""
+
+import ast
+import sys
+
+from harness import pages
+from harness.paths import ROOT
+
+# The examples that no Python case runs.
+EXCEPTIONS = {
+    ("README.md", "make demo "): ".ci/run runs these targets",
+    ("simulator", "$ electsim run "): "ElectsimTests/PageTests.swift runs it",
+    ("simulator", "$ electsim shrink "): "ElectsimTests/PageTests.swift runs it",
+    ("wire-format", "initiator  "): "it is a drawing",
+}
+
+
+def claims():
+    """Yields the place, the page and the beginning of each example that a marker or an exception names."""
+    for page, beginning in EXCEPTIONS:
+        yield "Tests/Lint/examples.py", page, beginning
+    for file in sorted((ROOT / "Tests").rglob("*.py")):
+        for node in ast.walk(ast.parse(file.read_text())):
+            if isinstance(node, ast.Call) and ast.unparse(node.func) == "pytest.mark.example":
+                page, *beginnings = map(ast.literal_eval, node.args)
+                for beginning in beginnings:
+                    yield f"{file.relative_to(ROOT)}:{node.lineno}", page, beginning
+
+
+def mistakes():
+    claimed = set()
+    for place, page, beginning in claims():
+        found = pages.named(page, beginning)
+        if not found or (len(found) > 1 and not place.startswith("Tests/Loopback/")):
+            yield f"{place}: {page} has {len(found)} examples that begin with {beginning!r}"
+        claimed.update((page, text) for text in found)
+    for page, text in pages.examples():
+        if (page, text) not in claimed:
+            yield f"{page}: no case has the marker `example` for this example:\n{text}"
+
+
+if __name__ == "__main__":
+    wrong = list(mistakes())
+    print("\n".join(wrong) or f"examples: each of {len(pages.examples())} has its case")
+    sys.exit(bool(wrong))
