@@ -365,6 +365,13 @@ let tests: [Target] = [
             system,
         ]
     ),
+    unitTests(
+        "DocumentTests",
+        dependencies: [
+            "Config", "Control", "Daemon", "Election", "ElectTypes", "FakeElectd", "GoldenFile",
+            "Paxos", "Session", "Wire",
+        ]
+    ),
     .testTarget(
         name: "ProcessTests",
         dependencies: [

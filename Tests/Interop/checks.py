@@ -3,6 +3,7 @@
 
 import base64
 import json
+import os
 import re
 import shutil
 import socket
@@ -13,12 +14,20 @@ import time
 
 import pytest
 
+from harness import options, pages
 from harness.interop.servers import SERVERS, Site, ask, table
 from harness.paths import ROOT
 from harness.waiting import eventually
 
 PROMTOOL = SERVERS / "usr" / "bin" / "promtool"
 MONITORING = ROOT / "Packaging" / "monitoring"
+
+
+@pytest.mark.case
+@pytest.mark.ci
+def the_manual_has_the_options():
+    """electd-http(8) has each option, and no others"""
+    assert options.differences(os.environ["ELECTD_HTTP"], pages.read("electd-http.8")) == []
 
 
 @pytest.mark.case

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// Why a host knows no leader. The raw value is the field `cause` of its status.
-package enum NoLeaderCause: String {
+package enum NoLeaderCause: String, CaseIterable {
     case genesis = "genesis"
     case noDecree = "no_decree"
     case notMember = "not_member"

@@ -52,8 +52,8 @@ struct CommandQueue: Hashable, Sendable {
     /// decree even if it has nothing to change.
     var needsDecree = false
 
-    private static let waitingLimit = 16
-    private static let verdictsLimit = 64
+    static let waitingLimit = 16
+    static let verdictsLimit = 64
 
     mutating func add(_ queued: QueuedCommand, until end: Instant) -> Bool {
         guard waiting.count < Self.waitingLimit else { return false }

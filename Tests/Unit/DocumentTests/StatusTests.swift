@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+
+@testable import Control
+import ElectTypes
+import Election
+import FakeElectd
+import Foundation
+import Testing
+
+@Suite("the documents about the status, the lease page and the replies")
+struct StatusTests {
+    private let manual: Page
+    private let monitoring: Page
+
+    init() throws {
+        manual = try Page("man/electd-status.5.adoc")
+        monitoring = try Page("docs/monitoring.adoc")
+    }
+
+    /// The keys of a value's JSON. A key can be left out if its property is nil or empty, so a new
+    /// property fails here until the sample has a value for it.
+    private func keys(_ value: some JSONWritable) throws -> [String] {
+        for property in Mirror(reflecting: value).children {
+            let mirror = Mirror(reflecting: property.value)
+            if mirror.displayStyle == .optional || mirror.displayStyle == .collection {
+                #expect(!mirror.children.isEmpty, "give \(property.label ?? "") a value")
+            }
+        }
+        return Array(try object(value).keys)
+    }
+
+    private func object(_ value: some JSONWritable) throws -> [String: Any] {
+        try #require(try JSONSerialization.jsonObject(with: Data(value.json)) as? [String: Any])
+    }
+
+    private var member: Control.Member {
+        var member = Samples.status().members[1]
+        member.waitsFor = .voter
+        return member
+    }
+
+    private var job: JobStatus {
+        var job = JobStatus(nil, in: Samples.status())
+        job.host = "db2"
+        job.unit = "app.service"
+        job.reason = "exit-code"
+        job.next = "it moves"
+        job.movesAt = 1
+        return job
+    }
+
+    private let outage = Outage(of: "job", milliseconds: 1, ended: "", endedBoottime: 1, text: "")
+
+    private var status: Status {
+        var status = Samples.status()
+        status.answer.leaderLabels = Labels([Labels.Pair(key: "key", value: "value")])
+        status.membersUntil = 1
+        status.settings = ClusterSettings()
+        status.withoutNewKey = ["db3"]
+        status.inOtherCluster = ["db3"]
+        status.prerequisite = "a check"
+        status.unready = ["db3"]
+        status.unreadyReasons = ["a check"]
+        status.job = job
+        status.withoutJob = ["db3"]
+        status.missingUnits = [MissingUnit(unit: "app.service", hosts: ["db3"])]
+        status.lastOutage = outage
+        status.applicants = ["db4"]
+        status.diagnosis = Diagnosis(of: status, at: .zero)
+        return status
+    }
+
+    @Test("each key of status.json has its row")
+    func json() throws {
+        expectSame(page: try manual.keys(of: "status"), code: try keys(status))
+        let quorum = try #require(try object(status)["quorum"] as? [String: Any])
+        expectSame(page: try manual.keys(of: "quorum"), code: quorum.keys)
+        expectSame(page: try manual.keys(of: "members"), code: try keys(member))
+        expectSame(page: try manual.keys(of: "job"), code: try keys(job))
+        expectSame(page: try manual.keys(of: "outage"), code: try keys(outage))
+    }
+
+    @Test("each variable of status.env has its row")
+    func environment() throws {
+        let lines = String(decoding: status.environment, as: UTF8.self).split(separator: "\n")
+        let names = lines.map {
+            String($0.prefix { $0 != "=" }).replacing("LABEL_KEY", with: "LABEL_*")
+        }
+        expectSame(page: try manual.keys(of: "env"), code: names)
+    }
+
+    @Test("each state of the job and each cause has its row")
+    func values() throws {
+        let states = JobState.Kind.allCases.map(\.rawValue)
+        expectSame(page: try manual.keys(of: "states"), code: states)
+        expectSame(
+            page: try manual.keys(of: "unsure"),
+            code: NoLeaderCause.allCases.map(\.rawValue)
+        )
+        expectSame(page: try manual.keys(of: "causes"), code: Cause.allCases.map(\.description))
+    }
+
+    @Test("each key of `members --json` that status.json lacks has its row")
+    func members() throws {
+        var reply = Samples.members
+        reply.pauseLeft = 1
+        reply.membersUntil = 1
+        reply.unready = ["db3"]
+        let own = Set(try keys(reply) + keys(reply.members[1])).subtracting(try keys(member))
+        expectSame(page: try monitoring.keys(of: "members"), code: own)
+    }
+
+    @Test("each key of `history --json` and `timing --json` has its row")
+    func historyAndTiming() throws {
+        var entry = Samples.history[0]
+        entry.reason = "priority"
+        expectSame(page: try monitoring.keys(of: "history"), code: try keys(entry))
+
+        let job = JobTiming(silence: 1, timeToStop: 1, delay: 1)
+        var timing = Samples.timing
+        timing.job = job
+        let all = try keys(timing) + keys(timing.measured[0]) + keys(timing.bounds[0]) + keys(job)
+        expectSame(page: try monitoring.keys(of: "timing"), code: all.filter { $0 != "name" })
+    }
+
+    @Test("each field of the lease page is at the offset of its row")
+    func leasePage() throws {
+        let offsets = [
+            "magic": LeasePageLayout.magicOffset,
+            "sequence": LeasePageLayout.sequenceOffset,
+            "answer": LeasePageLayout.answerOffset,
+            "boot id": LeasePageLayout.bootIDOffset,
+            "epoch": LeasePageLayout.epochOffset,
+            "decree": LeasePageLayout.decreeOffset,
+            "valid until": LeasePageLayout.validUntilOffset,
+            "written at": LeasePageLayout.writtenAtOffset,
+            "leader": LeasePageLayout.leaderOffset,
+            "self name": LeasePageLayout.selfNameOffset,
+            "cluster id": LeasePageLayout.clusterIDOffset,
+            "time namespace": LeasePageLayout.timeNamespaceOffset,
+            "clock shift": LeasePageLayout.clockShiftOffset,
+            "shift namespace": LeasePageLayout.shiftNamespaceOffset,
+            "restarted at": LeasePageLayout.restartedAtOffset,
+            "promised until": LeasePageLayout.promisedUntilOffset,
+            "lost page end": LeasePageLayout.lostPageEndOffset,
+            "address end": LeasePageLayout.addressEndOffset,
+            "address digest": LeasePageLayout.addressDigestOffset,
+        ]
+        let rows = try Page("docs/lease-page.adoc").part("lease").rows.dropFirst()
+        expectSame(
+            page: Set(rows.map { "\($0[2]) at \($0[0])" }),
+            code: offsets.map { "\($0.key) at \($0.value)" }
+        )
+    }
+}
