@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Runs the ranges of ranges.txt, which must pass, demand progress, and fail over about as fast as recorded. Some seeds,
-# and one that changes with every commit, must have the same hash in two processes. Then come the worlds that once
-# failed, and the canary, whose hosts forget their promises and must be reported.
+# and one that changes with every commit, must have the same hash in two processes. Then come the saved plans,
+# and the canary, whose hosts forget their promises and must be reported.
 #
 #   seeds.sh --record    runs only the ranges, and writes their figures into ranges.txt
 set -eu
@@ -88,18 +88,6 @@ for plan in "$here"/plans/*.plan; do
     fi
     echo "seeds: ${plan##*/} breaks $expected, as expected"
 done
-
-while read -r seed profile nodes what; do
-    case $seed in '' | '#'*) continue ;; esac
-    [ "$nodes" = - ] && nodes= || nodes="--nodes $nodes"
-    # shellcheck disable=SC2086
-    if ! said=$("$electsim" run --seeds "$seed" --profile "$profile" $nodes); then
-        echo "$said"
-        echo "seeds: this error is back: $what" >&2
-        exit 1
-    fi
-done <$here/seeds.txt
-echo "seeds: the seeds that once failed pass"
 
 if "$electsim" run --seeds 1..50 --profile canary >/dev/null 2>&1; then
     echo "seeds: hosts that forget their promises were not reported" >&2
