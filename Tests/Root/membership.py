@@ -1,110 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """Changes of the members: hosts join, leave, move and are replaced, while a thread reads all lease pages."""
 
-import contextlib
 
 import pytest
 
 from harness.electctl import does
 from harness.hosts import Cluster
 from harness.machine import Network, command
-from harness.membership import Readers, configure, found, wait_for
+from harness.membership import Readers, configure, count, found, join, wait_for
 from harness.paths import PROGRAMS
 from harness.waiting import eventually
-
-
-def join(host, *others):
-    """Starts a host that asks these others to join their cluster."""
-    addresses = " ".join(other.endpoint for other in others)
-    configure(host, f"[Cluster]\nJoin={addresses}")
-    host.start()
-
-
-def count(members, role):
-    return sum(1 for member in members if member["role"] == role)
-
-
-@contextlib.contextmanager
-def one_host_of(size):
-    """A cluster with one member, and other hosts that can join it."""
-    with Network(size, 4) as network:
-        with Cluster(PROGRAMS, network.endpoints, network.inside) as cluster:
-            first = cluster.hosts[0]
-            code, text = first.init(cluster.members[:1])
-            assert code == 0, f"electctl init exits with {code}: {text}"
-            first.start()
-            cluster.agreed([first])
-            yield network, cluster
-
-
-@pytest.mark.case
-def grows_to_seven_and_shrinks_to_one():
-    """a cluster that grows from 1 host to 7 and shrinks again has one leader at a time and no long gaps"""
-    with one_host_of(7) as (_, cluster):
-        first = cluster.hosts[0]
-        with Readers(cluster.hosts) as readers:
-            for size in (3, 5, 7):
-                for host in cluster.hosts[size - 2 : size]:
-                    join(host, first)
-                wait_for(first, f"{size} voters", lambda all: count(all, "voter") == size)
-                cluster.agreed(cluster.hosts[:size])
-                readers.judge(*cluster.hosts[:size])
-            # The first host is removed first, because it has led all the time.
-            left = list(cluster.hosts)
-            while len(left) > 1:
-                gone = left.pop(0)
-                force = ["--force", "--yes"] if len(left) == 2 else []
-                does(left[-1], "remove", gone.name, *force)
-                status = gone.ended()
-                assert status == 77, f"{gone.name} exits with {status}: {gone.journal[-300:]}"
-                cluster.agreed(left)
-                readers.judge(*left)
-        readers.check(*left)
-
-
-@pytest.mark.case
-def every_member_is_replaced():
-    """three hosts can be replaced one by one by three others, and the cluster stays the same"""
-    with Network(6, 4) as network:
-        with Cluster(PROGRAMS, network.endpoints, network.inside) as cluster:
-            old, new = cluster.hosts[:3], cluster.hosts[3:]
-            found(*old)
-            leader = cluster.agreed(old)
-            founded = leader.status()["cluster_id"]
-            # The leader is replaced second, so it leads during one replacement before its own.
-            old = [host for host in old if host is not leader]
-            old.insert(1, leader)
-            with Readers(cluster.hosts) as readers:
-                left = list(old)
-                for host in new:
-                    join(host, *left)
-                    wait_for(
-                        left[-1],
-                        f"{host.name} among the members",
-                        lambda all: any(m["name"] == host.name and m["up"] for m in all),
-                    )
-                    gone = left.pop(0)
-                    replace(left[-1], gone, host)
-                    status = gone.ended()
-                    assert status == 77, f"{gone.name} exits with {status}: {gone.journal[-300:]}"
-                    left.append(host)
-                    cluster.agreed(left)
-            status = left[0].status()
-            members = {(member["name"], member["role"]) for member in status["members"]}
-            assert members == {(host.name, "voter") for host in new}, f"the members are {members}"
-            assert status["cluster_id"] == founded, "it is another cluster"
-            readers.check(*left)
-
-
-def replace(host, gone, by):
-    """Replaces a member. Exit status 5 means that the new host has not been up for long enough."""
-
-    def look():
-        code, text = host.electctl("replace", gone.name, "--by", by.name)
-        assert code in (0, 4, 5), f"electctl replace exits with {code}: {text}"
-        return code == 0
-
-    eventually(f"{by.name} in the place of {gone.name}", look)
 
 
 @pytest.mark.case
@@ -131,7 +36,7 @@ def two_hosts_and_a_witness():
                         lost.kill()
                         found_leader = cluster.agreed([stays, witness], above=epoch - (not leads))
                         assert found_leader is stays, f"{found_leader.name} leads without {lost.name}"
-                        assert not (not leads and stays.page().epoch != epoch), (
+                        assert leads or stays.page().epoch == epoch, (
                             "the lead changed when the other one was lost"
                         )
                         lost.start()

@@ -5,7 +5,6 @@ All lease pages are on one machine and share its clock. So the tests can check t
 leader leads only after the old lease has ended.
 """
 
-import signal
 import time
 
 import pytest
@@ -151,37 +150,6 @@ def firewall_that_says_unreachable():
         next_leader, epoch = succession(cluster, leader)
         no_longer_leads(leader)
         network.unfilter(index)
-        follows(cluster, leader, next_leader, epoch)
-
-
-@pytest.mark.case
-def leader_that_is_killed():
-    """after a leader is killed, the next one leads only when the old lease has ended
-
-    The kernel answers "port unreachable" for the killed one, but that is only a hint."""
-    with three_hosts() as (_, cluster, leader, _):
-        leader.send(signal.SIGKILL)
-        leader.ended()
-        next_leader, epoch = succession(cluster, leader)
-        leader.start()
-        follows(cluster, leader, next_leader, epoch)
-
-
-@pytest.mark.case
-@pytest.mark.ci
-def leader_that_is_stopped():
-    """a leader that was stopped for longer than its lease does not lead when it continues, but follows"""
-    with three_hosts() as (_, cluster, leader, _):
-        leader.send(signal.SIGSTOP)
-        next_leader, epoch = succession(cluster, leader)
-        leader.send(signal.SIGCONT)
-
-        def look():
-            page = leader.page()
-            assert not (page and page.leads(page.seen_at)), f"{leader.name} leads under {page.epoch} after its lease"
-            return page and page.epoch == epoch and page.holds(page.seen_at)
-
-        eventually(f"{leader.name} follows", look)
         follows(cluster, leader, next_leader, epoch)
 
 

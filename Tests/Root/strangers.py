@@ -70,7 +70,7 @@ def garbage_datagrams():
         )
         # With a lease of a second, a heartbeat is due every 164 ms.
         assert usual <= 246, "the heartbeats are late"
-        assert not ("other cluster key" not in leader.journal and "another cluster key" not in leader.journal), (
+        assert "other cluster key" in leader.journal, (
             f"{leader.name} does not say that datagrams were dropped"
         )
         if sent < 9 * RATE:

@@ -3,6 +3,7 @@
 
 import json
 import threading
+import time
 
 from harness.electctl import does
 from harness.hosts import Host
@@ -27,9 +28,11 @@ def leads_on(leader, epoch, nanoseconds=2_000_000_000):
 class Readers(threading.Thread):
     """Reads all lease pages all the time, and notes two leaders at once and the time without a leader."""
 
-    def __init__(self, hosts):
+    def __init__(self, hosts, pause=0):
+        """With a `pause` between two looks, in seconds, the readers leave the processor to other tests."""
         super().__init__(daemon=True)
         self._hosts = hosts
+        self._pause = pause
         self._is_over = False
         self._lock = threading.Lock()
         self.looks = 0
@@ -59,6 +62,7 @@ class Readers(threading.Thread):
             if now:
                 seen = moment
             before = now
+            time.sleep(self._pause)
 
     def __enter__(self):
         self.start()
@@ -115,6 +119,17 @@ def found(*hosts):
         code, text = host.init(members)
         assert code == 0, f"electctl init of {host.name} exits with {code}: {text}"
         host.start()
+
+
+def join(host, *others):
+    """Starts a host that asks these others to join their cluster."""
+    addresses = " ".join(other.endpoint for other in others)
+    configure(host, f"[Cluster]\nJoin={addresses}")
+    host.start()
+
+
+def count(members, role):
+    return sum(1 for member in members if member["role"] == role)
 
 
 def wait_for(host, what, look):

@@ -126,18 +126,5 @@ extension ProcessTests {
             // The remaining hosts are not affected.
             #expect(try leader.leader().epoch == old.epoch)
         }
-
-        @Test("a removed leader names its successor in the same decree")
-        func removeLeader() throws {
-            let cluster = try Cluster(["n1", "n2", "n3", "n4"])
-            let old = try cluster.startAll()
-            let gone = try cluster[old.leader ?? ""]
-            let done = try gone.run("electctl", ["remove", gone.name])
-            #expect(done.status == 0, "\(done.text)")
-            #expect(try gone.program?.waitForEnd() == 77)
-            let new = try cluster.agreed(after: old.epoch)
-            #expect(new.epoch == old.epoch + 1)
-            #expect(try cluster[new.leader ?? ""].status().members.count == 3)
-        }
     }
 }

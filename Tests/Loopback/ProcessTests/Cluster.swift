@@ -5,7 +5,6 @@ import ElectClient
 import FoundationEssentials
 import Glibc
 import Linux
-import Synchronization
 
 /// A cluster on one machine. Each host has its own directories and port, and all have one key.
 final class Cluster {
@@ -170,78 +169,6 @@ final class Caller {
         heard += chunk[..<count]
         return true
     }
-}
-
-/// Reads the lease pages of all hosts during a test, because no two hosts may ever lead at
-/// the same time.
-///
-/// It reads all pages in rounds. A host that leads in two consecutive rounds also led between them,
-/// so there must never be two such hosts.
-final class LeaseWatch: Sendable {
-    private struct State {
-        var looks = 0
-        var overlaps: [String] = []
-        var isToEnd = false
-        var hasEnded = false
-    }
-
-    private let pages: [String]
-    private let state = Mutex(State())
-
-    init(_ pages: [String]) {
-        self.pages = pages
-        var thread = pthread_t()
-        let box = unsafe Unmanaged.passRetained(self).toOpaque()
-        let result = unsafe pthread_create(&thread, nil, runWatch, box)
-        precondition(result == 0, "no thread for the reader")
-        pthread_detach(thread)
-    }
-
-    /// Stops reading. Returns the number of rounds with a leader, and the hosts that led together.
-    @discardableResult
-    func end() -> (looks: Int, overlaps: [String]) {
-        state.withLock { $0.isToEnd = true }
-        while !state.withLock({ $0.hasEnded }) { usleep(1_000) }
-        return state.withLock { ($0.looks, $0.overlaps) }
-    }
-
-    fileprivate func run() {
-        let pages = pages.map(WatchedPage.init)
-        var before: [String] = []
-        while !state.withLock({ $0.isToEnd }) {
-            let leaders = pages.compactMap { $0.leadership() }
-            let lasting = leaders.filter(before.contains)
-            state.withLock {
-                if !lasting.isEmpty { $0.looks += 1 }
-                if lasting.count > 1 { $0.overlaps += lasting }
-            }
-            before = leaders
-            usleep(1_000)
-        }
-        state.withLock { $0.hasEnded = true }
-    }
-}
-
-/// A lease page that may not exist yet.
-private final class WatchedPage {
-    private let path: String
-    private var reader: LeasePageReader?
-
-    init(_ path: String) { self.path = path }
-
-    /// Names the page and its epoch if its host leads.
-    func leadership() -> String? {
-        if reader == nil { reader = try? LeasePageReader(path: path) }
-        guard let lease = reader?.lease() else { return nil }
-        return "\(path) under \(lease.epoch)"
-    }
-}
-
-private func runWatch(_ pointer: UnsafeMutableRawPointer?) -> UnsafeMutableRawPointer? {
-    if let pointer = unsafe pointer {
-        unsafe Unmanaged<LeaseWatch>.fromOpaque(pointer).takeRetainedValue().run()
-    }
-    return nil
 }
 
 /// A stream of events that an array can store.

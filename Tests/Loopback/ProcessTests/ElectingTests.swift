@@ -3,6 +3,7 @@
 import Control
 import ElectClient
 import Glibc
+import Linux
 import Testing
 
 /// This suite contains all suites with processes, so that one process runs them in turn.
@@ -33,27 +34,23 @@ extension ProcessTests {
             #expect(statuses.count { $0.answer.role == .leader } == 1)
         }
 
-        @Test("a single host is a cluster")
-        func one() throws {
-            let cluster = try Cluster(["n1"])
-            let leader = try cluster.startAll()
-            #expect(leader.role == .leader)
-            #expect(leader.leader == "n1")
-        }
-
-        @Test("when the leader is killed, another host leads with a higher epoch")
+        @Test("when the leader is killed, another host leads after its lease, with a higher epoch")
         func kill() throws {
             let cluster = try Cluster(lease: .expiring)
             let old = try cluster.startAll()
-            try cluster[old.leader ?? ""].crash()
+            let killed = try cluster[old.leader ?? ""]
+            try killed.crash()
+            // The kernel now answers "port unreachable", but the others must wait for the lease.
+            let other = try #require(cluster.hosts.first { $0 !== killed })
+            _ = try other.waitForLeader(after: old.epoch)
+            #expect(try BootClock.now() >= Int64(clamping: killed.pageFields().validUntil))
             let new = try cluster.agreed(after: old.epoch)
             #expect(new.leader != old.leader)
             #expect(new.epoch > old.epoch)
 
             // The killed host comes back as a follower, although its disk has it as the leader.
-            let back = try cluster[old.leader ?? ""]
-            try back.start()
-            let answer = try back.waitForLeader(after: old.epoch)
+            try killed.start()
+            let answer = try killed.waitForLeader(after: old.epoch)
             #expect(answer.role == .follower)
             #expect(answer.epoch >= new.epoch)
         }

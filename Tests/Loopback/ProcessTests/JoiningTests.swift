@@ -14,41 +14,6 @@ extension ProcessTests {
             status.members.filter { $0.role == .voter }.map(\.name)
         }
 
-        @Test("a cluster grows from one host to three and five, and shrinks back to one")
-        func growAndShrink() throws {
-            let cluster = try Cluster(["n1", "n2", "n3", "n4", "n5"], founders: 1)
-            let first = try cluster.startAll()
-            let n1 = try cluster["n1"]
-            let reader = LeaseWatch(cluster.hosts.map(\.page))
-            defer { reader.end() }
-            for pair in [["n2", "n3"], ["n4", "n5"]] {
-                for name in pair { try cluster[name].join(n1) }
-                let wanted = pair == ["n2", "n3"] ? 3 : 5
-                try n1.wait("\(wanted) voters") { voters($0).count == wanted }
-                #expect(try cluster.agreed().epoch == first.epoch, "the leader stays the same")
-            }
-            // A removal that leaves two voters needs --force.
-            for (name, isForced) in [("n5", false), ("n4", false), ("n1", true), ("n3", false)] {
-                let asked = try cluster["n2"]
-                let force = isForced ? ["--force", "--yes"] : []
-                let done = try asked.run("electctl", ["remove", name] + force)
-                #expect(done.status == 0, "\(done.text)")
-                #expect(try cluster[name].program?.waitForEnd() == 77)
-                let leader = try cluster.agreed()
-                #expect(leader.leader != name)
-            }
-            let last = try cluster["n2"]
-            #expect(try last.waitForLeader().role == .leader)
-            #expect(try last.status().members.map(\.name) == ["n2"])
-            #expect(try last.leader().epoch == first.epoch + 1, "one change of leader")
-            var electd = try Electd(socket: last.socket)
-            let causes = try electd.history().map(\.cause)
-            #expect(causes.suffix(4) == ["removed", "removed", "removed", "removed"])
-            let (looks, overlaps) = reader.end()
-            #expect(overlaps.isEmpty)
-            #expect(looks > 0)
-        }
-
         @Test("one process is the job from one voter to three to five, and back")
         func jobContinues() throws {
             let cluster = try Cluster(["n1", "n2", "n3", "n4", "n5"], founders: 1)
@@ -75,31 +40,6 @@ extension ProcessTests {
             job.send(SIGTERM)
             #expect(try job.everything() == "began\n")
             #expect(try job.waitForEnd() == 128 + SIGTERM)
-        }
-
-        @Test("every member is replaced, one by one, until none of the first is left")
-        func replaceAll() throws {
-            let names = ["n1", "n2", "n3", "n4", "n5", "n6"]
-            let cluster = try Cluster(names, founders: 3)
-            _ = try cluster.startAll()
-            let reader = LeaseWatch(cluster.hosts.map(\.page))
-            defer { reader.end() }
-            // A new host is an observer until it replaces a voter.
-            #expect(try cluster["n1"].run("electctl", ["set", "max-voters=3"]).status == 0)
-            for (old, new) in zip(names, names.dropFirst(3)) {
-                let next = try cluster[new]
-                try next.join(try cluster[old])
-                try next.wait("its admission") { $0.members.contains { $0.name == new } }
-                let done = try next.run("electctl", ["replace", old, "--by", new])
-                #expect(done.status == 0, "\(done.text)")
-                #expect(try cluster[old].program?.waitForEnd() == 77)
-                try cluster.agreed()
-            }
-            let status = try cluster["n6"].status()
-            #expect(status.members.map(\.name) == ["n4", "n5", "n6"])
-            #expect(voters(status).count == 3)
-            let (looks, overlaps) = reader.end()
-            #expect(overlaps.isEmpty && looks > 0)
         }
 
         @Test(

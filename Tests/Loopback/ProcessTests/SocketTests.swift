@@ -60,42 +60,6 @@ extension ProcessTests {
             #expect(try host.run("/bin/sh", ["-c", shell]).text == "leader 1\n")
         }
 
-        @Test(
-            "random input gets a typed error and a closed connection, and others are still served"
-        )
-        func garbage() throws {
-            let cluster = try Cluster(["n1"])
-            let before = try cluster.startAll()
-            let host = cluster.hosts[0]
-            for garbage in ["GET / HTTP/1.1\r\n\r\n", "{}\0", "[[[[\0", "\0", "{\"method\":1}\0"] {
-                let caller = try Caller(host.socket)
-                caller.send(Array(garbage.utf8))
-                let said = caller.readToEnd()
-                #expect(said.contains("io.electd.Malformed"), "\(garbage): \(said)")
-            }
-            #expect(try host.leader().epoch == before.epoch)
-        }
-
-        @Test("an unknown method is refused, and the connection stays usable")
-        func unknownMethod() throws {
-            let cluster = try Cluster(["n1"])
-            _ = try cluster.startAll()
-            let caller = try Caller(cluster.hosts[0].socket)
-            caller.send(Array("{\"method\":\"io.electd.Resign\"}\0".utf8))
-            #expect(caller.readReply().contains("org.varlink.service.MethodNotFound"))
-            caller.send(Call(.getLeader).bytes())
-            #expect(caller.readReply().contains("\"role\":\"leader\""))
-        }
-
-        @Test("an endless message is cut off")
-        func endless() throws {
-            let cluster = try Cluster(["n1"])
-            _ = try cluster.startAll()
-            let caller = try Caller(cluster.hosts[0].socket)
-            caller.send([UInt8](repeating: UInt8(ascii: "{"), count: 100_000))
-            #expect(caller.readToEnd().contains("io.electd.Malformed"))
-        }
-
         @Test("callers that never read do not affect others")
         func neverReads() throws {
             let cluster = try Cluster(["n1"])

@@ -135,7 +135,7 @@ class Holders:
         holder = None
         self._changes.sort()
         for _, name, has in self._changes:
-            assert not (has and holder not in (None, name)), (
+            assert not has or holder in (None, name), (
                 f"{holder} and {name} have {self._address} at once: {json.dumps(self._changes)}"
             )
             if has:
