@@ -56,12 +56,6 @@ FAULTS = {
 
 
 @contextlib.contextmanager
-@pytest.mark.example(
-    "electd-recipes.7",
-    "# /etc/haproxy/haproxy.cfg",
-    "# /etc/electd/electd.conf.d/haproxy.conf",
-    "electctl set h3 ",
-)
 def haproxy_pair():
     pair = fleet.machines[:2]
     with removed_afterwards(f"{UNIT} haproxy", pair), Holders(fleet.machines, ADDRESS):
@@ -95,6 +89,12 @@ def outages(fault, leader, addresses):
 
 
 @pytest.mark.case
+@pytest.mark.example(
+    "electd-recipes.7",
+    "# /etc/haproxy/haproxy.cfg",
+    "# /etc/electd/electd.conf.d/haproxy.conf",
+    "electctl set h3 ",
+)
 def haproxy_on_an_address():
     """clients get answers again after HAProxy is killed, hangs or loses its cable; the address is on one host"""
     with haproxy_pair():
