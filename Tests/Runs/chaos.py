@@ -146,7 +146,7 @@ class World:
             self.recent_stall, last = max(self.recent_stall, now - last), now
             self.longest_stall = max(self.longest_stall, self.recent_stall)
 
-    def does(self, host):
+    def ask(self, host):
         """Calls GetLeader repeatedly, and connects again when the connection breaks."""
         while not self.is_over.is_set():
             with contextlib.suppress(OSError, ValueError, KeyError), socket.socket(
