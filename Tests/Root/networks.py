@@ -39,7 +39,7 @@ def succession(cluster, old, others=None):
                 return host, found
         return None
 
-    host, found = eventually(f"a leader after {old.name}", look)
+    host, found = eventually(f"a leader after {old.name}", look, longest_pause=0)
     assert end <= found.written_at, f"{host.name} led {end - found.written_at} ns before the old lease ended"
     return host, found.epoch
 

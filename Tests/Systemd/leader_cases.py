@@ -97,7 +97,7 @@ def told_to_stop_ahead_of_the_end():
     # A stopped daemon does not renew the lease, and does not tell electd-switch.
     leader.run("systemctl", "kill", "-s", "STOP", "electd.service", check=True)
     end = page(leader).valid_until
-    eventually("the job is gone", lambda: not leader.is_active("job.service"), within=10)
+    eventually("the job is gone", lambda: not leader.is_active("job.service"), within=10, longest_pause=0)
     late = (boottime() - end) / 1e6
     print(f"  the job was seen gone {-late:.0f} ms before the end of the lease")
     assert late < 0, f"the job ended {late:.0f} ms after the lease"

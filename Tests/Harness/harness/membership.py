@@ -22,7 +22,7 @@ def leads_on(leader, epoch, nanoseconds=2_000_000_000):
         assert page.leads(page.seen_at) and page.epoch == epoch, f"{leader.name} no longer leads"
         return page.written_at > until
 
-    eventually(f"{leader.name} renews its lease", look)
+    eventually(f"{leader.name} renews its lease", look, longest_pause=0)
 
 
 class Readers(threading.Thread):

@@ -8,11 +8,12 @@ SHORTEST_PAUSE = 0.0005
 LONGEST_PAUSE = 0.1
 
 
-def eventually(what, look, within=PATIENCE):
+def eventually(what, look, within=PATIENCE, longest_pause=LONGEST_PAUSE):
     """Calls `look` until it returns a true value, and returns that value. Fails after `within` seconds.
 
     The daemons need the processor, so the pause after a call is longer if the call was expensive, for example because
-    it started a process. A cheap call is repeated often enough to measure the length of the wait to 1 %."""
+    it started a process. A cheap call is repeated often enough to measure the length of the wait to 1 %.
+    Pass `longest_pause=0` if the moment of an expensive call matters, or if a call must not miss a brief state."""
     began = time.monotonic()
     while True:
         called = time.monotonic()
@@ -20,5 +21,5 @@ def eventually(what, look, within=PATIENCE):
             return seen
         now = time.monotonic()
         assert now - began <= within, f"{what}: not within {within:g} s"
-        pause = max(SHORTEST_PAUSE, 5 * (now - called), (now - began) / 100)
-        time.sleep(min(pause, LONGEST_PAUSE))
+        pause = max(5 * (now - called), (now - began) / 100)
+        time.sleep(max(SHORTEST_PAUSE, min(pause, longest_pause)))
