@@ -20,16 +20,23 @@ EXCEPTIONS = {
 }
 
 
+def markers_of_cases(file):
+    """A marker on a helper runs nothing, so it does not count."""
+    for node in ast.parse(file.read_text()).body:
+        if isinstance(node, ast.FunctionDef) and "pytest.mark.case" in map(ast.unparse, node.decorator_list):
+            yield from node.decorator_list
+
+
 def claims():
     """Yields the place, the page and the beginning of each example that a marker or an exception names."""
     for page, beginning in EXCEPTIONS:
         yield "Tests/Lint/examples.py", page, beginning
     for file in sorted((ROOT / "Tests").rglob("*.py")):
-        for node in ast.walk(ast.parse(file.read_text())):
-            if isinstance(node, ast.Call) and ast.unparse(node.func) == "pytest.mark.example":
-                page, *beginnings = map(ast.literal_eval, node.args)
+        for marker in markers_of_cases(file):
+            if isinstance(marker, ast.Call) and ast.unparse(marker.func) == "pytest.mark.example":
+                page, *beginnings = map(ast.literal_eval, marker.args)
                 for beginning in beginnings:
-                    yield f"{file.relative_to(ROOT)}:{node.lineno}", page, beginning
+                    yield f"{file.relative_to(ROOT)}:{marker.lineno}", page, beginning
 
 
 def mistakes():
