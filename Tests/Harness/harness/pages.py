@@ -7,6 +7,9 @@ import re
 
 from harness.paths import ROOT
 
+LISTING = r"(?ms)^----\n(.*?)^----$"
+FENCED = r"(?ms)^```\w*\n(.*?)^```$"
+
 # The examples that cases have asked for. Tests/conftest.py compares them with the marker `example`.
 taken = set()
 
@@ -27,11 +30,12 @@ def examples():
     """Each example with its page, in the order of the text: `(page, text)`."""
     found = []
     for path in sources():
-        found += [(path.stem, block) for block in listings(path.read_text())]
-    found += [("README.md", block) for block in indented((ROOT / "README.md").read_text())]
-    library = (ROOT / "Sources/API/ElectClient/ElectClient.docc/ElectClient.md").read_text()
-    blocks = re.findall(r"^```\w+\n(.*?)^```$", library, re.MULTILINE | re.DOTALL)
-    return found + [("ElectClient.md", block) for block in blocks]
+        text = path.read_text()
+        found += [(path.stem, block) for block in listings(text) + literals(text)]
+    for path in (ROOT / "README.md", ROOT / "Sources/API/ElectClient/ElectClient.docc/ElectClient.md"):
+        text = path.read_text()
+        found += [(path.name, block) for block in indented(re.sub(FENCED, "", text)) + re.findall(FENCED, text)]
+    return found
 
 
 def named(page, beginning):
@@ -54,7 +58,14 @@ def example(page, beginning):
 
 def listings(text):
     """The code blocks of AsciiDoc: the lines between two lines of four hyphens."""
-    return re.findall(r"(?ms)^----\n(.*?)^----$", text)
+    return re.findall(LISTING, text)
+
+
+def literals(text):
+    """The other forms in which AsciiDoc shows code: between lines of dots, fenced, or as an indented paragraph."""
+    text = re.sub(LISTING, "", text)
+    forms = (r"(?ms)^\.{4}\n(.*?)^\.{4}$", FENCED, r"(?<=\n\n)((?:[ \t]+\S.*\n)+)")
+    return [block for form in forms for block in re.findall(form, text)]
 
 
 def exchanges(text):
