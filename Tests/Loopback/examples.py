@@ -14,6 +14,7 @@ import time
 import pytest
 
 from harness import pages, swift_program, world
+from harness.pages import example as text
 from harness.paths import PROGRAMS, ROOT
 from harness.waiting import eventually
 
@@ -27,18 +28,8 @@ def shared_world(own_namespaces):
         yield world_
 
 
-def text(page, beginning):
-    """The example of this page that begins with this text. If there are several, they are joined."""
-    found = pages.take(pages.named(page, beginning))
-    assert found, f"{page} has no example that begins with '{beginning}'"
-    return "\n".join(found)
-
-
 def expect_fit(example, output):
     assert pages.fits(example, output), f"the page shows\n{example}\nbut the output is\n{output}"
-
-
-# Files.
 
 
 # A cluster, from the beginning.
@@ -111,7 +102,8 @@ def one_example_in_python():
 @pytest.mark.example("electctl.1", "electctl leader ")
 def asks_electd():
     """the commands, the socket and the status file show the leader"""
-    for step in re.split(r"(?m)^\$ ", text("README.md", "$ ") + text("electd-status.5", "$ "))[1:]:
+    sessions = pages.take(pages.named("README.md", "$ ") + pages.named("electd-status.5", "$ "))
+    for step in re.split(r"(?m)^\$ ", "".join(sessions))[1:]:
         command, shown = step.split("\n", 1)
         eventually(f"'{command}' prints its lines", lambda: pages.fits(shown, hosts[0].run(command)[1]))
     questions = text("electctl.1", "electctl leader ")

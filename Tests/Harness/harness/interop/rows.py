@@ -54,8 +54,7 @@ def local_rows(host, inside, stack):
         return socket_clients.Output(start(*command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)).works
 
     def example(beginning):
-        text = next(text for page, text in pages.examples() if page == "electd-status.5" and text.startswith(beginning))
-        return text.replace("/run/electd", str(host.runtime))
+        return pages.example("electd-status.5", beginning).replace("/run/electd", str(host.runtime))
 
     runner = None
 
