@@ -5,18 +5,13 @@ Tests/Systemd/recovery_cases.py has these situations with systemd and a job.
 """
 
 import json
-import re
 import shutil
 
 import pytest
 
+from harness.electctl import advised
 from harness.setting_up import new_hosts, refused, reinstall, run, set_up, start
 from harness.waiting import eventually
-
-
-def advised(said):
-    """The commands of electctl that a message names."""
-    return re.findall(r"'electctl ([^']*)'", said)
 
 
 def findings(host):

@@ -2,12 +2,12 @@
 """A lost majority, a second cluster, a copy, and slips in the set-up. Each case follows the messages that it gets."""
 
 import contextlib
-import re
 import shutil
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from harness.electctl import advised
 from harness.systemd.daemon import electctl
 from harness.systemd.effects import Effects, process
 from harness.systemd.fleet import DIST, fleet, package, status
@@ -25,10 +25,6 @@ def install(machine, old=False):
     shutil.copy(machine.root / "usr/bin/sleep", machine.root / "usr/local/bin/the-one-job")
     machine.write("/etc/systemd/system/one-job.service", JOB)
     machine.run("systemctl", "enable", "one-job", check=True)
-
-
-def advice(said):
-    return re.findall(r"'electctl ([^']*)'", said)
 
 
 def token_of(machine):
@@ -105,7 +101,7 @@ def hosts_return_after_a_recovery():
     """the survivor runs the job; both hosts return, stop, and follow after join; the job never runs twice"""
     with cluster() as (h1, h2, h3, watch):
         said = lose_majority(h1, h2, h3, watch)
-        assert advice(said) == ["token", "join"] and "the job runs twice" in said, said
+        assert advised(said) == ["token", "join"] and "the job runs twice" in said, said
         job = job_process(h1)
         for machine in (h2, h3):
             gives_way(machine)
@@ -159,11 +155,11 @@ def recovery_by_mistake():
         with ThreadPoolExecutor() as pool:
             list(pool.map(lambda machine: machine.boot(), (h1, h2)))
         eventually("the majority has a leader again", lambda: status(h2).get("leader"), within=30)
-        (step,) = advice(electctl(h3, "join", token_of(h1)))[:1]
+        (step,) = advised(electctl(h3, "join", token_of(h1)))[:1]
         electctl(h3, f"{step} --yes")
         assert "h3" not in watch.places["job"], "the job still runs on h3"
         said = electctl(h3, "join --timeout 15s", token_of(h1), code=124)
-        electctl(h1, advice(said)[-1])
+        electctl(h1, advised(said)[-1])
         electctl(h3, "join", token_of(h1))
         assert "another cluster" not in h1.run("electctl", "doctor").stdout, "the fault remains"
 
@@ -178,7 +174,7 @@ def backup_is_restored_elsewhere():
         shutil.copy(h1.root / "root/backup.tar", spare.root / "root")
         spare.run("sh", "-c", "tar -C / -xf /root/backup.tar; systemctl start electd")
         eventually("the copy stops", lambda: spare.show("electd", "ExecMainStatus")["ExecMainStatus"] == "78")
-        leave, join = advice(electctl(spare, "status", code=69))
+        leave, join = advised(electctl(spare, "status", code=69))
         electctl(spare, leave)
         assert "h4 is an observer" in electctl(spare, join, token_of(h1)), "the spare host has not joined"
         assert job_process(h1) == job and status(h1)["role"] == "leader", "the original was disturbed"
@@ -191,9 +187,9 @@ def first_host_is_reinstalled():
         with cluster(old) as (h1, h2, _, _):
             install(h1)
             eventually("h1 is down", lambda: not status(h2)["members"][0]["up"], within=30)
-            assert advice(electctl(h1, "status", code=69)) == ["create", "join"], "status gives other advice"
-            assert advice(electctl(h1, "create prod", code=5)) == ["token", "join"], "create gives other advice"
-            electctl(h2, advice(electctl(h1, "join --timeout 5s", token_of(h2), code=124))[-1])
+            assert advised(electctl(h1, "status", code=69)) == ["create", "join"], "status gives other advice"
+            assert advised(electctl(h1, "create prod", code=5)) == ["token", "join"], "create gives other advice"
+            electctl(h2, advised(electctl(h1, "join --timeout 5s", token_of(h2), code=124))[-1])
             assert "1 of 3 hosts may fail" in electctl(h1, "join", token_of(h2)), "h1 is not back"
 
 
@@ -208,7 +204,7 @@ def slips_are_corrected():
         spare.write("/etc/electd/electd.conf", "[Node]\nPriority=7\n")
         electctl(spare, "create prdo")
         assert "cannot fail over" in spare.run("electctl", "doctor").stdout, "the doctor has no remark"
-        (step,) = advice(electctl(spare, "create prod", code=5))
+        (step,) = advised(electctl(spare, "create prod", code=5))
         assert "add --yes" in electctl(spare, step, code=2), "leave ends a cluster without a question"
         electctl(spare, f"{step} --yes")
         assert spare.run("systemctl", "is-system-running").stdout.strip() == "running", "a unit has failed"
@@ -222,7 +218,7 @@ def slips_are_corrected():
         assert "db4 is an observer" in electctl(spare, "join --name db4", token_of(h1)), "the spare host is not in"
         electctl(spare, "leave")
 
-        (step,) = advice(electctl(h1, "join --name db1", token_of(h2), code=5))
+        (step,) = advised(electctl(h1, "join --name db1", token_of(h2), code=5))
         assert "use --force" in electctl(h1, step, code=5), "leave gives other advice"
         electctl(h1, f"{step} --force --yes")
         assert "1 of 3 hosts may fail" in electctl(h1, "join --name db1", token_of(h2)), "db1 has no vote"

@@ -4,6 +4,7 @@
 import contextlib
 import json
 import os
+import re
 import signal
 import subprocess
 
@@ -27,6 +28,11 @@ def findings(host, **options):
     """The words of the doctor's findings."""
     text = host.electctl("doctor", "--json", "--config", str(host.configuration), **options)[1]
     return {one["word"] for part in json.loads(text)["examinations"] for one in part["findings"]}
+
+
+def advised(said):
+    """The commands of electctl that a message names."""
+    return re.findall(r"'electctl ([^']*)'", said)
 
 
 def configure(host, old, new):

@@ -15,6 +15,7 @@ import subprocess
 import tempfile
 
 from harness.hosts import journals
+from harness.machine import command
 from harness.paths import ROOT
 from harness.waiting import PATIENCE, eventually
 
@@ -25,11 +26,6 @@ done
 shift
 exec "$@"
 """
-
-
-def command(*words):
-    done = subprocess.run(words, capture_output=True, text=True)
-    assert done.returncode == 0, f"{' '.join(words)}: {done.stderr.strip()}"
 
 
 def begin(words, **more):
