@@ -106,6 +106,7 @@ def asks_electd():
     for step in re.split(r"(?m)^\$ ", "".join(sessions))[1:]:
         command, shown = step.split("\n", 1)
         eventually(f"'{command}' prints its lines", lambda: pages.fits(shown, hosts[0].run(command)[1]))
+        hosts[0].does(command)
     questions = text("electctl.1", "electctl leader ")
     assert [host.run(questions) for host in hosts[:2]] == [(0, "db1\n"), (3, "db1\n")], "the shell is wrong"
 
