@@ -156,9 +156,11 @@ while let notice = try hold.next() {
 """
 
 
+SWIFT_LEAD = pages.example("ElectClient.md", "import ElectClient\n\ntry await").removeprefix("import ElectClient")
+
+
 def in_swift(path):
-    example = pages.example("ElectClient.md", "import ElectClient\n\ntry await").removeprefix("import ElectClient")
-    example = with_work(example, r"^    while true.*?^    }", "try await Job(epoch: epoch).run()")
+    example = with_work(SWIFT_LEAD, r"^    while true.*?^    }", "try await Job(epoch: epoch).run()")
     source = (TEST_PROGRAMS / "job.swift").read_text() + f"func example() async throws {{{example}}}"
     return [swift_program.build(source, path, PROGRAMS)]
 
