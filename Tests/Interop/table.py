@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Every answer in every outage: the rows are in rows.py, the columns are here.
+"""Every answer in every outage: the rows are in harness.interop.rows, the columns are here.
 
 All rows ask the leader's host all the time, while one fault after the other hits it. In each cell:
 

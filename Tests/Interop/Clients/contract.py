@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the table of clients and situations. client_rows.py has the clients, and situations.py the columns."""
+"""Runs the table of clients and situations. The package harness.clients has its rows and columns."""
 
 import concurrent.futures
 import os
