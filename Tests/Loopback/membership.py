@@ -39,14 +39,14 @@ def grows_to_seven_and_shrinks_to_one():
                 gone = leader if len(left) % 2 else next(host for host in left if host is not leader)
                 left.remove(gone)
                 force = ["--force", "--yes"] if len(left) == 2 else []
-                does(left[-1], "remove", gone.name, *force)
+                does(leader, "remove", gone.name, *force)
                 assert gone.ended() == 77
                 assert cluster.agreed(left).page().epoch == epoch + (gone is leader)
                 readers.judge(*left)
             eventually("enough looks", lambda: readers.looks >= 1000)
         readers.check(*left)
         history = [json.loads(line) for line in does(left[0], "history", "--json").splitlines()]
-        assert [entry["cause"] for entry in history[-6:]] == ["removed"] * 6
+        assert [entry["cause"] for entry in history[-6:]] == ["left", "removed"] * 3
 
 
 @pytest.mark.case
