@@ -113,7 +113,7 @@ def events_begin_with_the_present():
             assert next_event(lines)["kind"] == "snapshot", "no snapshot after the gap"
         for other in site.cluster.others(host):
             other.kill()
-        eventually("no quorum", lambda: time.sleep(0.2) or host.status()["quorum"]["reachable"] == 1)
+        eventually("no quorum", lambda: host.status()["quorum"]["reachable"] == 1)
         with response(site.port(host), "GET /events HTTP/1.0") as (_, lines):
             status = next_event(lines)["status"]
             assert (status["role"], status["quorum"]["reachable"]) == ("unsure", 1), f"{status}"

@@ -28,7 +28,7 @@ def running(host, *words):
 
 def all_say(hosts, state):
     for host in hosts:
-        eventually(f"{host.name} says {state}", lambda: time.sleep(0.05) or host.status()["job"]["state"] == state)
+        eventually(f"{host.name} says {state}", lambda: host.status()["job"]["state"] == state)
 
 
 def give_units(host):

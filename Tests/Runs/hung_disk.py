@@ -50,7 +50,7 @@ def trial():
         assert guest.runs_job() and page(others[0]).epoch == epoch, "the job has moved before the cable was cut"
         cut = boottime()
         first.pull_out()
-        successor = eventually("the next job", lambda: time.sleep(0.1) or ticks.runs(others, cut), 60)[0]
+        successor = eventually("the next job", lambda: ticks.runs(others, cut), 60)[0]
         # A job that only waits for the disk would continue with it.
         time.sleep(5)
         disk.send_signal(signal.SIGCONT)

@@ -202,7 +202,7 @@ class Judge:
         over = time.time()
         eventually("the job runs only on a healthy leader", self.run.is_settled, within=40)
         settled = time.time()
-        eventually("the client gets answers", lambda: time.sleep(0.2) or self.answers.times()[-1] > settled)
+        eventually("the client gets answers", lambda: self.answers.times()[-1] > settled)
         times = [moment for moment in self.answers.times() if moment >= self.until]
         self.until = times[-1]
         for begin, end in zip(times, times[1:]):

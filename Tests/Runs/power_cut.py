@@ -39,7 +39,7 @@ def hand_over(successor, asker):
 
 def count(guest, first):
     guest.run(COUNT.format(first=first))
-    eventually("ten changes", lambda: time.sleep(0.1) or confirmed_by(guest) >= first + 10, PATIENCE)
+    eventually("ten changes", lambda: confirmed_by(guest) >= first + 10, PATIENCE)
     time.sleep(random.random())
 
 

@@ -2,7 +2,6 @@
 """The recipes for a container as the job, with the real Podman. They run as part of recipes.py."""
 
 import contextlib
-import time
 
 import pytest
 
@@ -65,7 +64,7 @@ def container(title, adapt=nested):
 def works_on(leader):
     """Waits until the container of this host logs, and checks that it knows the epoch."""
     since = boottime()
-    eventually(f"a tick on {leader.name}", lambda: time.sleep(0.2) or ticks.runs([leader], since), within=60)
+    eventually(f"a tick on {leader.name}", lambda: ticks.runs([leader], since), within=60)
     epoch = (leader.root / "var/log/epoch").read_text().strip()
     assert epoch == str(page(leader).epoch), f"the container has the epoch '{epoch}'"
     return leader

@@ -125,7 +125,7 @@ def failing_job_reaches_the_third_host():
                 machine.write(path, f"[Service]\n{lines}\n[Install]\nWantedBy=electd-leader.target\n")
                 everywhere("systemctl enable --now shaky", [machine])
             says(leader, "shaky.service kept failing")
-            eventually("the job runs on the third host", lambda: time.sleep(0.5) or third.is_active("shaky"), within=60)
+            eventually("the job runs on the third host", lambda: third.is_active("shaky"), within=60)
             assert page(third).epoch <= epoch + 2, "a host has had a second turn"
         finally:
             everywhere(f"systemctl disable --now shaky; rm {path}; systemctl daemon-reload")

@@ -80,7 +80,7 @@ def outages(fault, leader, addresses):
         since = time.time()
         FAULTS[fault](leader)
         broken = time.time() + 0.1
-        eventually(f"answers after {fault}", lambda: time.sleep(0.2) or all(c.times()[-1] > broken for c in clients))
+        eventually(f"answers after {fault}", lambda: all(c.times()[-1] > broken for c in clients))
         assert not has(leader, ADDRESS), f"{leader.name} still has the address"
         spans = [client.longest_silence(since) for client in clients]
     cable(leader, "up")

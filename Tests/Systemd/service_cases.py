@@ -219,6 +219,6 @@ def slow_systemd():
     try:
         everywhere("systemctl restart electd-switch", [taker])
         fleet.transfer(taker)
-        eventually("the job starts", lambda: time.sleep(0.1) or fleet.job_lines(taker) != lines, within=120)
+        eventually("the job starts", lambda: fleet.job_lines(taker) != lines, within=120)
     finally:
         everywhere("mv /run/systemd/fast /run/systemd/private; systemctl stop slow", [taker])

@@ -17,7 +17,7 @@ pytestmark = pytest.mark.order(90)
 def all_say(state, words="", machines=None):
     """Waits for the state on each machine, and for the words in the first line of its status."""
     for machine in machines or fleet.machines:
-        eventually(f"{machine.name} says {state}", lambda: time.sleep(0.1) or status(machine)["job"]["state"] == state)
+        eventually(f"{machine.name} says {state}", lambda: status(machine)["job"]["state"] == state)
         line = machine.run("electctl", "status").stdout.splitlines()[0]
         assert words in line, f"{machine.name} says: {line}"
 

@@ -55,7 +55,7 @@ class Guest:
         eventually("the shell of the guest", self._has_shell, PATIENCE)
         mark = len(self.lines)
         print(f"{line}; echo DONE$((6 * 7))", file=self._qemu.stdin, flush=True)
-        eventually(line, lambda: time.sleep(0.1) or "DONE42" in "".join(self.lines[mark:]), PATIENCE)
+        eventually(line, lambda: "DONE42" in "".join(self.lines[mark:]), PATIENCE)
         return "\n".join(self.lines[mark:])
 
     def _has_shell(self):
