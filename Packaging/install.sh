@@ -42,8 +42,9 @@ files() { # PART
         into /usr/lib/systemd/system-generators systemd/electd-generator
         into /usr/lib/systemd/catalog systemd/electd.catalog
         into /usr/share/polkit-1/rules.d systemd/electd.rules
-        into /usr/share/doc/electd UPGRADING.md
-        into /usr/share/doc/electd/docs docs/*
+        into /usr/share/doc/electd html/UPGRADING.md
+        into /usr/share/doc/electd/docs html/docs/*
+        into /usr/share/doc/electd/man html/man/*
         into /usr/share/doc/electd/examples systemd/examples/*
         echo systemd/electd.sysusers /usr/lib/sysusers.d/electd.conf
         echo systemd/electd.tmpfiles /usr/lib/tmpfiles.d/electd.conf

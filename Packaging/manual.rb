@@ -29,7 +29,9 @@ class ManualPage < Asciidoctor::Converter.for('manpage')
   # A guide is named by the path where it is installed.
   def convert_inline_anchor(node)
     return super unless node.type == :xref
-    return in_font('I', "/usr/share/doc/electd/#{node.text}") if node.text&.start_with?('docs/')
+    if node.text&.start_with?('docs/')
+      return in_font('I', "/usr/share/doc/electd/#{node.text.sub('.adoc', '.html')}")
+    end
 
     _, name, section = *super.match(/\A(.*?)(\(\d\))?\z/m)
     "#{in_font(name.match?(/\A[a-z]/) ? 'B' : 'I', name)}#{section}"

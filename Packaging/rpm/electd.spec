@@ -9,7 +9,7 @@
 Name:           electd
 Version:        %(%{top}/Packaging/version.sh)
 Release:        1%{?dist}
-Summary:        Leader election for three to seven hosts
+Summary:        Leader election and cluster membership
 License:        Apache-2.0 AND CC0-1.0 AND LGPL-2.1-or-later AND GPL-3.0-or-later WITH GCC-exception-3.1
 Requires:       systemd >= 247
 
@@ -65,6 +65,7 @@ fi
 %dir /usr/share/doc/electd
 %dir /usr/share/doc/electd/docs
 %dir /usr/share/doc/electd/examples
+%dir /usr/share/doc/electd/man
 
 %files -n electsim -f electsim.files
 %dir /usr/share/doc/electsim

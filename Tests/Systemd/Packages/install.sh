@@ -21,8 +21,16 @@ for source in man/*.adoc; do
     page=$(basename "$source" .adoc)
     [ "$page" = electd-http.8 ] || [ -s "$root/usr/share/man/man${page##*.}/$page" ] || fail "$page is missing"
 done
+documents=$root/usr/share/doc/electd
 for guide in UPGRADING.md docs/*; do
-    [ -s "$root/usr/share/doc/electd/$guide" ] || fail "$guide is missing"
+    [ -s "$documents/$(echo "$guide" | sed 's/adoc$/html/')" ] || fail "$guide is missing"
+done
+# Each link between the installed documents, and each path that a manual page names, leads to an installed file.
+{
+    grep -roE '(<a href="|\]\()[^":#)]+["#)]' "$documents" | sed -E 's/[^/]*:(<a href="|\]\()//; s/.$//'
+    cat "$root"/usr/share/man/*/* | sed 's/\\-/-/g' | grep -oE '/usr/share/doc/electd/[A-Za-z/.-]*' | sed "s,^,$root,"
+} | sort -u | while read -r target; do
+    [ -e "$target" ] || fail "a document refers to ${target#"$root"}, which is not installed"
 done
 
 rm "$root/usr/bin/electsim"
