@@ -3,9 +3,9 @@
 
     import electd
 
-    electd.lead(work, program="app")          # runs work(epoch, stop) only on the leader
-    if electd.leader().role == "leader": ...  # one call
-    for event in electd.watch(): ...          # every change
+    leader = electd.get_view().leader   # its name, host and labels, or None
+    for view in electd.follow(): ...    # the leader and the members, at each change
+    electd.lead(work, program="app")    # runs work(epoch, stop) only on the leader
 
 Work keeps the epoch under which it began, and sends it along with each write. The store rejects an epoch
 lower than one that it has seen: see FENCING in electd(7). Times are nanoseconds on CLOCK_BOOTTIME.
@@ -24,13 +24,29 @@ from dataclasses import dataclass
 from typing import Any, Callable, Dict, Iterator, NoReturn, Optional, Tuple, Union
 
 from . import _page
-from ._calls import PAUSE, Call, Error, Keeper, Presence, Steps, T, Unreachable, ask, deadline, is_temporary, pause, run
+from ._calls import (
+    PAUSE,
+    Call,
+    Error,
+    Keeper,
+    Presence,
+    Steps,
+    T,
+    Unreachable,
+    ask,
+    deadline,
+    is_temporary,
+    pause,
+    run,
+    unless_set,
+)
 from ._page import now
 from ._supervisor import Supervisor, leave_at_sigterm
+from ._view import Follower, Member, View, view_of
 from ._work import in_a_thread
 
-__all__ = ["Error", "Event", "Hold", "Leader", "Lease", "Notice", "Unreachable"]
-__all__ += ["lead", "leader", "leading", "now", "set_ready", "status", "wait_leader", "watch"]
+__all__ = ["Error", "Event", "Hold", "Leader", "Lease", "Member", "Notice", "Unreachable", "View"]
+__all__ += ["follow", "get_view", "lead", "leader", "leading", "now", "set_ready", "status", "wait_leader", "watch"]
 
 __version__ = "0.5.0"
 
@@ -108,6 +124,26 @@ def _leader(reply: Dict[str, Any]) -> Leader:
     )
 
 
+def get_view(*, socket: _Path = None, timeout: float = 5) -> View:
+    """Returns the leader and the members. Raises `Unreachable` if electd does not reply."""
+    return view_of(status(socket=socket, timeout=timeout))
+
+
+def follow(*, socket: _Path = None, stop: Optional[threading.Event] = None) -> Iterator[View]:
+    """Yields the leader and the members at once, and then at each change. A slow reader skips to the newest view.
+
+    The leader is None while it is unknown, which includes an electd that has not started, is gone, or hangs until
+    its answer expires. The loop continues when electd is back, and ends when another thread sets `stop`.
+    Raises `Unreachable` only if this user may not open the socket.
+    """
+    follower = Follower(_socket_path(socket))
+    try:
+        while view := run(unless_set(stop, follower.next()) if stop else follower.next()):
+            yield view
+    finally:
+        follower.end()
+
+
 def lead(
     work: Callable[[int, threading.Event], T],
     *,
@@ -118,7 +154,8 @@ def lead(
     """Runs `work(epoch, stop)` in a thread each time that this host becomes the leader.
 
     The work must return soon after the event `stop` is set. If it does not return in time, the process exits with
-    status 75, or `on_overrun(epoch)` is called in another thread instead.
+    status 75, or `on_overrun(epoch)` is called in another thread instead. `stop` is also set when the work ends by
+    itself, so that its helper threads end too.
 
     If the work raises an exception, or returns without being asked to, this call does the same. Another host then
     takes over, provided that electd.conf lists `program` as `Program=` in `[Ready]`. Among the callers with the

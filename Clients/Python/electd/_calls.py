@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import contextlib
 import errno
+import grp
 import json
 import math
 import os
@@ -54,6 +55,14 @@ def is_temporary(error: Error) -> bool:
     return error.name in ("Unreachable", "Busy") and not is_denied
 
 
+def _how_to_get_access(path: str) -> str:
+    group = "electd"
+    with contextlib.suppress(OSError, KeyError):
+        group = str(os.stat(path).st_gid)
+        group = grp.getgrgid(int(group)).gr_name
+    return f"; add this user to the group '{group}' and log in again, or give the service SupplementaryGroups={group}"
+
+
 class Call:
     """A call with its own connection. A forked child does not inherit the connection."""
 
@@ -74,7 +83,9 @@ class Call:
             self.socket.sendall(json.dumps(call).encode() + b"\0", socket.MSG_NOSIGNAL)
         except OSError as error:
             self.socket.close()
-            raise Unreachable("Unreachable", f"cannot ask electd at {path}: {error}", {"errno": error.errno}) from None
+            advice = _how_to_get_access(path) if isinstance(error, PermissionError) else ""
+            message = f"cannot ask electd at {path}: {error}{advice}"
+            raise Unreachable("Unreachable", message, {"errno": error.errno}) from None
 
     def __del__(self) -> None:
         if hasattr(self, "socket"):
@@ -236,6 +247,19 @@ def ask(path: str, method: str, timeout: float | None, **parameters: Any) -> Ste
         yield pause(end)
     with call.socket:
         return (yield from call.expected_reply(end))
+
+
+def unless_set(stop: threading.Event, steps: Steps[T]) -> Steps[T | None]:
+    """Lets another thread cancel an operation, whose result is then None."""
+    with contextlib.closing(steps):
+        while not stop.is_set():
+            try:
+                call, seconds = next(steps)
+            except StopIteration as done:
+                result: T = done.value
+                return result
+            yield call, min(seconds, 2 * PAUSE)
+    return None
 
 
 def run(steps: Steps[T]) -> T:

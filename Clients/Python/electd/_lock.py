@@ -16,6 +16,7 @@ import errno
 import fcntl
 import hashlib
 import os
+import re
 import stat
 import tempfile
 import weakref
@@ -91,6 +92,20 @@ class WorkerLock:
                     new._descriptors = old
                     return True
         return False
+
+    def ancestor_that_holds_it(self) -> int | None:
+        """After `try_acquire` has failed, returns the owner's process ID if this process descends from it."""
+        with contextlib.suppress(OSError):
+            inodes = {os.fstat(descriptor).st_ino for descriptor in self._descriptors.values()}
+            with open("/proc/locks") as locks:
+                entries = re.findall(r"(?m)^\d+: FLOCK +\w+ +WRITE +(\d+) \w+:\w+:(\d+) ", locks.read())
+            owners = {int(process) for process, inode in entries if int(inode) in inodes}
+            ancestor = os.getppid()
+            while ancestor and ancestor not in owners:
+                with open(f"/proc/{ancestor}/stat", "rb") as fields:
+                    ancestor = int(fields.read().rpartition(b")")[2].split()[1])
+            return ancestor or None
+        return None
 
     def release(self, has_failed: bool) -> None:
         if self._is_acquired and not has_failed:

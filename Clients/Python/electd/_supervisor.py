@@ -11,7 +11,6 @@ It has a thread of its own, where neither a signal nor a blocked asyncio loop ca
 from __future__ import annotations
 
 import contextlib
-import logging
 import math
 import os
 import select
@@ -20,15 +19,15 @@ import sys
 import threading
 import time
 from concurrent import futures
+from logging import ERROR, INFO, WARNING
 from typing import Any, Callable, Generic, Iterator, NoReturn
 
 from ._calls import PAUSE, Error, Presence, T, deadline, is_temporary
 from ._lock import WorkerLock
+from ._log import Log
 from ._page import LEADER, Page, now
 from ._tenure import Tenure
-from ._work import Work, spawn
-
-_log = logging.getLogger("electd")
+from ._work import Work, is_cancellation, spawn
 
 # In seconds. The back-off is like that of electd for a host that keeps failing.
 _FIRST_BACKOFF = 2
@@ -45,6 +44,14 @@ _STUCK = f"did not stop within {_LONGEST_STOP} s; exiting so that the job does n
 _ORPHANED = (
     "was cancelled along with all other tasks, but the event loop is still open; exiting so that another host can "
     "take over. Leave the block of 'leading' before you cancel all tasks"
+)
+_RETURNED = (
+    "has returned without being asked to stop, so this host gives way; to keep leading, the work must wait for the "
+    "request to stop"
+)
+_UNGUARDED = (
+    "multiprocessing has imported the main module again, and this copy would wait forever for the lock of the "
+    'original; call electd only under `if __name__ == "__main__":`'
 )
 
 
@@ -66,9 +73,13 @@ class Supervisor(Generic[T]):
         self._retries = retries
         self._page = Page(os.path.join(os.path.dirname(path), "lease"))
         self._presence = Presence(path, program)
+        # While this report lasts, `electctl job` says that the job is stopping.
+        self._stopping = Presence(path, "Hold=stopping")
         self._lock = WorkerLock(path, program)
         self._process = os.getpid()
-        self._logged: set[str] = set()
+        self._is_reimported = _is_importing_for_multiprocessing()
+        self._log = Log()
+        self._has_started_work = False
         self._is_leaving = False
         self.outcome: futures.Future[T | None] = futures.Future()
 
@@ -119,6 +130,8 @@ class Supervisor(Generic[T]):
             return None
         finally:
             self._lock.release(has_failed=not self._is_leaving)
+            if not self._is_forked:
+                self._log.flush()
 
     def _lead_with_retries(self) -> None:
         """Keeps the lock during a back-off, so that no other worker makes this host ready in the meantime."""
@@ -126,50 +139,78 @@ class Supervisor(Generic[T]):
         failed_at = -math.inf
         while not self._must_leave:
             failure = None
+            self._has_started_work = False
             try:
                 self._lead()
             except BaseException as error:
                 failure = error
+            if failure and self._has_started_work:
+                self._log.write(ERROR, f"the work of '{self._program}' has failed", failure)
+            elif failure:
+                self._log.write(ERROR, f"cannot start the work of '{self._program}': {failure}")
             if self._must_leave:
-                if failure:
-                    _log.error("electd: '%s' has failed while stopping", self._program, exc_info=failure)
                 return
             is_relapse = time.monotonic() - failed_at < _FAILURE_MEMORY
             backoff = min(2 * backoff, _LONGEST_BACKOFF) if is_relapse else _FIRST_BACKOFF
             failed_at = time.monotonic()
-            cause = "has failed" if failure else "has returned without being asked to stop"
-            message = "electd: the work of '%s' %s; giving way to other hosts for %d s"
-            _log.error(message, self._program, cause, backoff, exc_info=failure)
+            self._log.write(WARNING, f"'{self._program}' is giving way to other hosts for {backoff} s")
             self._sleep(backoff)
 
     def _lead(self) -> T | None:
         try:
             while not self._must_leave:
                 self._wait_for_lock()
-                with contextlib.closing(Tenure(self._path, self._page)) as tenure:
+                with contextlib.ExitStack() as cleanup:
+                    # The hold ends first, or the job would seem to run again for a moment.
+                    cleanup.callback(self._stopping.end)
+                    tenure = cleanup.enter_context(contextlib.closing(Tenure(self._path, self._page)))
                     if not self._wait_to_lead(tenure):
                         continue
-                    work = self._start_work(tenure.epoch)
+                    work = self._start(tenure.epoch)
                     was_asked = self._supervise(work, tenure)
-                    if not work.outcome.done():
-                        self.leave()  # the event loop is closed, or this is a forked child
-                    elif not work.outcome.cancelled() and (not was_asked or work.outcome.exception()):
-                        return work.outcome.result()
+                if not work.outcome.done():
+                    self.leave()  # the event loop is closed, or this is a forked child
+                elif not (was_asked and _has_obeyed(work)):
+                    result = work.outcome.result()
+                    self._log.write(WARNING, f"the work of '{self._program}' {_RETURNED}")
+                    return result
             return None
         finally:
             self._presence.end()
 
+    def _start(self, epoch: int) -> Work[T]:
+        self._log.forget("standby")
+        self._log.write(INFO, f"starting the work of '{self._program}' under epoch {epoch}")
+        self._has_started_work = True
+        return self._start_work(epoch)
+
     def _wait_for_lock(self) -> None:
+        has_explained = False
         while not (self._must_leave or self._lock.try_acquire()):
             self._presence.end()
-            # This is normal in a server, but would be a surprise in a script that was started twice.
-            level = logging.INFO if self._retries else logging.WARNING
-            self._log_once("lock", f"waiting for the other worker that runs '{self._program}' on this host", level)
+            if not has_explained:
+                has_explained = True
+                self._explain_busy_lock()
             time.sleep(_STANDBY_POLL)
         if self._lock.follows_a_failure:
             # If this worker reported readiness at once, the host on which the work has failed could stay the leader.
             self._lock.follows_a_failure = False
             self._sleep(_FIRST_BACKOFF, only_while=self._host_leads)
+
+    def _explain_busy_lock(self) -> None:
+        ancestor = self._lock.ancestor_that_holds_it()
+        if self._is_reimported and (ancestor or not self._retries):
+            # This process must never get the lock, because it would make the host ready after the original has died.
+            self.leave()
+            raise RuntimeError(_UNGUARDED)
+        message = f"waiting for the other worker that runs '{self._program}' on this host"
+        if ancestor:
+            message += (
+                f", which is process {ancestor}, an ancestor of this one; if that is a reloader, it keeps running the "
+                "old code, so call electd only in the child"
+            )
+        # A sibling is normal in a server, but would be a surprise in a script that was started twice.
+        self._log.write(INFO if self._retries and not ancestor else WARNING, message)
 
     def _host_leads(self) -> bool:
         answer = self._page.read()
@@ -178,6 +219,7 @@ class Supervisor(Generic[T]):
     def _wait_to_lead(self, tenure: Tenure) -> bool:
         """Returns whether the work may start. Otherwise the hold is of no more use."""
         while self._wait_for_electd() and self._lock.keep():
+            self._log.once("standby", INFO, f"'{self._program}' is waiting until this host leads")
             tenure.update()
             if now() < tenure.stop_at:
                 return True
@@ -193,16 +235,18 @@ class Supervisor(Generic[T]):
         while not self._must_leave:
             obstacle = self._report_readiness()
             if self._presence.counts is not None:
-                self._logged.discard("daemon")
+                self._log.forget("daemon")
                 if not self._presence.counts:
-                    self._log_once(
+                    self._log.once(
                         "unlisted",
+                        WARNING,
                         f"electd.conf does not list the program '{self._program}', so no other host takes over if it "
                         f"fails; add Program={self._program} to [Ready] on each host",
                     )
                 return True
             if obstacle or time.monotonic() > slow_at:
-                self._log_once("daemon", f"waiting for electd at {self._path}: {obstacle or 'it does not reply'}")
+                reason = obstacle or "it does not reply"
+                self._log.once("daemon", WARNING, f"waiting for electd at {self._path}: {reason}")
             time.sleep(_STANDBY_POLL if obstacle else PAUSE)
         return False
 
@@ -232,7 +276,6 @@ class Supervisor(Generic[T]):
             raise
 
     def _follow_deadlines(self, work: Work[T], tenure: Tenure) -> bool:
-        """Logs nothing, because a handler of the log can block."""
         was_asked = False
         has_overrun = False
         give_up_at = 0
@@ -247,6 +290,10 @@ class Supervisor(Generic[T]):
             if not was_asked and (self._must_leave or moment >= tenure.stop_at):
                 was_asked = True
                 work.ask_to_stop()
+                self._log.write(INFO, f"asking the work of '{self._program}' to stop, because {self._reason(tenure)}")
+            if was_asked:
+                with contextlib.suppress(Error, OSError):
+                    self._stopping.renew()
             if not has_overrun and moment >= min(tenure.exit_at, give_up_at) and not work.has_ended():
                 has_overrun = True
                 self._overrun(tenure.epoch, _TOO_SLOW if moment >= tenure.exit_at else _STUCK)
@@ -259,6 +306,11 @@ class Supervisor(Generic[T]):
             else:
                 futures.wait([work.outcome], PAUSE if has_overrun else _poll_before(tenure.exit_at))
         return was_asked
+
+    def _reason(self, tenure: Tenure) -> str:
+        if self._must_leave:
+            return "the call was cancelled"
+        return "electd has requested it" if tenure.is_handing_over else "the leadership is no longer certain"
 
     def _update(self, work: Work[T], tenure: Tenure) -> int:
         """Raises nothing, because the deadlines must be kept even if the process has run out of descriptors."""
@@ -284,10 +336,16 @@ class Supervisor(Generic[T]):
         while time.monotonic() < end and not self._must_leave and only_while():
             time.sleep(_STANDBY_POLL)
 
-    def _log_once(self, topic: str, message: str, level: int = logging.WARNING) -> None:
-        if topic not in self._logged:
-            self._logged.add(topic)
-            _log.log(level, "electd: %s", message)
+
+def _has_obeyed(work: Work[T]) -> bool:
+    outcome = work.outcome
+    return outcome.cancelled() or outcome.exception() is None or is_cancellation(outcome.exception())
+
+
+def _is_importing_for_multiprocessing() -> bool:
+    """Whether this is a fork server or a spawned child that is still starting. Python has no public test for it."""
+    module = sys.modules.get("multiprocessing.process")
+    return module is not None and getattr(module.current_process(), "_inheriting", False)
 
 
 def _poll_before(moment: int) -> float:

@@ -6,12 +6,15 @@ from __future__ import annotations
 import contextvars
 import inspect
 import os
+import re
 import threading
 from concurrent.futures import Future
 from dataclasses import dataclass
 from typing import Callable, Generic
 
 from ._calls import T
+
+_CANCELLED = re.compile(r"Cancell?ed(Error|Exception)?$")
 
 
 @dataclass(frozen=True)
@@ -46,10 +49,31 @@ def in_a_thread(function: Callable[[int, threading.Event], T]) -> Callable[[int]
     def start(epoch: int) -> Work[T]:
         stop = _Stop()
         outcome: Future[T] = Future()
-        spawn("electd-work", lambda: context.copy().run(function, epoch, stop), outcome)
+
+        def run() -> T:
+            try:
+                return context.copy().run(function, epoch, stop)
+            finally:
+                stop.set()  # for the helpers that the work has left running
+
+        spawn("electd-work", run, outcome)
         return Work(outcome, stop.set, outcome.done)
 
     return start
+
+
+def is_cancellation(error: BaseException | None, depth: int = 10) -> bool:
+    """Whether the error only reports that something was cancelled, directly or through `raise ... from`.
+
+    Libraries share no base class for this, but they agree on the name, as in `CancelledError` and `QueryCanceled`.
+    An error that was merely raised while a cancellation was handled does not count, because it is a failed clean-up.
+    """
+    if error is None or depth == 0:
+        return False
+    names = [kind.__name__ for kind in type(error).__mro__]
+    if "BaseExceptionGroup" in names:
+        return all(is_cancellation(part, depth - 1) for part in getattr(error, "exceptions", ()))
+    return any(map(_CANCELLED.search, names)) or is_cancellation(error.__cause__, depth - 1)
 
 
 def spawn(name: str, function: Callable[[], T], outcome: Future[T]) -> None:

@@ -14,8 +14,24 @@ from . import Event, Leader, Notice, _Holder, _leader, _Path, _set_ready, _socke
 from ._calls import Steps, T, ask
 from ._supervisor import Supervisor
 from ._tasks import TaskRunner, wait_despite_cancellation
+from ._view import Follower, View, view_of
 
-__all__ = ["Hold", "leader", "leading", "set_ready", "status", "wait_leader", "watch"]
+__all__ = ["Hold", "follow", "get_view", "leader", "leading", "set_ready", "status", "wait_leader", "watch"]
+
+
+async def get_view(*, socket: _Path = None, timeout: float = 5) -> View:
+    """See `electd.get_view`."""
+    return view_of(await status(socket=socket, timeout=timeout))
+
+
+async def follow(*, socket: _Path = None) -> AsyncGenerator[View, None]:
+    """`electd.follow` for `async for`. Cancel the task to end it."""
+    follower = Follower(_socket_path(socket))
+    try:
+        while True:
+            yield await _run(follower.next())
+    finally:
+        follower.end()
 
 
 @contextlib.asynccontextmanager

@@ -1,0 +1,124 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The leader and the members as one value, and the loop that follows it."""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import math
+import time
+from typing import Any
+
+from ._calls import Call, Error, Steps, deadline, is_temporary
+from ._page import now
+
+# In seconds.
+_RECONNECT = 0.1
+_REPLY_TIMEOUT = 5
+_SHORTEST_REFRESH = 0.02
+# The time for electd to confirm a leader whose answer has expired while this program was busy.
+_LAST_CHECK = 0.1
+
+
+@dataclasses.dataclass(frozen=True)
+class Member:
+    """A host of the cluster. `host` is its first address without electd's port, and without brackets for IPv6."""
+
+    name: str
+    host: str
+    labels: dict[str, str]
+    up: bool
+    is_local: bool
+
+
+@dataclasses.dataclass(frozen=True)
+class View:
+    """The cluster as this host knows it.
+
+    `leader` is None while the leader is unknown. The epoch and the members are then the last known ones.
+    """
+
+    leader: Member | None
+    epoch: int
+    members: tuple[Member, ...]
+
+
+def view_of(status: dict[str, Any]) -> View:
+    def member(name: str, address: str | None, labels: dict[str, str], up: bool) -> Member:
+        host = (address or "").rpartition(":")[0].strip("[]")
+        return Member(name, host, labels, up, is_local=name == status["self"])
+
+    leader = None
+    if status.get("leader"):
+        leader = member(status["leader"], status.get("leader_address"), status["leader_labels"], up=True)
+    members = (member(m["name"], next(iter(m["addresses"]), None), m["labels"], m["up"]) for m in status["members"])
+    return View(leader, status["epoch"], tuple(members))
+
+
+class Follower:
+    """Calls Watch anew for each value, so that a slow reader never gets one that has waited in the socket.
+
+    The first reply is the status. A second reply only shows that it is time to ask again. Renewals of the lease are
+    not events, so the follower also asks when half of the answer's time has passed.
+    """
+
+    def __init__(self, path: str):
+        self._path = path
+        self._call: Call | None = None
+        self._view: View | None = None
+        self._expires_at = 0.0
+        self._ask_at = 0.0
+
+    def next(self) -> Steps[View]:
+        previous = self._view
+        while True:
+            yield from self._wait_for_news()
+            try:
+                self._view = yield from self._ask()
+            except Error as error:
+                if not is_temporary(error):
+                    raise
+                self.end()
+                self._view = dataclasses.replace(self._view or View(None, 0, ()), leader=None)
+                self._ask_at = deadline(_RECONNECT)
+            if self._view != previous:
+                return self._view
+
+    def end(self) -> None:
+        if self._call:
+            self._call.end()
+        self._call = None
+
+    def _wait_for_news(self) -> Steps[None]:
+        if self._call:
+            with contextlib.suppress(Error):
+                yield from self._call.reply(self._ask_at)
+            self.end()
+        else:
+            yield None, self._ask_at - time.monotonic()
+
+    def _ask(self) -> Steps[View]:
+        sent = time.monotonic()
+        sent_boottime = now()
+        knows_leader = self._view and self._view.leader
+        end = max(self._expires_at, sent + _LAST_CHECK) if knows_leader else sent + _REPLY_TIMEOUT
+        self._call = Call(self._path, "Watch", more=True)
+        status = (yield from self._call.expected_reply(end))["status"]
+        view = view_of(status)
+        if not view.leader:
+            self._ask_at = math.inf
+            return view
+        self._expires_at = sent + _validity(status, sent_boottime)
+        left = self._expires_at - time.monotonic()
+        self._ask_at = deadline(max(left / 2, _SHORTEST_REFRESH))
+        return view if left > 0 else dataclasses.replace(view, leader=None)
+
+
+def _validity(status: dict[str, Any], sent_boottime: int) -> float:
+    """Returns the seconds for which the answer is valid, counted from the call.
+
+    A container can have another boot clock than electd. The result is then impossible, and one lease stands in for it.
+    """
+    lease: float = status["settings"]["lease_ms"] / 1000
+    seconds: float = (status["valid_until_boottime_ns"] - sent_boottime) / 1e9
+    return seconds if 0 < seconds < lease else lease
