@@ -1,15 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package electd runs a function only while this host leads its electd cluster.
-//
-// The section "lead" of electd-socket(7) has the whole contract.
 package electd
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"log"
 	"os"
 	"time"
 )
@@ -28,31 +24,23 @@ const (
 
 	tooSlow = "did not stop before the end of the leadership; exiting so that it cannot run on two hosts"
 	stuck   = "did not stop within 30 s; exiting so that the job does not stay down"
+
+	returned = "has returned without being asked to stop, so this host gives way; " +
+		"to keep leading, the work must wait for the request to stop"
+
+	// Why the work is asked to stop.
+	wasCancelled = "the call was cancelled"
+	wasRequested = "electd has requested it"
+	isUncertain  = "the leadership is no longer certain"
 )
 
-// Work is the leader's job. It must return soon after ctx is cancelled, and should send the epoch
-// with each write as a fencing token.
-type Work func(ctx context.Context, epoch uint64) error
-
-// An Option changes the behaviour of [Lead].
-type Option func(*supervisor)
-
-// Socket names electd's socket. The default is $ELECTD_SOCKET, or else /run/electd/electd.sock.
-func Socket(path string) Option {
-	return func(s *supervisor) { s.socket = path }
-}
-
-// OnOverrun replaces the exit of the process when the work does not stop in time.
-// The callback runs in its own goroutine, and [Lead] keeps waiting for the work.
-func OnOverrun(callback func(epoch uint64)) Option {
-	return func(s *supervisor) { s.onOverrun = callback }
-}
-
 type supervisor struct {
-	program   string
-	work      Work
-	socket    string
-	onOverrun func(epoch uint64)
+	settings
+	program        string
+	work           Work
+	log            logger
+	hasStartedWork bool
+	hasLoggedWait  bool
 }
 
 // Lead runs work each time that this host becomes the leader, and cancels its context before the
@@ -62,15 +50,14 @@ type supervisor struct {
 // takes over, provided that electd.conf lists the program as Program=. When ctx ends, Lead waits
 // for the work, and returns nil unless the work fails. Every caller on the leader runs its work.
 func Lead(ctx context.Context, program string, work Work, options ...Option) error {
-	if program == "" {
+	s := supervisor{settings: settingsOf(options), program: program, work: work}
+	defer s.log.flush()
+	return s.lead(ctx)
+}
+
+func (s *supervisor) lead(ctx context.Context) error {
+	if s.program == "" {
 		return errors.New("electd: the program needs a name, as in Program= of electd.conf")
-	}
-	s := supervisor{program: program, work: work, socket: os.Getenv("ELECTD_SOCKET")}
-	for _, option := range options {
-		option(&s)
-	}
-	if s.socket == "" {
-		s.socket = "/run/electd/electd.sock"
 	}
 	presence := s.reportReadiness()
 	defer presence.close()
@@ -95,20 +82,35 @@ func (s *supervisor) reportReadiness() *link {
 		isWaiting = false
 		if !reply.Counts && !hasWarned {
 			hasWarned = true
-			log.Printf("electd: electd.conf does not list the program '%s', so no other host takes over "+
+			s.log.printf("electd.conf does not list the program '%s', so no other host takes over "+
 				"if it fails; add Program=%[1]s to [Ready] on each host", s.program)
 		}
 		return c.receive(&reply) // returns when the connection ends
 	}, func(_ context.Context, err error) {
-		if !isWaiting {
+		if !isWaiting && !isPermanent(err) {
 			isWaiting = true
-			log.Printf("electd: waiting for electd at %s: %v", s.socket, err)
+			s.log.printf("waiting for electd at %s: %v", s.socket, err)
 		}
 	})
 }
 
+// reportStopping makes `electctl job` say that the job is stopping, until the link is closed.
+func (s *supervisor) reportStopping() *link {
+	return keepConnected(s.socket, func(_ context.Context, c *connection) error {
+		var reply struct{}
+		if err := c.call("SetReady", map[string]any{"name": "Hold=stopping", "ready": true}, &reply); err != nil {
+			return err
+		}
+		return c.receive(&reply) // returns when the connection ends
+	}, func(context.Context, error) {})
+}
+
 // leadOnce holds the leadership for one run of the work, and reports whether Lead must return.
 func (s *supervisor) leadOnce(ctx context.Context) (isFinal bool, err error) {
+	if !s.hasLoggedWait {
+		s.hasLoggedWait = true
+		s.log.printf("'%s' is waiting until this host leads", s.program)
+	}
 	grants := make(chan grant)
 	hold := keepHolding(s.socket, grants)
 	defer hold.close()
@@ -123,17 +125,34 @@ func (s *supervisor) leadOnce(ctx context.Context) (isFinal bool, err error) {
 			case g.state == "let_go":
 				return false, nil
 			case g.state == "held" && time.Since(g.sent) < g.workFor:
-				return s.supervise(ctx, g, grants)
+				result := s.supervise(ctx, hold, g, grants)
+				if !result.hasObeyed && result.err == nil {
+					s.log.printf("the work of '%s' %s", s.program, returned)
+				}
+				return !result.hasObeyed, result.err
 			}
 		}
 	}
 }
 
 // supervise runs the work, and follows the deadlines until it has returned.
-func (s *supervisor) supervise(caller context.Context, first grant, grants <-chan grant) (bool, error) {
-	ctx, stop := context.WithCancel(caller)
-	defer stop()
-	ended := s.start(ctx, first.epoch)
+func (s *supervisor) supervise(caller context.Context, hold *link, first grant, grants <-chan grant) outcome {
+	s.hasStartedWork = true
+	s.hasLoggedWait = false
+	s.log.printf("starting the work of '%s' under epoch %d", s.program, first.epoch)
+	ctx, cancel := context.WithCancel(caller)
+	defer cancel()
+	ended := s.work.start(ctx, first.epoch)
+
+	var stopping *link
+	stop := func(reason string) {
+		cancel()
+		if stopping == nil {
+			stopping = s.reportStopping()
+			s.log.printf("asking the work of '%s' to stop, because %s", s.program, reason)
+		}
+	}
+	cancelled := caller.Done()
 
 	exitMargin := (first.endWithin - first.workFor) / 2
 	if exitMargin > longestExit {
@@ -170,17 +189,30 @@ func (s *supervisor) supervise(caller context.Context, first grant, grants <-cha
 	for {
 		select {
 		case result := <-ended:
-			return result.isFinal, result.err
+			if caller.Err() != nil {
+				stop(wasCancelled) // for the log, if the work was faster than this loop
+			}
+			if stopping != nil {
+				// The hold ends first, or the job would seem to run again for a moment.
+				hold.close()
+				stopping.close()
+			}
+			return result
+		case <-cancelled:
+			cancelled = nil
+			stop(wasCancelled)
 		case g := <-grants:
-			if g.state != "held" || g.epoch != first.epoch {
-				stop()
+			if g.state == "let_go" {
+				stop(wasRequested)
+			} else if g.state != "held" || g.epoch != first.epoch {
+				stop(isUncertain)
 			}
 			// After an error, the last deadline stands until electd confirms the same epoch.
 			if g.err == nil && g.epoch == first.epoch {
 				follow(g)
 			}
 		case <-mustStop:
-			stop()
+			stop(isUncertain)
 		case <-mustCheck:
 			mustEnd = time.After(lastCheck)
 		case <-mustEnd:
@@ -192,29 +224,6 @@ func (s *supervisor) supervise(caller context.Context, first grant, grants <-cha
 			}
 		}
 	}
-}
-
-type outcome struct {
-	isFinal bool
-	err     error
-}
-
-func (s *supervisor) start(ctx context.Context, epoch uint64) <-chan outcome {
-	ended := make(chan outcome, 1)
-	go func() {
-		result := outcome{true, errors.New("electd: the work has called runtime.Goexit")}
-		defer func() {
-			// Lead must not return during a panic, or main could exit before it is printed.
-			if value := recover(); value != nil {
-				panic(value)
-			}
-			ended <- result
-		}()
-		err := s.work(ctx, epoch)
-		hasObeyed := ctx.Err() != nil && (err == nil || errors.Is(err, ctx.Err()))
-		result = outcome{!hasObeyed, err}
-	}()
-	return ended
 }
 
 func (s *supervisor) handleOverrun(epoch uint64, reason string) {

@@ -22,7 +22,12 @@ type connection struct {
 }
 
 func (c *connection) call(method string, parameters map[string]any, result any) error {
-	message, err := json.Marshal(map[string]any{"method": "io.electd." + method, "parameters": parameters})
+	return c.exchange(map[string]any{"method": "io.electd." + method, "parameters": parameters}, result)
+}
+
+// exchange sends a whole call, and reads its first reply.
+func (c *connection) exchange(call map[string]any, result any) error {
+	message, err := json.Marshal(call)
 	if err != nil {
 		return err
 	}
@@ -85,17 +90,25 @@ func keepConnected(path string, run session, onError func(context.Context, error
 			if err := connect(ctx, path, run); ctx.Err() == nil {
 				onError(ctx, err)
 			}
-			select {
-			case <-ctx.Done():
-			case <-time.After(reconnectDelay):
-			}
+			sleep(ctx, reconnectDelay)
 		}
 	}()
 	return l
 }
 
+func sleep(ctx context.Context, span time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(span):
+	}
+}
+
 func connect(ctx context.Context, path string, run session) error {
 	socket, err := new(net.Dialer).DialContext(ctx, "unix", path)
+	if errors.Is(err, os.ErrPermission) {
+		return fmt.Errorf("%w; add this user to the group '%s' and log in again, "+
+			"or give the service SupplementaryGroups=%[2]s", err, groupOf(path))
+	}
 	if err != nil {
 		return err
 	}

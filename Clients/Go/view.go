@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package electd
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"reflect"
+	"time"
+)
+
+const (
+	replyTimeout    = 5 * time.Second
+	shortestRefresh = 20 * time.Millisecond
+	// The time for electd to confirm a leader whose answer has expired while this program was busy.
+	lastConfirmation = 100 * time.Millisecond
+)
+
+// A Member is a host of the cluster.
+type Member struct {
+	Name string
+	// Host is the first address without electd's port, ready for [net.JoinHostPort].
+	Host   string
+	Labels map[string]string
+	// Up is false once the cluster has declared the member down.
+	Up bool
+	// IsLocal is true for the host on which this program runs.
+	IsLocal bool
+}
+
+// A View is the cluster as this host knows it.
+type View struct {
+	// Leader is nil while the leader is unknown. Epoch and Members are then the last known ones.
+	Leader  *Member
+	Epoch   uint64
+	Members []Member
+}
+
+// GetView returns the leader and the members. It fails if electd is not running, or has not replied
+// after 5 s or when ctx ends.
+func GetView(ctx context.Context, options ...Option) (View, error) {
+	ctx, cancel := context.WithTimeout(ctx, replyTimeout)
+	defer cancel()
+	path := settingsOf(options).socket
+	var reply struct{ Status status }
+	err := connect(ctx, path, func(_ context.Context, c *connection) error {
+		return c.call("GetStatus", map[string]any{}, &reply)
+	})
+	if err == nil {
+		return reply.Status.view(), nil
+	}
+	if ctx.Err() != nil {
+		err = ctx.Err()
+	}
+	return View{}, fmt.Errorf("electd: no answer from %s: %w", path, err)
+}
+
+// Follow calls onChange with the leader and the members, at once and then at each change. If
+// onChange is slow, the next call skips to the newest view.
+//
+// The leader is nil while it is unknown, which includes an electd that has not started, is gone, or
+// hangs until its answer expires. Follow continues when electd is back. It returns nil when ctx
+// ends, and an error only if waiting cannot help, as when this user may not open the socket.
+func Follow(ctx context.Context, onChange func(View), options ...Option) error {
+	path := settingsOf(options).socket
+	f := follower{onChange: onChange}
+	for {
+		err := connect(ctx, path, f.watch)
+		switch {
+		case ctx.Err() != nil:
+			return nil
+		case isPermanent(err):
+			return fmt.Errorf("electd: %w", err)
+		case err != nil:
+			f.show(View{Epoch: f.view.Epoch, Members: f.view.Members})
+			sleep(ctx, reconnectDelay)
+		}
+	}
+}
+
+type follower struct {
+	onChange  func(View)
+	view      View
+	hasShown  bool
+	expiresAt time.Time
+}
+
+// watch gets one view, and returns when it is time to ask again: at the next event, or after half of
+// the answer's time, because renewals of the lease are not events. Each view has its own connection,
+// so that a slow reader never gets one that has waited in the socket.
+func (f *follower) watch(_ context.Context, c *connection) error {
+	sent := time.Now()
+	sentBoottime := boottime()
+	timeout := replyTimeout
+	if f.view.Leader != nil {
+		timeout = longer(f.expiresAt.Sub(sent), lastConfirmation)
+	}
+	c.socket.SetDeadline(sent.Add(timeout))
+	var reply struct{ Status status }
+	if err := c.exchange(map[string]any{"method": "io.electd.Watch", "more": true}, &reply); err != nil {
+		return err
+	}
+	view := reply.Status.view()
+	var askAt time.Time
+	if view.Leader != nil {
+		f.expiresAt = sent.Add(reply.Status.validity(sentBoottime))
+		left := time.Until(f.expiresAt)
+		askAt = time.Now().Add(longer(left/2, shortestRefresh))
+		if left <= 0 {
+			view.Leader = nil
+		}
+	}
+	f.show(view)
+	c.socket.SetDeadline(askAt)
+	c.reader.Peek(1)
+	return nil
+}
+
+func (f *follower) show(view View) {
+	if !f.hasShown || !reflect.DeepEqual(view, f.view) {
+		f.hasShown = true
+		f.view = view
+		f.onChange(view)
+	}
+}
+
+// status has the fields of electd-status(5) that a View needs.
+type status struct {
+	Self          string
+	Leader        string
+	LeaderAddress string            `json:"leader_address"`
+	LeaderLabels  map[string]string `json:"leader_labels"`
+	Epoch         uint64
+	ValidUntil    time.Duration `json:"valid_until_boottime_ns"`
+	Settings      struct {
+		Lease int64 `json:"lease_ms"`
+	}
+	Members []struct {
+		Name      string
+		Addresses []string
+		Labels    map[string]string
+		Up        bool
+	}
+}
+
+func (s status) view() View {
+	member := func(name string, addresses []string, labels map[string]string, up bool) Member {
+		m := Member{Name: name, Labels: labels, Up: up, IsLocal: name == s.Self}
+		if len(addresses) > 0 {
+			m.Host, _, _ = net.SplitHostPort(addresses[0])
+		}
+		return m
+	}
+	view := View{Epoch: s.Epoch}
+	if s.Leader != "" {
+		leader := member(s.Leader, []string{s.LeaderAddress}, s.LeaderLabels, true)
+		view.Leader = &leader
+	}
+	for _, m := range s.Members {
+		view.Members = append(view.Members, member(m.Name, m.Addresses, m.Labels, m.Up))
+	}
+	return view
+}
+
+// validity returns how long the answer is valid, counted from the call. A container can have another
+// boot clock than electd. The result is then impossible, and one lease stands in for it.
+func (s status) validity(sentBoottime time.Duration) time.Duration {
+	lease := time.Duration(s.Settings.Lease) * time.Millisecond
+	if span := s.ValidUntil - sentBoottime; 0 < span && span < lease {
+		return span
+	}
+	return lease
+}
+
+func longer(a, b time.Duration) time.Duration {
+	if a > b {
+		return a
+	}
+	return b
+}
