@@ -2,7 +2,7 @@
 root: true
 extends: eslint:recommended
 env: { es6: true, node: true }
-globals: { AbortController: readonly }
+globals: { AbortController: readonly, AggregateError: readonly }
 parserOptions: { ecmaVersion: 2020 }
 rules:
   eqeqeq: error

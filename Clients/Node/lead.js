@@ -2,7 +2,9 @@
 "use strict";
 
 const { performance } = require("node:perf_hooks");
-const { Link, isPermanent } = require("./link.js");
+const { isCancellation } = require("./cancellation.js");
+const { exit } = require("./exit.js");
+const { Link, isPermanent, sleep, socketPath } = require("./link.js");
 
 // The time for electd to confirm a renewal before the work counts as overrun. It matters after the
 // event loop was blocked, when all deadlines have passed although the lease is fine.
@@ -12,11 +14,16 @@ const LONGEST_EXIT_MS = 250;
 // The time that the work gets to stop while this host keeps the leadership, as after a restart of
 // electd. No other host takes over meanwhile, so the job is down.
 const LONGEST_STOP_MS = 30000;
-// EX_TEMPFAIL, which `electctl run` also uses for a lost leadership.
-const OVERRUN_STATUS = 75;
+// The back-off is like that of electd for a host that keeps failing.
+const FIRST_BACKOFF_MS = 2000;
+const LONGEST_BACKOFF_MS = 60000;
+const FAILURE_MEMORY_MS = 600000;
 
 const TOO_SLOW = "did not stop before the end of the leadership; exiting so that it cannot run on two hosts";
 const STUCK = "did not stop within 30 s; exiting so that the job does not stay down";
+const RETURNED =
+  "has returned without being asked to stop, so this host gives way; " +
+  "to keep leading, the work must wait for the request to stop";
 
 /**
  * A reply to KeepHold. Its durations count from `sent`, so they are right however late it is read.
@@ -28,36 +35,162 @@ const STUCK = "did not stop within 30 s; exiting so that the job does not stay d
  * @property {number} sent
  */
 
-/** @typedef {(epoch: number, reason: string) => void} OverrunHandler */
-
 /** @type {typeof import("./index").lead} */
-const lead = async (program, work, options = {}) => {
-  if (!program || typeof program !== "string" || typeof work !== "function") {
-    throw new TypeError("lead needs the program's name, as in Program= of electd.conf, and a function");
-  }
-  const { signal = new AbortController().signal, onOverrun } = options;
-  /** @type {OverrunHandler} */
-  const handleOverrun = (epoch, reason) => (onOverrun ? onOverrun(epoch) : exit(program, reason));
-  const path = options.socket || process.env.ELECTD_SOCKET || "/run/electd/electd.sock";
-  const presence = reportReadiness(path, program);
-  try {
-    while (!signal.aborted) {
-      const hold = new Link(path, "KeepHold");
-      hold.on("reply", () => hold.call());
-      try {
-        const grant = await waitToLead(hold, signal);
-        if (!grant || signal.aborted) continue;
-        const outcome = await supervise(work, hold, grant, signal, handleOverrun);
-        if (outcome) return outcome.value;
-      } finally {
-        hold.close();
-      }
-    }
-    return undefined;
-  } finally {
-    presence.close();
-  }
+const lead = async (program, work, options = {}) => new Supervisor(program, work, options).lead();
+
+/** @type {typeof import("./index").leading} */
+const leading = (program, work, options = {}) => {
+  const controller = new AbortController();
+  const supervisor = new Supervisor(program, work, { ...options, signal: controller.signal });
+  const { signal } = options;
+  const abort = () => controller.abort(Object(signal).reason);
+  signal?.addEventListener("abort", abort);
+  if (signal?.aborted) abort();
+  const ended = supervisor.leadWithRetries().finally(() => signal?.removeEventListener("abort", abort));
+  return {
+    stop() {
+      controller.abort();
+      return ended;
+    },
+  };
 };
+
+/**
+ * The loop behind `lead` and `leading`: wait to lead, run the work, let go, and begin again.
+ * @template T
+ */
+class Supervisor {
+  /**
+   * @param {string} program
+   * @param {import("./index").Work<T>} work
+   * @param {import("./index").LeadOptions} options
+   */
+  constructor(program, work, options) {
+    if (!program || typeof program !== "string" || typeof work !== "function") {
+      throw new TypeError("lead needs the program's name, as in Program= of electd.conf, and a function");
+    }
+    this.program = program;
+    this.work = work;
+    this.path = socketPath(options);
+    this.signal = options.signal ?? new AbortController().signal;
+    this.onOverrun = options.onOverrun;
+    this.hasStartedWork = false;
+  }
+
+  async leadWithRetries() {
+    let backoff = 0;
+    let failedAt = -Infinity;
+    while (!this.signal.aborted) {
+      this.hasStartedWork = false;
+      try {
+        await this.lead();
+      } catch (error) {
+        if (this.hasStartedWork) console.error("electd: the work of '%s' has failed:", this.program, error);
+        else console.error(`electd: cannot start the work of '${this.program}': ${Object(error).message}`);
+      }
+      if (this.signal.aborted) return;
+      const isRelapse = performance.now() - failedAt < FAILURE_MEMORY_MS;
+      backoff = isRelapse ? Math.min(2 * backoff, LONGEST_BACKOFF_MS) : FIRST_BACKOFF_MS;
+      failedAt = performance.now();
+      console.warn(`electd: '${this.program}' is giving way to other hosts for ${backoff / 1000} s`);
+      await sleep(backoff, this.signal);
+    }
+  }
+
+  async lead() {
+    const presence = reportReadiness(this.path, this.program);
+    let hasLoggedWait = false;
+    try {
+      while (!this.signal.aborted) {
+        if (!hasLoggedWait) console.warn(`electd: '${this.program}' is waiting until this host leads`);
+        hasLoggedWait = true;
+        const hold = new Link(this.path, "KeepHold");
+        hold.on("reply", () => hold.call());
+        try {
+          const grant = await waitToLead(hold, this.signal);
+          if (!grant || this.signal.aborted) continue;
+          hasLoggedWait = false;
+          const outcome = await this.supervise(hold, grant);
+          if (!outcome) continue;
+          console.warn(`electd: the work of '${this.program}' ${RETURNED}`);
+          return outcome.value;
+        } finally {
+          hold.close();
+        }
+      }
+      return undefined;
+    } finally {
+      presence.close();
+    }
+  }
+
+  /**
+   * Runs the work once. Resolves with its value if it has returned without being asked to.
+   * @param {Link} hold
+   * @param {Grant} first
+   * @returns {Promise<{value: T} | undefined>}
+   */
+  async supervise(hold, first) {
+    const { program, signal, work, onOverrun } = this;
+    const controller = new AbortController();
+    /**
+     * While this report lasts, `electctl job` says that the job is stopping.
+     * @type {Link | undefined}
+     */
+    let stopping;
+    /** @param {string} reason */
+    const stop = (reason) => {
+      if (controller.signal.aborted) return;
+      controller.abort();
+      stopping = new Link(this.path, "SetReady", { name: "Hold=stopping", ready: true });
+      console.warn(`electd: asking the work of '${program}' to stop, because ${reason}`);
+    };
+    const stopForCaller = () => stop("the call was cancelled");
+    const stopInDoubt = () => stop("the leadership is no longer certain");
+    /** @type {Deadlines} */
+    const deadlines = new Deadlines(first, stopInDoubt, (reason) => {
+      if (onOverrun) onOverrun(first.epoch);
+      else exit(`electd: the work of '${program}' ${reason}`, deadlines.exitMargin / 2);
+    });
+    // A caller that aborts decides how long to wait.
+    const giveUp = () => signal.aborted || deadlines.overrun(STUCK);
+    /** @type {NodeJS.Timeout | undefined} */
+    let giveUpTimer;
+    // After an error, the last deadline stands until electd confirms the same epoch.
+    hold.on("down", stopInDoubt);
+    hold.on("reply", (reply, sent) => {
+      if (reply.epoch === first.epoch) deadlines.follow({ ...reply, sent });
+      if (reply.state === "let_go") stop("electd has requested it");
+      else if (reply.state !== "held" || reply.epoch !== first.epoch) stopInDoubt();
+      // A hand-over has its own limit.
+      if (controller.signal.aborted && reply.state !== "let_go") {
+        giveUpTimer = giveUpTimer ?? setTimeout(giveUp, LONGEST_STOP_MS);
+      } else {
+        clearTimeout(giveUpTimer);
+        giveUpTimer = undefined;
+      }
+    });
+    signal.addEventListener("abort", stopForCaller);
+    try {
+      this.hasStartedWork = true;
+      console.warn(`electd: starting the work of '${program}' under epoch ${first.epoch}`);
+      const value = await work(first.epoch, controller.signal);
+      return controller.signal.aborted ? undefined : { value };
+    } catch (error) {
+      const reasons = [controller.signal, signal].map((one) => Object(one).reason);
+      if (controller.signal.aborted && isCancellation(error, reasons)) return undefined;
+      throw error;
+    } finally {
+      signal.removeEventListener("abort", stopForCaller);
+      deadlines.clear();
+      clearTimeout(giveUpTimer);
+      controller.abort(); // for the helpers that the work has left running
+      // The hold ends first, or the job would seem to run again for a moment.
+      hold.close();
+      stopping?.close();
+    }
+  }
+}
 
 /**
  * Keeps the program ready until the link is closed.
@@ -78,7 +211,7 @@ function reportReadiness(path, program) {
     );
   });
   link.on("down", (error) => {
-    if (!isWaiting) console.warn(`electd: waiting for electd at ${path}: ${error.message}`);
+    if (!isWaiting && !isPermanent(error)) console.warn(`electd: waiting for electd at ${path}: ${error.message}`);
     isWaiting = true;
   });
   return link;
@@ -104,52 +237,6 @@ async function waitToLead(hold, signal) {
     });
   } finally {
     signal.removeEventListener("abort", cancel);
-  }
-}
-
-/**
- * Runs the work once. Resolves with its value if it has returned without being asked to.
- * @template T
- * @param {import("./index").Work<T>} work
- * @param {Link} hold
- * @param {Grant} first
- * @param {AbortSignal} signal
- * @param {OverrunHandler} onOverrun
- * @returns {Promise<{value: T} | undefined>}
- */
-async function supervise(work, hold, first, signal, onOverrun) {
-  const controller = new AbortController();
-  const stop = () => controller.abort();
-  const deadlines = new Deadlines(first, stop, (reason) => onOverrun(first.epoch, reason));
-  // A caller that aborts decides how long to wait.
-  const giveUp = () => signal.aborted || deadlines.overrun(STUCK);
-  /** @type {NodeJS.Timeout | undefined} */
-  let giveUpTimer;
-  // After an error, the last deadline stands until electd confirms the same epoch.
-  hold.on("down", stop);
-  hold.on("reply", (reply, sent) => {
-    if (reply.epoch === first.epoch) deadlines.follow({ ...reply, sent });
-    if (reply.state !== "held" || reply.epoch !== first.epoch) stop();
-    // A hand-over has its own limit.
-    if (controller.signal.aborted && reply.state !== "let_go") {
-      giveUpTimer = giveUpTimer ?? setTimeout(giveUp, LONGEST_STOP_MS);
-    } else {
-      clearTimeout(giveUpTimer);
-      giveUpTimer = undefined;
-    }
-  });
-  signal.addEventListener("abort", stop);
-  try {
-    const value = await work(first.epoch, controller.signal);
-    return controller.signal.aborted ? undefined : { value };
-  } catch (error) {
-    if (controller.signal.aborted && Object(error).name === "AbortError") return undefined;
-    throw error;
-  } finally {
-    signal.removeEventListener("abort", stop);
-    deadlines.clear();
-    clearTimeout(giveUpTimer);
-    stop(); // for anything that the work has left running with its signal
   }
 }
 
@@ -206,13 +293,4 @@ class Deadlines {
   }
 }
 
-/**
- * @param {string} program
- * @param {string} reason
- */
-function exit(program, reason) {
-  console.error(`electd: the work of '${program}' ${reason}`);
-  process.exit(OVERRUN_STATUS);
-}
-
-module.exports = { lead };
+module.exports = { lead, leading };

@@ -2,10 +2,14 @@
 "use strict";
 
 const { EventEmitter } = require("node:events");
+const fs = require("node:fs");
 const net = require("node:net");
 const { performance } = require("node:perf_hooks");
+const timers = require("node:timers/promises");
 
 const RECONNECT_MS = 100;
+// A longer timer would fire at once.
+const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /**
  * A Varlink call that is made again on a new connection whenever the old one ends.
@@ -18,11 +22,12 @@ class Link extends EventEmitter {
    * @param {string} path
    * @param {string} method
    * @param {object} parameters
+   * @param {{more?: boolean}} flags `more` asks for a stream of replies
    */
-  constructor(path, method, parameters = {}) {
+  constructor(path, method, parameters = {}, flags = {}) {
     super();
     this.path = path;
-    this.message = JSON.stringify({ method: `io.electd.${method}`, parameters }) + "\0";
+    this.message = JSON.stringify({ method: `io.electd.${method}`, parameters, ...flags }) + "\0";
     this.sent = 0;
     this.isClosed = false;
     /** @type {NodeJS.Timeout | undefined} */
@@ -48,13 +53,11 @@ class Link extends EventEmitter {
     let text = "";
     socket.on("connect", () => this.call());
     socket.on("data", (chunk) => {
-      // Only one call is pending at a time, so nothing follows its reply.
-      text += chunk;
-      if (!text.endsWith("\0")) return;
-      this.receive(text.slice(0, -1));
-      text = "";
+      const replies = (text + chunk).split("\0");
+      text = replies.pop() ?? "";
+      for (const reply of replies) if (!socket.destroyed) this.receive(reply);
     });
-    socket.on("error", (error) => (failure = error));
+    socket.on("error", (error) => (failure = isForbidden(error) ? withAdvice(error, this.path) : error));
     socket.on("close", () => {
       if (this.isClosed) return;
       this.timer = setTimeout(() => (this.socket = this.connect()), RECONNECT_MS);
@@ -94,8 +97,43 @@ class Refusal extends Error {
  * @param {NodeJS.ErrnoException} error
  */
 function isPermanent(error) {
-  if (error.code === "EACCES" || error.code === "EPERM") return true;
-  return error instanceof Refusal && error.code !== "io.electd.Busy";
+  return isForbidden(error) || (error instanceof Refusal && error.code !== "io.electd.Busy");
 }
 
-module.exports = { Link, isPermanent };
+/** @param {NodeJS.ErrnoException} error */
+function isForbidden(error) {
+  return error.code === "EACCES" || error.code === "EPERM";
+}
+
+/**
+ * Returns a copy of the error that says how to get access to the socket.
+ * @param {Error} error
+ * @param {string} path
+ */
+function withAdvice(error, path) {
+  let group = "electd";
+  try {
+    group = String(fs.statSync(path).gid);
+    group = fs.readFileSync("/etc/group", "utf8").match(`(?:^|\n)([^:\n]+):[^:]*:${group}:`)?.[1] ?? group;
+  } catch {
+    // The advice then has the usual name, or the number.
+  }
+  const advice = `add this user to the group '${group}' and log in again, or give the service SupplementaryGroups=`;
+  return Object.assign(new Error(`${error.message}; ${advice}${group}`), error);
+}
+
+/** @param {{socket?: string}} options */
+function socketPath(options) {
+  return options.socket || process.env.ELECTD_SOCKET || "/run/electd/electd.sock";
+}
+
+/**
+ * Resolves after this time, or as soon as the signal is aborted.
+ * @param {number} milliseconds
+ * @param {AbortSignal | undefined} signal
+ */
+function sleep(milliseconds, signal) {
+  return timers.setTimeout(Math.min(Math.max(0, milliseconds), LONGEST_TIMER_MS), null, { signal }).catch(() => null);
+}
+
+module.exports = { Link, RECONNECT_MS, isPermanent, sleep, socketPath };

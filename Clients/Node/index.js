@@ -1,0 +1,7 @@
+// SPDX-License-Identifier: Apache-2.0
+"use strict";
+
+const { lead, leading } = require("./lead.js");
+const { follow, getView } = require("./view.js");
+
+module.exports = { follow, getView, lead, leading };
