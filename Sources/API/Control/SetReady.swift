@@ -10,6 +10,10 @@ package struct SetReady: Hashable, Sendable {
     /// name there, but would refuse a new parameter of Hold.
     package static let oneOffHold = SetReady(name: "Hold=one-off", isReady: true)
 
+    /// Declares that a program's work is stopping, for as long as this connection lasts. The
+    /// connection of the hold cannot carry it, because its call is still pending.
+    package static let stoppingHold = SetReady(name: "Hold=stopping", isReady: true)
+
     package var name: String
     package var isReady: Bool
     package var reason: String?

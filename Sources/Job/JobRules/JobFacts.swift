@@ -22,6 +22,8 @@ package struct JobFacts: Equatable {
     package var hasHolder = false
     /// Whether all those programs are expected to end by themselves, as a cron job does.
     package var areHoldersOneOff = false
+    /// Whether such a program has asked its work to stop, and keeps holding until it has ended.
+    package var isHolderStopping = false
     package var missingPart: MissingPart?
     /// Whether the daemon has just restarted, and still waits for programs to reconnect.
     package var awaitsHolders = false
@@ -53,6 +55,8 @@ extension JobState {
         var job = JobState(ofJobAlone: facts, at: now)
         if let part = facts.missingPart, job.kind == .running || job.kind == .none {
             job = part.state
+        } else if job.kind == .running, facts.isHolderStopping {
+            job = JobState(.stopping, reason: "a program is waiting for its work to end")
         } else if job.kind == .running, facts.areHoldersOneOff, facts.report.all(.running).isEmpty {
             job = JobState(.running, reason: Self.oneOffRun)
         }

@@ -98,4 +98,15 @@ struct WholeJobTests {
         host.change { $0.jobs.hold(2) }
         #expect(host.jobs.local.state == JobState(.running))
     }
+
+    @Test("a job whose program is stopping its work does not count as running")
+    func stoppingWork() {
+        host.change { $0.jobs.markStopping(2) }
+        #expect(host.jobs.local.state?.kind != .stopping)
+        host.change { $0.jobs.hold(1) }
+        #expect(host.jobs.local.state?.kind == .stopping)
+        #expect(!host.jobs.local.isIdle)
+        host.change { $0.jobs.close(2) }
+        #expect(host.jobs.local.state == JobState(.running))
+    }
 }

@@ -41,6 +41,8 @@ package struct JobControl {
     private var claims: [Claim] = []
     /// The connections whose holds are expected to end by themselves.
     private var oneOff: Set<UInt64> = []
+    /// The connections on which programs have reported that their work is stopping.
+    private var stoppingWork: Set<UInt64> = []
     /// Whether any program has held the leadership since the daemon started.
     private var hasSeenHolder = false
     private var former = FormerPrograms()
@@ -118,6 +120,8 @@ package struct JobControl {
 
     package mutating func markOneOff(_ connection: UInt64) { oneOff.insert(connection) }
 
+    package mutating func markStopping(_ connection: UInt64) { stoppingWork.insert(connection) }
+
     /// A call of KeepHold.
     package mutating func keepHold(_ connection: UInt64, at now: Instant) {
         guard let index = index(of: connection, .keepHold) else {
@@ -140,6 +144,7 @@ package struct JobControl {
         claims.removeAll { $0.connection == connection && !$0.isAbandoned }
         readiness.close(connection)
         oneOff.remove(connection)
+        stoppingWork.remove(connection)
     }
 
     private func index(of connection: UInt64, _ method: Claim.Method) -> Int? {
@@ -339,6 +344,7 @@ package struct JobControl {
         job.hasHolder = !holders.isEmpty
         job.areHoldersOneOff =
             job.hasHolder && holders.allSatisfy { oneOff.contains($0.connection) }
+        job.isHolderStopping = job.hasHolder && !stoppingWork.isEmpty
         job.awaitsHolders = former.reconnectBy != nil
         job.silence = readiness.switchLiveness.unavailableReason
         job.block = readiness.isBlocked ? readiness.reasons.first : nil

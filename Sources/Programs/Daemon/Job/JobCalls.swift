@@ -16,6 +16,7 @@ extension ControlServer {
             return
         }
         if call == .oneOffHold { host.jobs.markOneOff(connection.token) }
+        if call == .stoppingHold { host.jobs.markStopping(connection.token) }
         let reason = (call.reason ?? "not ready").utf8.prefix(Self.reasonLimit)
         host.jobs.readiness.record(
             call.name,
