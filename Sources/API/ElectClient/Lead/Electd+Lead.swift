@@ -25,9 +25,9 @@ extension Electd {
     ///   - socket: the path of electd's socket, or nil for ``socket``.
     ///   - onOverrun: replaces the exit. It is called on a thread of its own, at most once for each
     ///     run of the work, and the call keeps its hold until the work has ended.
-    ///   - log: gets the warnings that otherwise go to standard error, on a thread of its own.
+    ///   - log: gets the messages that otherwise go to standard error, on a thread of its own.
     ///   - work: gets the epoch, which is its fencing token. Once it is cancelled, it should return
-    ///     or throw `CancellationError`; any other error counts as a failure.
+    ///     or throw an error that reports the cancellation; any other error counts as a failure.
     /// - Returns: the result of work that has returned without being cancelled.
     /// - Throws: the error of the work, `CancellationError` if the calling task was cancelled, or a
     ///   ``ClientError`` that waiting cannot cure, such as missing permission. The work has ended in
@@ -62,6 +62,7 @@ extension Electd {
                             return try supervisor.supervise()
                         }
                         // The supervisor has closed its connections by now.
+                        if case .success = result { options.reportReturn() }
                         caller.resume(with: result)
                     }
                 } catch {

@@ -11,9 +11,17 @@ struct LeadOptions: Sendable {
     let onOverrun: (@Sendable (UInt64) -> Void)?
     let log: (@Sendable (String) -> Void)?
 
-    func warn(_ message: String) {
+    func report(_ message: String) {
         guard let log else { return writeToStandardError(message) }
         callInBackground { log(message) }
+    }
+
+    /// Waits for the callback, because the program often exits as soon as the call has returned.
+    func reportReturn() {
+        (log ?? writeToStandardError)(
+            "the work of '\(program)' has returned without being asked to stop, so this host gives "
+                + "way; to keep leading, the work must wait for the request to stop"
+        )
     }
 
     func handleOverrun(_ overrun: WorkDeadlines.Overrun, epoch: UInt64) {

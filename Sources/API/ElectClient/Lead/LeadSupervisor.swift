@@ -13,6 +13,7 @@ struct LeadSupervisor<Success: Sendable>: ~Copyable {
     private let wakeup: Wakeup
     private let runs: AsyncStream<WorkRun<Success>>.Continuation
     private let readiness: ReadyReporter
+    private let stopping: ReadyReporter
     private var hold: Subscription
     private var page: LeasePageReader?
     /// Whether the connection has closed since electd last granted the hold.
@@ -36,20 +37,26 @@ struct LeadSupervisor<Success: Sendable>: ~Copyable {
         self.runs = runs
         hold = Subscription(.hold, socket: options.socket)
         readiness = ReadyReporter(socket: options.socket)
-        readiness.warnIfUnlisted = options.warn
+        readiness.warnIfUnlisted = options.report
+        stopping = ReadyReporter(socket: options.socket)
     }
 
     mutating func supervise() throws -> Success {
         readiness.state([SetReady(name: options.program, isReady: true)])
         while true {
-            let deadlines = try acquire()
-            if case .finished(let result) = try runWork(deadlines) { return try result.get() }
+            let outcome = try runWork(try acquire())
+            // The hold ends first, or the job would seem to run again for a moment.
             hold.close()
+            stopping.state([])
+            if case .finished(let result) = outcome { return try result.get() }
         }
     }
 
     /// Waits until electd has granted a hold that the lease page confirms.
     private mutating func acquire() throws -> WorkDeadlines {
+        if !wakeup.isCancelled {
+            options.report("'\(options.program)' is waiting until this host leads")
+        }
         while !wakeup.isCancelled {
             if page?.isRenewalLate() == true {
                 // The lease is too close to expiry to start work. Give up the hold meanwhile, or
@@ -78,6 +85,7 @@ struct LeadSupervisor<Success: Sendable>: ~Copyable {
         var wasAsked = false
         var hasOverrun = false
         let run = WorkRun<Success>(epoch: deadlines.epoch, wakeup: wakeup)
+        options.report("starting the work of '\(options.program)' under epoch \(deadlines.epoch)")
         runs.yield(run)
         while true {
             // Read the clock before the lease page, so that a pause of this thread cannot make a
@@ -93,10 +101,13 @@ struct LeadSupervisor<Success: Sendable>: ~Copyable {
             }
             if let fields = page?.read() { deadlines.update(from: fields) }
 
-            if hasDaemonCrashed || deadlines.stopAt <= now || wakeup.isCancelled || failure != nil {
+            let isOver = hasDaemonCrashed || deadlines.stopAt <= now || failure != nil
+            if !wasAsked, isOver || wakeup.isCancelled {
                 wasAsked = true
                 run.stop()
+                logStop(deadlines)
             }
+            if wasAsked { stopping.state([.stoppingHold]) }
             // A caller that cancels decides how long to wait.
             deadlines.limitStop(wasAsked && !wakeup.isCancelled, at: now)
             if let outcome = run.outcome {
@@ -135,8 +146,20 @@ struct LeadSupervisor<Success: Sendable>: ~Copyable {
         return replies
     }
 
+    private func logStop(_ deadlines: WorkDeadlines) {
+        let reason =
+            if wakeup.isCancelled {
+                "the call was cancelled"
+            } else if deadlines.isHandingOver {
+                "electd has requested it"
+            } else {
+                "the leadership is no longer certain"
+            }
+        options.report("asking the work of '\(options.program)' to stop, because \(reason)")
+    }
+
     private mutating func logWait(_ reason: String) {
-        if !hasLoggedWait { options.warn("waiting for electd at \(options.socket): \(reason)") }
+        if !hasLoggedWait { options.report("waiting for electd at \(options.socket): \(reason)") }
         hasLoggedWait = true
     }
 

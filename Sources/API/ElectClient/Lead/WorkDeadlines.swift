@@ -32,6 +32,8 @@ struct WorkDeadlines {
 
     var stopAt: Instant { isRevoked ? .zero : jobEnd.stopAt }
 
+    var isHandingOver: Bool { letGoBy != nil }
+
     var endBy: Instant {
         let timeToExit = validUntil - jobEnd.killAt
         return min(jobEnd.killAt, letGoBy.map { $0 - timeToExit } ?? .never)
@@ -46,7 +48,7 @@ struct WorkDeadlines {
 
     /// Starts or cancels the limit for work that is stuck. A hand-over has its own limit instead.
     mutating func limitStop(_ isLimited: Bool, at now: Instant) {
-        giveUpAt = isLimited && letGoBy == nil ? min(giveUpAt, now + Self.longestStop) : .never
+        giveUpAt = isLimited && !isHandingOver ? min(giveUpAt, now + Self.longestStop) : .never
     }
 
     mutating func update(from page: LeaseFields) {

@@ -74,13 +74,12 @@ final class WorkRun<Success: Sendable>: Sendable {
     }
 
     private func end(_ result: Result<Success, any Error>) {
-        let outcome: Outcome =
+        let hasObeyed =
             switch result {
-            case .success, .failure(is CancellationError):
-                Task.isCancelled ? .stopped : .finished(result)
-            case .failure: .finished(result)
+            case .success: Task.isCancelled
+            case .failure(let error): Task.isCancelled && error.isCancellation
             }
-        phase.withLock { $0 = .ended(outcome) }
+        phase.withLock { $0 = .ended(hasObeyed ? .stopped : .finished(result)) }
         wakeup.event.signal()
     }
 }
