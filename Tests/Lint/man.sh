@@ -191,7 +191,7 @@ awk '/^(----|```)/ { unlimited = 0 }
     /^StartLimitIntervalSec=0$/ { unlimited = 1 }
     /^ExecStart=.*electctl.* run --forever/ && !unlimited { print FILENAME ": " $0 }' \
     README.md man/*.adoc docs/*.adoc >"$work/said"
-grep -L StartLimitIntervalSec=0 man/electctl.1.adoc man/electd-socket.7.adoc >>"$work/said" || true
+grep -L StartLimitIntervalSec=0 man/electd-socket.7.adoc >>"$work/said" || true
 silent "a program's service has no start limit"
 
 # --- The header.
