@@ -50,27 +50,28 @@ def host(cluster, monkeypatch, tmp_path):
 
 
 def is_held():
-    reply = electd._calls.run(electd._calls.ask(os.environ["ELECTD_SOCKET"], "GetMetrics", PATIENCE))
-    return "\nelectd_job_running 1" in reply["text"]
+    return electd.status()["job"]["state"] in ("running", "stopping")
 
 
 @pytest.mark.case
 def returns_the_result_of_the_work(host, caplog):
-    """and leaves neither a hold, a signal handler nor a message behind"""
+    """and says why it gives way, but leaves neither a hold nor a signal handler behind"""
     before = signal.signal(signal.SIGTERM, signal.SIG_DFL)
     try:
         assert electd.lead(lambda epoch, stop: epoch, program="app") == host.page().epoch
     finally:
         assert signal.signal(signal.SIGTERM, before) == signal.SIG_DFL
     eventually("the end of the hold", lambda: not is_held())
-    assert not caplog.text
+    [record] = caplog.records
+    assert "must wait for the request to stop" in record.message
     with pytest.raises(TypeError, match="electd.aio.leading"):
         electd.lead(asyncio.sleep, program="app")
 
 
 # The clean-up lasts until the test sends a line, and fails if standard input is closed instead.
 WORK = """
-import electd, os, signal, sys
+import electd, logging, os, signal, sys
+logging.basicConfig()
 
 def work(epoch, stop):
     print("started")
@@ -168,6 +169,61 @@ def a_sibling_gives_way_after_a_failure(caplog):
         assert times.get(timeout=PATIENCE) >= failure.value.args[0] + 2
 
 
+RELOADER = """
+import electd, os, subprocess, sys, threading
+has_started = threading.Event()
+with electd.leading(lambda epoch, stop: has_started.set() or stop.wait(), program="app"):
+    if "child" in sys.argv:
+        sys.stdin.read()
+    else:
+        has_started.wait()
+        subprocess.run(["sh", "-c", '"$@"; exit', "sh", sys.executable, "-B", __file__, "child"])
+"""
+
+
+@pytest.mark.case
+def a_child_names_the_ancestor_that_has_the_lock(tmp_path):
+    """because a reloader would keep running the old code in silence"""
+    (tmp_path / "app.py").write_text(RELOADER)
+    log = tmp_path / "log"
+    command = [sys.executable, "-B", tmp_path / "app.py"]
+    with log.open("w") as output, subprocess.Popen(command, stdin=subprocess.PIPE, stderr=output) as parent:
+        eventually("the message", lambda: f"process {parent.pid}, an ancestor" in log.read_text())
+
+
+UNGUARDED_POOL = """
+import concurrent.futures, electd, multiprocessing, sys
+def work(epoch, stop):
+    with concurrent.futures.ProcessPoolExecutor(1, multiprocessing.get_context(sys.argv[1])) as pool:
+        pool.submit(abs, 1).result()
+electd.lead(work, program="app")
+"""
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("method", ["forkserver", "spawn"])
+def a_pool_without_a_guard_is_an_error(tmp_path, method):
+    """the copy of the script must neither wait for the lock, nor make the host ready later"""
+    (tmp_path / "app.py").write_text(UNGUARDED_POOL)
+    command = [sys.executable, "-B", tmp_path / "app.py", method]
+    # The fork server has a socket in this directory, whose path must be short.
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as directory:
+        environment = {**os.environ, "TMPDIR": directory}
+        done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=PATIENCE)
+    assert done.returncode == 1
+    assert 'call electd only under `if __name__ == "__main__":`' in done.stderr
+    eventually("the end of the readiness", lambda: "Program=app" in str(electd.status()))
+
+
+@pytest.mark.case
+def the_background_form_does_not_blame_the_work(monkeypatch, caplog):
+    """if it cannot even start it"""
+    monkeypatch.setenv("TMPDIR", "/nonexistent")
+    with electd.leading(lambda epoch, stop: stop.wait(), program="app"):
+        eventually("the message", lambda: "cannot start the work" in caplog.text)
+    assert "has failed" not in caplog.text
+
+
 @pytest.mark.case
 def the_background_form_needs_no_reference():
     """a start-up hook may enter the block and never leave it"""
@@ -180,7 +236,7 @@ def the_background_form_tries_again(caplog):
     """each failure is logged, and the back-off grows"""
     with electd.leading(lambda epoch, stop: 1 / 0, program="app"):
         eventually("the second failure", lambda: "for 4 s" in caplog.text)
-    first, second = caplog.records
+    first, second = (record for record in caplog.records if record.exc_info)
     assert first.exc_info[0] is ZeroDivisionError
     assert second.created - first.created >= 2
 
@@ -371,14 +427,13 @@ def the_lock_never_moves_to_another_directory(monkeypatch, tmp_path, number):
 
 @pytest.mark.case
 def the_published_failover_test_passes(tmp_path):
-    """with the first example and the command of the module's README"""
+    """with the program and the fixture of the module's README"""
     readme = (ROOT / "Clients/Python/README.md").read_text()
     examples = re.findall(r"(?s)```python\n(.*?)```", readme)
-    (tmp_path / "app.py").write_text(examples[0])
+    (tmp_path / "app.py").write_text(next(text for text in examples if "electd.lead(" in text))
     (tmp_path / "test_app.py").write_text(next(text for text in examples if "def test_" in text))
-    command = re.search(r"`(electctl sandbox .*?)`", readme)[1]
     path = f"{PROGRAMS}:{os.path.dirname(sys.executable)}:{os.environ['PATH']}"
     # The path of a socket must be short.
     with tempfile.TemporaryDirectory(dir="/var/tmp") as directory:
         environment = {**os.environ, "PATH": path, "TMPDIR": directory}
-        subprocess.run(command.split(), cwd=tmp_path, env=environment, check=True, timeout=3 * PATIENCE)
+        subprocess.run(["pytest"], cwd=tmp_path, env=environment, check=True, timeout=3 * PATIENCE)

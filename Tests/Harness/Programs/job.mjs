@@ -11,20 +11,25 @@ function take(order) {
   return isGiven;
 }
 
+export function note(epoch, state) {
+  appendFileSync(JOB_LOG, `${Date.now() / 1000} ${HOST} ${epoch} ${state} ${process.pid}\n`);
+}
+
+export async function keepNoting(epoch, state, span) {
+  const end = Date.now() + span;
+  for (; Date.now() < end; await sleep(Math.min(TICK, end - Date.now()))) note(epoch, state);
+}
+
 /** The job of trial.py. */
 export async function work(epoch, signal) {
-  const note = (state) => appendFileSync(JOB_LOG, `${Date.now() / 1000} ${HOST} ${epoch} ${state} ${process.pid}\n`);
-  async function keepNoting(state, span) {
-    for (const end = Date.now() + span; Date.now() < end; await sleep(Math.min(TICK, end - Date.now()))) note(state);
-  }
   while (!signal.aborted) {
     if (take("fail")) throw new Error("the job has failed");
     if (take("return")) return;
-    if (take("ignore")) await keepNoting("ignores", Infinity);
-    if (take("step")) await keepNoting("steps", 1000);
-    await keepNoting("works", TICK);
+    if (take("ignore")) await keepNoting(epoch, "ignores", Infinity);
+    if (take("step")) await keepNoting(epoch, "steps", 1000);
+    await keepNoting(epoch, "works", TICK);
   }
-  await keepNoting("stops", JOB_STOP * 1000);
-  note("ended");
+  await keepNoting(epoch, "stops", JOB_STOP * 1000);
+  note(epoch, "ended");
   signal.throwIfAborted();
 }

@@ -12,7 +12,7 @@ import pytest
 
 from harness import swift_program
 from harness.clients import client_rows as rows
-from harness.clients import installing
+from harness.clients import installing, workload_rows
 from harness.clients.trial import Trial
 from harness.hosts import Cluster
 
@@ -79,6 +79,12 @@ def no_call_outlasts_its_timeout():
 def every_client_keeps_the_contract():
     """no client's job runs on two hosts, or stays away for long, in any situation"""
     run_tables(rows.CURRENT, rows.ENDINGS)
+
+
+@pytest.mark.case
+def real_programs_keep_the_contract():
+    """nor does work with a helper thread, a scheduler, a process pool, a child or a blocked native call"""
+    run_tables(workload_rows.ROWS)
 
 
 @pytest.mark.case

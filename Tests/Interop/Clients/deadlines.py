@@ -6,6 +6,8 @@ stops only after a line on standard input, and `$PROBE_CALLBACK` replaces the ex
 """
 
 import contextlib
+import fcntl
+import grp
 import os
 import signal
 import subprocess
@@ -93,10 +95,13 @@ def only_an_ending_lease_ends_the_process(host, commands):
         host.start()
         probes.wait_for("working")
         assert probes.counts("waiting for electd") == {1}
+        probes.wait_for("'app' is waiting until this host leads")
+        probes.wait_for(f"starting the work of 'app' under epoch {host.page().epoch}")
 
         host.send(signal.SIGSTOP)
         probes.wait_for("stopping")
         host.send(signal.SIGCONT)
+        probes.wait_for("asking the work of 'app' to stop, because the leadership is no longer certain")
         probes.send(signal.SIGSTOP)
         eventually("a renewal", lambda: electd.Lease().epoch(guard=LEASE / 2))
         outlast_the_lease(host)
@@ -169,7 +174,7 @@ def a_callback_replaces_the_exit(host, commands):
         host.kill()
         probes.wait_for(f"overrun {host.page().epoch}")
         host.start()
-        eventually("a hold", lambda: "\nelectd_job_running 1" in host.electctl("metrics")[1])
+        eventually("a hold", lambda: "waiting for its work to end" in host.electctl("job")[1])
         assert probes.counts("working") == {1}
         probes.finish()
         probes.wait_for("working", 2)
@@ -186,7 +191,48 @@ def a_forbidden_socket_is_an_error(host, commands):
     for command in commands.values():
         done = subprocess.run([*unprivileged, *command], capture_output=True, text=True, timeout=PATIENCE)
         assert done.returncode == 1
-        assert "permission denied" in done.stderr.lower() or "EACCES" in done.stderr
+        group = grp.getgrgid(host.socket.stat().st_gid).gr_name
+        assert f"group {group}" in (done.stdout + done.stderr).replace("'", "")
+
+
+@pytest.mark.case
+def cancelled_work_does_not_count_as_running(host, commands):
+    """although its hold lasts until it has ended"""
+    host.start()
+    electd.wait_leader(timeout=PATIENCE)
+
+    def wait_for_state(state):
+        eventually(f"the job's state {state}", lambda: electd.status()["job"]["state"] == state)
+
+    for name, command in commands.items():
+        with Probes(host, {name: command}) as probe:
+            probe.wait_for("working")
+            wait_for_state("running")
+            probe.send(signal.SIGTERM)
+            wait_for_state("stopping")
+            assert host.electctl("job")[0] == 3
+            probe.wait_for("because the call was cancelled")
+            probe.finish()
+            wait_for_state("none")
+
+
+@pytest.mark.case
+def a_full_log_does_not_delay_the_exit(host, commands):
+    """as when the reader of standard error hangs"""
+    host.start()
+    electd.wait_leader(timeout=PATIENCE)
+    with contextlib.ExitStack() as stack:
+        processes = []
+        for command in commands.values():
+            unread, full = (stack.enter_context(open(*end, buffering=0)) for end in zip(os.pipe(), ("rb", "wb")))
+            full.write(bytes(fcntl.fcntl(unread, fcntl.F_GETPIPE_SZ)))
+            pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": full}
+            process = stack.enter_context(subprocess.Popen(command, env={**os.environ, "PROBE_WAITS": "1"}, **pipes))
+            stack.callback(process.kill)
+            assert process.stdout.readline().startswith(b"working")
+            processes.append(process)
+        host.kill()
+        assert [process.wait(PATIENCE) for process in processes] == [75] * len(commands)
 
 
 TEST_CLIENT = """

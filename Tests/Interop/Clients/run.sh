@@ -10,8 +10,8 @@ set -euo pipefail
 cd "$(dirname "$0")/../../.."
 
 export ELECTD_PROGRAMS=${ELECTD_PROGRAMS:-$PWD/.build/debug}
-Packaging/need.sh git golang-go iproute2 nftables nodejs npm procps python3-apscheduler python3-eventlet \
-    python3-gevent util-linux
+Packaging/need.sh git golang-github-robfig-cron-dev golang-go iproute2 nftables node-axios nodejs npm procps \
+    python3-apscheduler python3-eventlet python3-gevent util-linux
 # Debian 12 has a FastAPI without lifespans.
 MAKEFLAGS='' make --silent .venv/ready
 [ -x .venv/bin/uvicorn ] || .venv/bin/pip install --quiet \

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The `Service` of ElectClient's guide under the real swift-service-lifecycle, in a package outside the checkout.
 
-The package depends on the last commit by a git URL and a version. Its build takes minutes, so run it with:
+The package depends on the last commit by the guide's manifest. Its build takes minutes, so run it with:
 
     Tests/Interop/Clients/run.sh -m long -k swift_service
 """
@@ -17,22 +17,9 @@ from harness.hosts import LONG_LEASE, Cluster
 from harness.paths import ROOT
 from harness.waiting import PATIENCE, eventually
 
-MANIFEST = """// swift-tools-version: 6.3
-import PackageDescription
-
-let package = Package(
-    name: "server",
-    dependencies: [
-        .package(url: "REPOSITORY", from: "99.0.0"),
-        .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
-    ],
-    targets: [
-        .executableTarget(name: "server", dependencies: [
-            .product(name: "ElectClient", package: "electd"),
-            .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-        ])
-    ]
-)
+LIFECYCLE = """
+package.dependencies += [.package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0")]
+package.targets[0].dependencies += [.product(name: "ServiceLifecycle", package: "swift-service-lifecycle")]
 """
 
 MAIN = r"""
@@ -66,20 +53,22 @@ do {
 def server(tmp_path):
     repository = tmp_path / "electd.git"
     subprocess.run(["git", "clone", "--quiet", "--bare", "--depth=1", ROOT.as_uri(), repository], check=True)
-    subprocess.run(["git", "-C", repository, "tag", "99.0.0"], check=True)
+    subprocess.run(["git", "-C", repository, "update-ref", "refs/heads/main", "HEAD"], check=True)
     package = tmp_path / "server"
     (package / "Sources").mkdir(parents=True)
-    (package / "Package.swift").write_text(MANIFEST.replace("REPOSITORY", repository.as_uri()))
+    manifest = pages.example("ElectClient.md", "// swift-tools-version")
+    manifest = manifest.replace("https://example.org/electd.git", repository.as_uri())
+    (package / "Package.swift").write_text(manifest + LIFECYCLE)
     service = pages.example("ElectClient.md", "import ElectClient\nimport ServiceLifecycle")
     (package / "Sources/main.swift").write_text(service + MAIN)
     products = package / ".build/debug"
-    subprocess.run([ROOT / "Packaging/build.sh", products, "--quiet", "--product", "server"], cwd=package, check=True)
-    return products / "server"
+    subprocess.run([ROOT / "Packaging/build.sh", products, "--quiet", "--product", "app"], cwd=package, check=True)
+    return products / "app"
 
 
 @pytest.mark.case
 @pytest.mark.long
-@pytest.mark.example("ElectClient.md", "import ElectClient\nimport ServiceLifecycle")
+@pytest.mark.example("ElectClient.md", "// swift-tools-version", "import ElectClient\nimport ServiceLifecycle")
 def service_follows_the_leader(server):
     """the work moves without an overlap after a transfer, a graceful shutdown and an error"""
     settings = f"{LONG_LEASE}\n[Ready]\nProgram=app"

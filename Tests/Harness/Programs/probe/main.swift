@@ -6,7 +6,7 @@ import Dispatch
 import ElectClient
 import Glibc
 
-func log(_ line: String) { write(STDERR_FILENO, line + "\n", line.utf8.count + 1) }
+func log(_ line: String) { write(STDOUT_FILENO, line + "\n", line.utf8.count + 1) }
 
 let call = Task.detached {
     var report: (@Sendable (UInt64) -> Void)?
@@ -28,8 +28,8 @@ termination.activate()
 
 do {
     try await call.value
-} catch ClientError.unreachable(_, let reason) {
-    log("\(reason)")
+} catch let error as ClientError {
+    log("\(error)")
     exit(1)
 } catch is CancellationError {
     exit(0)

@@ -36,6 +36,7 @@ class Row:
     is_server: bool = False
     # Whether work that ignores the request to stop costs only a child process.
     outlasts_an_overrun: bool = False
+    overrun_status: int = 75
     time_to_stop: float = TIME_TO_STOP
     hold_limit: int | None = None
     situations: dict = dataclasses.field(default_factory=situations.ALL.copy)
@@ -79,7 +80,9 @@ async def main():
 asyncio.run(main())
 """
 PYTHON_WORK = r"^(async )?def work\(.*?\n\n"
-LEAD = with_work(pages.example("README.md", "import electd"), PYTHON_WORK, "from job import work_in_a_thread as work\n")
+LEAD_EXAMPLE = pages.example("README.md", "import electd")
+THREAD_WORK = "from job import work_in_a_thread as work\n"
+LEAD = with_work(LEAD_EXAMPLE, PYTHON_WORK, THREAD_WORK)
 
 
 def web_server(path, files, *arguments):
@@ -109,17 +112,22 @@ def under_run(_):
     return [*pages.example("README.md", "electctl run --forever ").split()[:-1], PYTHON, "-B", TEST_PROGRAMS / "job.py"]
 
 
-def in_go(path):
+def in_go(path, readme=None):
+    example = installing.example("Go", "package main", readme).replace('\t"time"\n', "")  # only the work uses it
     source = path.with_suffix(".go")
-    source.write_text(with_work(installing.example("Go", "func main"), r"^func work\(.*?^}", "var work = Work"))
+    source.write_text(with_work(example, r"^func work\(.*?^}", "var work = Work"))
     return installing.go_program(path, source, TEST_PROGRAMS / "job.go")
 
 
-def in_node(path):
-    text = installing.example("Node", "function work")
-    text = with_work(text, r"^async function work\(.*?^}", f'import {{ work }} from "{TEST_PROGRAMS}/job.mjs";')
+def node_main(work, readme=None):
+    """README's program with this work, and with the lines that handle signals."""
+    text = with_work(installing.example("Node", "working under", readme), r"^async function work\(.*?^}", work)
+    return with_work(text, r"^await lead.*", installing.example("Node", "shutdown.signal", readme))
+
+
+def in_node(path, readme=None):
     source = path.with_suffix(".mjs")
-    source.write_text(with_work(text, r"^await lead.*", installing.example("Node", "SIGTERM")))
+    source.write_text(node_main(f'import {{ work }} from "{TEST_PROGRAMS}/job.mjs";', readme))
     return installing.node_program(path, source)
 
 
@@ -240,4 +248,19 @@ def earlier():
     [tasks] = re.findall(r"(?s)```python\n(import asyncio.*?)```", readme)
     main = "import job; asyncio.run(lead(job.work_until_cancelled))"
     programs[tasks] = row("asyncio-3569cfdd", lambda _: python(tasks, main))
-    return [*modules, *programs.values()]
+    return [*modules, *programs.values(), *calls_of_lead("a3401571")]
+
+
+def calls_of_lead(release):
+    """The first programs in the READMEs of a release that had `lead`. That of Swift has not changed since."""
+
+    def readme(language):
+        return git("show", f"{release}:Clients/{language}/README.md").decode()
+
+    script = with_work(installing.example("Python", "electd.lead(", readme("Python")), PYTHON_WORK, THREAD_WORK)
+    builds = {
+        "Python": lambda _: python(script),
+        "Go": lambda path: in_go(path, readme("Go")),
+        "Node": lambda path: in_node(path, readme("Node")),
+    }
+    return [Row(f"{name}-{release}", build, situations=situations.RELEASED) for name, build in builds.items()]

@@ -13,10 +13,12 @@ import tempfile
 
 from harness.paths import ROOT
 
+GO_SCHEDULER = "github.com/robfig/cron/v3"
 
-def example(language, part):
-    """The code block of a client's README that contains this text."""
-    blocks = re.findall(r"(?s)```\w+\n(.*?)```", (ROOT / "Clients" / language / "README.md").read_text())
+
+def example(language, part, readme=None):
+    """The code block of a client's README that contains this text. `readme` is the text of an earlier one."""
+    blocks = re.findall(r"(?s)```\w+\n(.*?)```", readme or (ROOT / "Clients" / language / "README.md").read_text())
     [found] = [block for block in blocks if part in block]
     return found
 
@@ -48,7 +50,8 @@ def go_program(directory, *sources):
     shutil.copytree(ROOT / "Clients/Go", directory / "third_party/electd")
     for source in sources:
         shutil.copy(source, directory)
-    script = f"go mod init app\n{example('Go', 'go mod')}go build"
+    scheduler = f"-require={GO_SCHEDULER}@v3.0.1 -replace={GO_SCHEDULER}=/usr/share/gocode/src/github.com/robfig/cron"
+    script = f"go mod init app\ngo mod edit {scheduler}\n{example('Go', 'go mod')}go build"
     run(script, directory, GOCACHE=f"{ROOT}/.build-outside/go", CGO_ENABLED="0", GOPROXY="off")
     return [directory / "app"]
 

@@ -155,6 +155,11 @@ def expect_an_answer(trial):
         assert b" 200 " in client.recv(100), "the web server does not answer"
 
 
+def expect_a_message(trial, text):
+    """A server gives way before it logs, so the message can come after the takeover."""
+    trial.wait(f"the message '{text}'", lambda: text in trial.output(trial.leader))
+
+
 def work_ends(trial, order, status):
     with contextlib.nullcontext() if trial.row.is_server else trial.program_exits(status), takeover(trial):
         trial.order(order)
@@ -164,11 +169,25 @@ def work_ends(trial, order, status):
 
 def work_fails(trial):
     work_ends(trial, "fail", 1)
-    assert "the job has failed" in trial.output(trial.leader), "the failure is not reported"
+    expect_a_message(trial, "the job has failed")
 
 
 def work_returns(trial):
     work_ends(trial, "return", 0)
+    if trial.row.program != "run":
+        expect_a_message(trial, "must wait for the request to stop")
+
+
+def work_fails_everywhere(trial):
+    """As in an outage of the database. All programs must stay, and the job must come back by itself."""
+    orders = [host.directory / "fail" for host in trial.cluster.hosts]
+    for order in orders:
+        order.touch()
+    trial.wait("a failure on each host", lambda: not any(order.exists() for order in orders))
+    trial.wait_for_job("works")
+    time.sleep(0.3)  # a helper that has survived would write now
+    if trial.row.is_server:
+        expect_an_answer(trial)
 
 
 def step_in_a_thread(trial):
@@ -180,7 +199,9 @@ def step_in_a_thread(trial):
 
 
 def work_ignores(trial, fault):
-    with contextlib.nullcontext() if trial.row.outlasts_an_overrun else trial.program_exits(75), takeover(trial):
+    row = trial.row
+    ending = contextlib.nullcontext() if row.outlasts_an_overrun else trial.program_exits(row.overrun_status)
+    with ending, takeover(trial):
         trial.order("ignore")
         trial.wait_for_job("ignores")
         fault(trial)
@@ -236,4 +257,6 @@ ENDINGS = {
 }
 SIGNALS = {name: ENDINGS[name] for name in ("no daemon yet", "SIGTERM", "Ctrl-C")}
 WORKERS = {"no daemon yet": ALL["no daemon yet"], "killed worker": (killed_worker, SLACK), **ENDINGS}
+# The job stays away for the back-off of 2 s, and for electd's own delay after a failure.
+BACKGROUND = {"fails everywhere": (work_fails_everywhere, LEASE)}
 RELEASED = {"daemon first": (daemon_first, SLACK), "transfer": ALL["transfer"]}

@@ -86,6 +86,7 @@ class Trial:
             "TMPDIR": str(host.directory),
             "PATH": f"{PROGRAMS}:{os.environ['PATH']}",
         }
+        (host.directory / "http").unlink(missing_ok=True)  # the socket of a web server that was killed
         with open(host.directory / "output", "ab") as output:
             self._programs[host] = subprocess.Popen(
                 self._command,

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The reader of reading.py in Go.
+package main
+
+import (
+	"context"
+	"electd"
+	"fmt"
+	"log"
+	"os"
+	"os/signal"
+	"syscall"
+)
+
+func describe(m electd.Member) string {
+	return fmt.Sprintf("%s,%s,%s,%t,%t", m.Name, m.Host, m.Labels["port"], m.Up, m.IsLocal)
+}
+
+func show(view electd.View) {
+	words := []any{view.Epoch, "unknown"}
+	if view.Leader != nil {
+		words[1] = describe(*view.Leader)
+	}
+	for _, member := range view.Members {
+		words = append(words, describe(member))
+	}
+	fmt.Println(words...)
+}
+
+func main() {
+	ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	defer cancel()
+	if len(os.Args) > 1 {
+		view, err := electd.GetView(ctx)
+		if err != nil {
+			log.Fatal(err)
+		}
+		show(view)
+	} else if err := electd.Follow(ctx, show); err != nil {
+		log.Fatal(err)
+	}
+}

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+// The reader of reading.py in Node.
+import { follow, getView } from "electd";
+
+const describe = ({ name, host, labels, up, isLocal }) => [name, host, labels.port, up, isLocal].join();
+
+function show({ epoch, leader, members }) {
+  console.log([epoch, leader ? describe(leader) : "unknown", ...members.map(describe)].join(" "));
+}
+
+async function main() {
+  if (process.argv.includes("once")) return show(await getView());
+  const shutdown = new AbortController();
+  process.once("SIGTERM", () => shutdown.abort());
+  for await (const view of follow({ signal: shutdown.signal })) show(view);
+}
+
+main();

@@ -1,0 +1,42 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The reader of reading.py in Python. The first argument selects threads or asyncio."""
+
+import asyncio
+import contextlib
+import signal
+import sys
+import threading
+
+import electd.aio
+
+
+def show(view):
+    def describe(one):
+        return f"{one.name},{one.host},{one.labels.get('port', '')},{one.up},{one.is_local}".lower()
+
+    leader = describe(view.leader) if view.leader else "unknown"
+    print(view.epoch, leader, *map(describe, view.members), flush=True)
+
+
+def with_threads():
+    if "once" in sys.argv:
+        return show(electd.get_view())
+    stop = threading.Event()
+    signal.signal(signal.SIGTERM, lambda *_: stop.set())
+    for view in electd.follow(stop=stop):
+        show(view)
+
+
+async def with_asyncio():
+    if "once" in sys.argv:
+        return show(await electd.aio.get_view())
+    asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, asyncio.current_task().cancel)
+    with contextlib.suppress(asyncio.CancelledError):
+        async for view in electd.aio.follow():
+            show(view)
+
+
+if sys.argv[1] == "asyncio":
+    asyncio.run(with_asyncio())
+else:
+    with_threads()

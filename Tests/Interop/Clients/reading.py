@@ -1,0 +1,207 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The table of the calls that find the leader. Its rows are the clients, which all read from the same host.
+
+Each reader prints a line for each view: the epoch, the leader or `unknown`, and the members. With the argument `once`
+it asks once. Otherwise it follows, until SIGTERM cancels the call.
+"""
+
+import contextlib
+import os
+import signal
+import subprocess
+import sys
+import time
+
+import electd
+import pytest
+
+from harness.clients import installing
+from harness.hosts import Cluster, free_ports
+from harness.paths import PROGRAMS, TEST_PROGRAMS
+from harness.waiting import PATIENCE, eventually
+
+LEASE = 3
+SOURCES = TEST_PROGRAMS / "follower"
+
+
+@pytest.fixture(scope="module")
+def commands(tmp_path_factory):
+    directory = tmp_path_factory.mktemp("readers")
+    python = ["env", f"PYTHONPATH={installing.python_package()}", sys.executable, "-B", SOURCES / "main.py"]
+    return {
+        "threads": [*python, "threads"],
+        "asyncio": [*python, "asyncio"],
+        "Go": installing.go_program(directory / "go", SOURCES / "main.go"),
+        "Node": installing.node_program(directory / "node", SOURCES / "main.mjs"),
+    }
+
+
+@pytest.fixture
+def cluster(monkeypatch):
+    """Three hosts with different addresses, which have not started yet. The readers use the first."""
+    endpoints = [f"127.0.0.{number}:{port}" for number, port in enumerate(free_ports(3), start=1)]
+    with Cluster(PROGRAMS, endpoints, election=f"Lease={LEASE}s\nHeartbeat=100ms") as cluster:
+        cluster.prepare()
+        monkeypatch.setenv("ELECTD_SOCKET", str(cluster.hosts[0].socket))
+        yield cluster
+
+
+class Readers(contextlib.ExitStack):
+    def __init__(self, cluster, commands):
+        super().__init__()
+        self._cluster = cluster
+        self._logs = {name: cluster.directory / f"{name}.log" for name in commands}
+        self.processes = []
+        self.ports = {}
+        self.down = set()
+        for name, command in commands.items():
+            with self._logs[name].open("w") as output:
+                self.processes.append(self.enter_context(subprocess.Popen(command, stdout=output)))
+            self.callback(self.processes[-1].kill)
+        self.callback(lambda: sys.exc_info()[0] and print(self.lines()))
+
+    def lines(self):
+        return {name: log.read_text().splitlines() for name, log in self._logs.items()}
+
+    def line_for(self, leader):
+        """What a reader must print, according to the test's own record of the cluster."""
+
+        def describe(host):
+            address = host.endpoint.split(":")[0]
+            is_local = host is self._cluster.hosts[0]
+            return f"{host.name},{address},{self.ports.get(host, '')},{host not in self.down},{is_local}".lower()
+
+        return " ".join([str(leader.page().epoch), describe(leader), *map(describe, self._cluster.hosts)])
+
+    def _wait_until(self, what, is_right, within=PATIENCE):
+        eventually(what, lambda: all(lines and is_right(lines[-1]) for lines in self.lines().values()), within)
+
+    def expect(self, situation, leader):
+        self._wait_until(f"{situation}: {self.line_for(leader)}", lambda line: line == self.line_for(leader))
+        self._print(situation, leader.name)
+
+    def expect_unknown(self, situation, within=PATIENCE):
+        self._wait_until(f"{situation}: unknown", lambda line: line.split()[1] == "unknown", within)
+        self._print(situation, "unknown")
+
+    def _print(self, situation, result):
+        print(f"   {situation:16}", *(f"{name}: {result:8}" for name in self._logs))
+
+    def send(self, number):
+        for process in self.processes:
+            process.send_signal(number)
+
+
+def ask_once(commands):
+    """Returns the exit statuses and outputs, as a set."""
+    runs = [subprocess.Popen([*command, "once"], stdout=subprocess.PIPE, text=True) for command in commands.values()]
+    return {(run.communicate(timeout=PATIENCE)[0].strip(), run.returncode) for run in runs}
+
+
+def move_to(cluster, host):
+    def has_moved():
+        host.electctl("transfer", "--to", host.name)
+        return cluster.agreed() is host
+
+    cluster.agreed()
+    eventually(f"a transfer to {host.name}", has_moved)
+
+
+@pytest.mark.case
+def every_client_follows_the_leader(cluster, commands):
+    """each change arrives, and no reader keeps a leader whose answer has expired"""
+    local, second, third = cluster.hosts
+    print()
+    with Readers(cluster, commands) as readers:
+        readers.expect_unknown("no daemon yet")
+        for host in cluster.hosts:
+            host.start()
+        readers.expect("start", cluster.agreed())
+        move_to(cluster, second)
+        readers.expect("transfer", second)
+
+        assert second.electctl("set", second.name, "label=port=5432")[0] == 0
+        readers.ports[second] = 5432
+        readers.expect("label", second)
+        assert ask_once(commands) == {(readers.line_for(second), 0)}
+
+        before = readers.lines()
+        time.sleep(LEASE + 0.5)
+        assert readers.lines() == before, "a renewal of the lease is no change"
+
+        local.send(signal.SIGSTOP)
+        # The margin is for a busy machine. It ends before the 5 s after which any call would time out.
+        readers.expect_unknown("hung daemon", within=LEASE + 1.5)
+        local.send(signal.SIGCONT)
+        readers.expect("it continues", cluster.agreed())
+
+        local.kill()
+        readers.expect_unknown("killed daemon")
+        local.start()
+        readers.expect("it restarts", cluster.agreed())
+
+        third.send(signal.SIGTERM)
+        third.ended()
+        readers.down.add(third)
+        readers.expect("member down", cluster.agreed([local, second]))
+
+        second.kill()
+        readers.expect_unknown("no quorum")
+        assert {(output.split()[1], status) for output, status in ask_once(commands)} == {("unknown", 0)}
+
+        readers.send(signal.SIGTERM)
+        assert {process.wait(PATIENCE) for process in readers.processes} == {0}
+        for lines in readers.lines().values():
+            assert all(one != after for one, after in zip(lines, lines[1:])), "a view was repeated"
+
+
+@pytest.mark.case
+def a_forbidden_socket_ends_the_reading(cluster, commands):
+    """waiting would not help a user who is not in the group"""
+    host = cluster.hosts[0]
+    host.start()
+    eventually("the daemon", lambda: host.electctl("status")[0] == 4)
+    host.socket.chmod(0)
+    unprivileged = ["setpriv", "--bounding-set=-dac_override"] if os.geteuid() == 0 else []
+    for command in commands.values():
+        done = subprocess.run([*unprivileged, *command], capture_output=True, text=True, timeout=PATIENCE)
+        assert done.returncode != 0 and "group" in done.stderr
+
+
+@pytest.mark.case
+def a_slow_reader_gets_the_newest_view(cluster):
+    """and not one that has waited in the socket"""
+    for host in cluster.hosts:
+        host.start()
+    move_to(cluster, cluster.hosts[0])
+    with contextlib.closing(electd.follow()) as views:
+        assert next(views).leader.is_local
+        for host in cluster.hosts[1:]:
+            move_to(cluster, host)
+        assert next(views).leader.name == host.name
+
+
+GO_MAIN = """package main
+import ("context"; "electd"; "fmt")
+func main() { panic(example(context.Background())) }
+func example(ctx context.Context) error {
+"""
+
+
+@pytest.mark.case
+def the_published_readers_run(cluster, tmp_path):
+    """the first example of each README prints the members, and then the leader's host"""
+    (tmp_path / "main.go").write_text(GO_MAIN + installing.example("Go", "GetView") + "}")
+    (tmp_path / "main.mjs").write_text(installing.example("Node", "getView"))
+    python = ["env", f"PYTHONPATH={installing.python_package()}", sys.executable, "-Bc"]
+    examples = {
+        "Python": [*python, installing.example("Python", "get_view")],
+        "Go": installing.go_program(tmp_path / "go", tmp_path / "main.go"),
+        "Node": installing.node_program(tmp_path / "node", tmp_path / "main.mjs"),
+    }
+    for host in cluster.hosts:
+        host.start()
+    address = cluster.agreed().endpoint.split(":")[0]
+    with Readers(cluster, examples) as readers:
+        eventually("the leader's host", lambda: all(address in lines[1:] for lines in readers.lines().values()))
+        assert all("3" in lines[0] for lines in readers.lines().values())
