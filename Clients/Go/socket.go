@@ -103,11 +103,18 @@ func sleep(ctx context.Context, span time.Duration) {
 	}
 }
 
+func howToJoin(group string) string {
+	if group == "root" {
+		return "only the group 'root' may use it, so run this program as root"
+	}
+	return fmt.Sprintf("add this user to the group '%s' and log in again, "+
+		"or give the service SupplementaryGroups=%[1]s", group)
+}
+
 func connect(ctx context.Context, path string, run session) error {
 	socket, err := new(net.Dialer).DialContext(ctx, "unix", path)
 	if errors.Is(err, os.ErrPermission) {
-		return fmt.Errorf("%w; add this user to the group '%s' and log in again, "+
-			"or give the service SupplementaryGroups=%[2]s", err, groupOf(path))
+		return fmt.Errorf("%w; %s", err, howToJoin(groupOf(path)))
 	}
 	if err != nil {
 		return err

@@ -118,8 +118,11 @@ function withAdvice(error, path) {
   } catch {
     // The advice then has the usual name, or the number.
   }
-  const advice = `add this user to the group '${group}' and log in again, or give the service SupplementaryGroups=`;
-  return Object.assign(new Error(`${error.message}; ${advice}${group}`), error);
+  const advice =
+    group === "root"
+      ? "only the group 'root' may use it, so run this program as root"
+      : `add this user to the group '${group}' and log in again, or give the service SupplementaryGroups=${group}`;
+  return Object.assign(new Error(`${error.message}; ${advice}`), error);
 }
 
 /** @param {{socket?: string}} options */

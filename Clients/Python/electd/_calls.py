@@ -60,6 +60,8 @@ def _how_to_get_access(path: str) -> str:
     with contextlib.suppress(OSError, KeyError):
         group = str(os.stat(path).st_gid)
         group = grp.getgrgid(int(group)).gr_name
+    if group == "root":
+        return "; only the group 'root' may use it, so run this program as root"
     return f"; add this user to the group '{group}' and log in again, or give the service SupplementaryGroups={group}"
 
 
