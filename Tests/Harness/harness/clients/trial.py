@@ -47,6 +47,7 @@ class Trial:
         self.cluster = Cluster(PROGRAMS, endpoints, inside=[["setsid"]] * 3, election=settings)
         self._log = self.cluster.directory / "job.log"
         self._lines, self._programs = [], {}
+        self._unfinished_line = ""
         self._may_exit = None
 
     def __enter__(self):
@@ -137,7 +138,9 @@ class Trial:
             subprocess.run(["nft", f"delete {table}"], check=True)
 
     def lines(self):
-        for text in self._file.readlines():
+        # A line that crosses a page of the file can become visible in two parts.
+        *texts, self._unfinished_line = (self._unfinished_line + self._file.read()).split("\n")
+        for text in texts:
             moment, host, epoch, state, process = text.split()
             self._lines.append(Line(float(moment), host, int(epoch), state, int(process)))
         return self._lines
