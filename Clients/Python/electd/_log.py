@@ -8,8 +8,6 @@ import logging
 import threading
 
 _logger = logging.getLogger("electd")
-# How many seconds the end of a call waits for a handler that blocks.
-_FLUSH_TIMEOUT = 1
 
 
 class Log:
@@ -44,6 +42,6 @@ class Log:
     def forget(self, topic: str) -> None:
         self._topics.discard(topic)
 
-    def flush(self) -> None:
+    def flush(self, timeout: float) -> None:
         if self._writer:
-            self._writer.join(_FLUSH_TIMEOUT)
+            self._writer.join(timeout)

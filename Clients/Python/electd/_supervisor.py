@@ -131,7 +131,7 @@ class Supervisor(Generic[T]):
         finally:
             self._lock.release(has_failed=not self._is_leaving)
             if not self._is_forked:
-                self._log.flush()
+                self._log.flush(timeout=1)
 
     def _lead_with_retries(self) -> None:
         """Keeps the lock during a back-off, so that no other worker makes this host ready in the meantime."""
@@ -181,6 +181,8 @@ class Supervisor(Generic[T]):
     def _start(self, epoch: int) -> Work[T]:
         self._log.forget("standby")
         self._log.write(INFO, f"starting the work of '{self._program}' under epoch {epoch}")
+        # Work often begins with a fork, and the child would inherit a lock that the writer holds.
+        self._log.flush(timeout=PAUSE)
         self._has_started_work = True
         return self._start_work(epoch)
 
