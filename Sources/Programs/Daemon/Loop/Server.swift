@@ -61,12 +61,16 @@ final class Server {
         try control.start()
         manager.ready(node.status(at: .now()), at: .now())
         var limiter = BusyLoopLimiter()
+        var turnBegan = Instant.now()
         while true {
             let due = limiter.wakeTime(for: timers.deadline, at: .now(), report: reportSpin)
             try timer.arm(at: due)
             let ready = try loop.wait(timeout: control.hasUnfinishedCalls ? .zero : nil)
             node.withdrawIfExpired()
-            node.recordWake(due: due)
+            // A timer may name any time in the past to be fired at once. It cannot have waited for
+            // the CPU before the turn that set it.
+            node.recordWake(due: max(due, turnBegan))
+            turnBegan = .now()
             // Handle network and disk events first, so that no local program delays a heartbeat.
             for event in ready where event.token < Token.listener { try handle(event) }
             control.beginTurn()
