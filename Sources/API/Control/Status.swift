@@ -28,10 +28,12 @@ public struct Status: Hashable, Sendable, Decodable {
     public var answer: LeaderReply
     /// The number of the newest event since the daemon's start.
     public var sequence: UInt64
-    /// When role or leader last changed, for people: `2026-11-21T01:20:01Z`.
+    /// When the role or the decree last changed, for people: `2026-11-21T01:20:01Z`.
     public var since: String
     /// The time of `since` on `CLOCK_BOOTTIME`, in nanoseconds.
     public var sinceBoottime: UInt64
+    /// When this host learned of the epoch, in the form of `since`; nil before release 0.6.0.
+    public var epochSince: String?
     public var quorum: Quorum
     /// The members in the decree's order.
     public var members: [Member]
@@ -111,6 +113,7 @@ public struct Status: Hashable, Sendable, Decodable {
         sequence = try object.decode(UInt64.self, forKey: .sequence)
         since = try object.decode(String.self, forKey: .since)
         sinceBoottime = try object.decode(UInt64.self, forKey: .sinceBoottime)
+        epochSince = try object.decodeIfPresent(String.self, forKey: .epochSince)
         quorum = try object.decode(Quorum.self, forKey: .quorum)
         members = try object.decode([Member].self, forKey: .members)
         membersUntil = try object.decodeIfPresent(UInt64.self, forKey: .membersUntil)
@@ -139,6 +142,7 @@ public struct Status: Hashable, Sendable, Decodable {
         case selfName = "self"
         case sequence = "seq"
         case sinceBoottime = "since_boottime_ns"
+        case epochSince = "epoch_since"
         case membersUntil = "members_until_boottime_ns"
         case pausedUntil = "paused_until_boottime_ns"
         case inOtherCluster = "in_other_cluster"
@@ -169,6 +173,7 @@ extension Status: JSONWritable {
             writer.field("seq", sequence)
             writer.field("since", since)
             writer.field("since_boottime_ns", sinceBoottime)
+            if let epochSince { writer.field("epoch_since", epochSince) }
             writer.field("boot_id", answer.bootID)
             writer.field("valid_until_boottime_ns", moment: answer.validUntil)
             writer.field("quorum") { writer in

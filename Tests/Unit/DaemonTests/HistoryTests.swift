@@ -112,6 +112,23 @@ struct HistoryTests {
         #expect(times == ["2026-11-21T01:20:01Z", "2026-11-21T01:20:20Z", "2026-11-21T01:21:00Z"])
     }
 
+    @Test("the start of the epoch outlasts any number of decrees, restarts and a step of the clock")
+    func epochStart() throws {
+        var history = try History(in: temporary.path)
+        try history.record(decree(1, epoch: 1, .elected), at: 10, Samples.at(10_000))()
+        try history.record(decree(2, epoch: 2, .expired), at: 20, Samples.at(20_000))()
+        let later = Samples.at(100_000)
+        for slot in 3...UInt64(2 * History.count + 10) {
+            try history.record(decree(slot, epoch: 2, .settings), at: 1_795_224_100, later)()
+        }
+        for _ in 1...3 {
+            let starts = [1, 2].map { history.start(of: $0, by: 1_795_224_100, at: later) }
+            #expect(starts == [nil, "2026-11-21T01:20:20Z"])
+            history = try History(in: temporary.path)
+            try history.begin(nil)?()
+        }
+    }
+
     @Test("an incomplete last line is dropped, and the next entry starts on a new line")
     func torn() throws {
         try write(1...3)

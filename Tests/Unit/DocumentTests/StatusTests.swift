@@ -54,6 +54,7 @@ struct StatusTests {
     private var status: Status {
         var status = Samples.status()
         status.answer.leaderLabels = Labels([Labels.Pair(key: "key", value: "value")])
+        status.epochSince = status.since
         status.membersUntil = 1
         status.settings = ClusterSettings()
         status.withoutNewKey = ["db3"]

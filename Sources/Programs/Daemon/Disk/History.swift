@@ -18,6 +18,8 @@ struct History: ~Copyable {
     let warning: String?
     /// The entry for the most recent change of epoch; nil if the history shows no such change.
     private(set) var leaderChange: HistoryEntry?
+    /// The first entry of the newest epoch, with its boot clock time if this process has added it.
+    private var epochStart: (entry: HistoryEntry, at: Instant?)?
 
     /// The entries added since the daemon started, which are the last ones of `lines`. Their boot
     /// clock times allow their timestamps to be corrected.
@@ -41,6 +43,8 @@ struct History: ~Copyable {
         self.warning = warning
         newest = found.last
         leaderChange = zip(found, found.dropFirst()).filter { $0.epoch != $1.epoch }.last?.1
+        let older = found.lastIndex { $0.epoch != found.last?.epoch } ?? -1
+        epochStart = found[(older + 1)...].first.map { ($0, nil) }
         // Encode the entries again, which drops any keys that this release does not know.
         lines = found.suffix(Self.count).map(\.json)
         linesInFile = lines.count
@@ -65,6 +69,13 @@ struct History: ~Copyable {
         return needsRewriting ? rewrite() : nil
     }
 
+    /// When this host learned of `epoch`, given that the wall clock now shows `seconds`. Returns nil
+    /// unless it is the newest epoch of the history.
+    mutating func start(of epoch: UInt64, by seconds: Int, at now: Instant) -> String? {
+        setClock(seconds, at: now)
+        return epochStart?.entry.epoch == epoch ? epochStart?.entry.time : nil
+    }
+
     private mutating func setClock(_ seconds: Int, at now: Instant) {
         func uptime(_ at: Instant) -> Int { Int((at - Instant.zero).wholeSeconds) }
         let old = bootTime
@@ -72,6 +83,9 @@ struct History: ~Copyable {
         bootTime = new
         // A difference of one second may come from rounding, and does not mean a clock step.
         guard let old, abs(new - old) > 1, !entriesSinceStart.isEmpty else { return }
+        if let at = epochStart?.at {
+            epochStart?.entry.time = timestamp(unixSeconds: new + uptime(at))
+        }
         for index in entriesSinceStart.indices {
             entriesSinceStart[index].entry.time = timestamp(
                 unixSeconds: new + uptime(entriesSinceStart[index].at)
@@ -109,6 +123,7 @@ struct History: ~Copyable {
             }
             leaderChange = entry
         }
+        if newest?.epoch != decree.epoch { epochStart = (entry, now) }
         last = decree.state
         newest = entry
         let json = entry.json
@@ -137,7 +152,10 @@ struct History: ~Copyable {
         linesInFile = lines.count
         needsRewriting = false
         let file = file
-        let bytes = lines.flatMap { $0 + [UInt8(ascii: "\n")] }
+        // Keep the start of the epoch for the next process, however many decrees have followed.
+        var kept = lines
+        if let start = epochStart?.entry.json, !kept.contains(start) { kept.insert(start, at: 0) }
+        let bytes = kept.flatMap { $0 + [UInt8(ascii: "\n")] }
         return { () throws(SystemError) in try file.replace(bytes) }
     }
 }

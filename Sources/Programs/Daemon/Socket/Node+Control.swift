@@ -25,6 +25,8 @@ extension Node: ControlHost {
             sequence: reporter.sequence,
             at: now
         )
+        let epoch = status.answer.epoch
+        status.epochSince = reporter.history.start(of: epoch, by: WallClock.seconds, at: now)
         status.withoutNewKey = withoutNewKey(of: view.decree?.state.members ?? [])
         status.inOtherCluster = view.members.filter(\.isOfOtherCluster).map(\.id.name)
         status.membersUntil = UInt64(view.membersUntil)

@@ -66,8 +66,8 @@ extension Status {
             "Since    \(since) (\(brief(now, minus: sinceBoottime))): \(lastChange(newest))",
         ]
         let parts: [[String]] = [
-            headline, head, outage(diagnosis, at: now), pause(at: now, paint), keyChange(paint),
-            readiness(paint), advice(diagnosis), units.page(paint), [""],
+            headline, head, epochAge(at: now), outage(diagnosis, at: now), pause(at: now, paint),
+            keyChange(paint), readiness(paint), advice(diagnosis), units.page(paint), [""],
             memberTable(at: now, paint),
         ]
         return Array(parts.joined())
@@ -88,6 +88,11 @@ extension Status {
         // Add the time of the change if it precedes `since`, which is also reset by a restart or a
         // loss of the quorum.
         return (newest.message + (newest.time < since ? " (at \(newest.time))" : "")).printable
+    }
+
+    private func epochAge(at now: UInt64) -> [String] {
+        guard answer.role(at: now) != .unsure, let epochSince else { return [] }
+        return ["Epoch    \(answer.epoch) since \(epochSince.printable)"]
     }
 
     /// The line about the last outage. It is left out while there is a problem, because a reader
