@@ -9,9 +9,56 @@ package enum NoLeaderCause: String, CaseIterable {
     case paused = "paused"
     case noQuorum = "no_quorum"
     case electing = "electing"
+    case stopped = "stopped"
+    case removed = "removed"
+    /// Given by a reader of the status files, because a daemon that hangs cannot say so.
+    case silent = "silent"
+
+    /// The explanation of a cause that lies in the daemon itself; nil if it lies in the cluster.
+    package var absence: Problem? {
+        func problem(_ message: String, _ remedy: String) -> Problem {
+            Problem(.noLeader, isFault: true, message, remedy: remedy)
+        }
+        return switch self {
+        case .stopped:
+            problem(
+                "electd is not running here: it has stopped",
+                "to start it, run 'systemctl start electd'"
+            )
+        case .removed:
+            problem(
+                "electd is not running here: this host was removed from the cluster",
+                "to have it join again, run 'electctl token' on a member and 'electctl join' here"
+            )
+        case .silent:
+            problem(
+                "electd has not renewed its answer on this host, so it may hang or have crashed",
+                "if this lasts, see 'systemctl status electd'"
+            )
+        case .genesis, .noDecree, .notMember, .otherCluster, .paused, .noQuorum, .electing: nil
+        }
+    }
 }
 
 extension Status {
     /// Nil if there is a leader, or if a newer daemon gives a cause that this release does not know.
-    package var noLeaderCause: NoLeaderCause? { NoLeaderCause(rawValue: cause) }
+    package var noLeaderCause: NoLeaderCause? {
+        // With a leader, `removed` is the cause of a decree about another host.
+        answer.role == .unsure ? NoLeaderCause(rawValue: cause) : nil
+    }
+
+    /// Makes the answer `unsure` because the daemon is absent, and drops all that depends on a leader.
+    package mutating func withdraw(because reason: NoLeaderCause) {
+        answer = LeaderReply(
+            role: .unsure,
+            epoch: answer.epoch,
+            decree: answer.decree,
+            bootID: answer.bootID,
+            validUntil: 0
+        )
+        cause = reason.rawValue
+        text = reason.absence?.text ?? ""
+        job = JobStatus(nil, in: self)
+        diagnosis = reason.absence.map(Diagnosis.init)
+    }
 }

@@ -114,7 +114,8 @@ extension Node {
         // older release, which would start the job anyway.
         let keepsLease = replica.runsJobs || jobs.local.isHeld || !leads
         if lifetime.isRestarting, keepsLease { return reporter.publisher.recordRestart(at: now) }
-        reporter.publisher.close(status(at: now), at: now)
+        let last = status(at: now).last(because: lifetime.exit == .removed ? .removed : .stopped)
+        reporter.publisher.close(last, at: now)
     }
 
     /// Writes the tombstone and exits. Either this host has been removed and a majority knows it

@@ -177,6 +177,17 @@ struct StatusReport {
     }
 }
 
+extension Status {
+    /// The status that a daemon leaves behind when it exits.
+    func last(because cause: NoLeaderCause) -> Status {
+        var last = self
+        last.withdraw(because: cause)
+        last.text = Instance.current.qualify(last.text)
+        last.diagnosis?.qualify(for: .current)
+        return last
+    }
+}
+
 extension UInt8 {
     var hex: String { (self < 16 ? "0" : "") + String(self, radix: 16) }
 }

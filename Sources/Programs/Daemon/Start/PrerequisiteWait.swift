@@ -32,9 +32,11 @@ final class PrerequisiteWait {
     }
 
     /// Serves the socket until a signal arrives, or `poll` no longer reports the same prerequisite.
+    /// Meanwhile the status files in `runtime` give the same answer.
     func run(
         _ signals: consuming SignalSource,
         _ listener: consuming UnixListener,
+        runtime: borrowing Directory,
         poll: () -> Prerequisite?
     ) throws(SystemError) {
         let loop = try EventLoop()
@@ -49,6 +51,8 @@ final class PrerequisiteWait {
         let manager = ServiceManager()
         try loop.add(signals.descriptor, .readable, token: Token.signals)
         try control.start()
+        var files = StatusFile()
+        try? files.write(status(at: .now()), in: runtime)
         manager.ready(status(at: .now()), at: .now())
         var pollAt = Instant.now() + Self.interval
         while true {
@@ -64,6 +68,7 @@ final class PrerequisiteWait {
             }
             manager.finishTurn(canStore: true, at: .now())
         }
+        try? files.write(status(at: .now()).last(because: .stopped), in: runtime)
         manager.stopping(within: .zero)
         control.closeAll()
     }

@@ -28,7 +28,7 @@ struct Startup {
     func wait(for missing: Prerequisite) throws(StartupError) {
         ignoreSIGPIPE()
         let signals = try openSignalSource()
-        _ = try openRuntimeDirectory()
+        let runtime = try openRuntimeDirectory()
         let listener = try listen()
         var journal = JournalLines(environment)
         journal.log(.warning, missing.message)
@@ -36,7 +36,7 @@ struct Startup {
             let ownBootID = try BootClock.bootID()
             let bootID = (environment.bootID ?? ownBootID).uuid
             let run = PrerequisiteWait(for: missing, configuration, bootID: bootID)
-            try run.run(signals, listener) {
+            try run.run(signals, listener, runtime: runtime) {
                 // Keep waiting if the configuration is invalid, because it may be half edited.
                 guard let read = try? Configuration(options) else { return missing }
                 return Prerequisite(
