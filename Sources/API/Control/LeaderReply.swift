@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+package import ElectTypes
+
 /// The role of a host, as far as it knows.
 public enum Role: String, CaseIterable, Hashable, Sendable, Decodable {
     /// This host leads until its lease ends.
@@ -66,6 +68,9 @@ extension LeaderReply {
     public func role(at now: UInt64) -> Role {
         now < validUntil ? role : .unsure
     }
+
+    /// The leader's IP address or DNS name, without electd's port; nil while unsure.
+    public var leaderHost: String? { leaderAddress.flatMap(AddressText.host) }
 }
 
 extension LeaderReply: JSONWritable {
@@ -133,6 +138,36 @@ public struct WaitLeader: Hashable, Sendable {
         case .anotherHost: answer.role == .follower
         case .host(let name): leader == name
         }
+    }
+
+    /// Refuses a minimum validity that the lease can never satisfy. This is checked only while there
+    /// is a leader, because this host's settings may otherwise be outdated.
+    ///
+    /// - Parameter longestValidity: gets the lease, the heartbeat, and whether this host would lead.
+    package func refusal(
+        by status: Status,
+        _ longestValidity: (ElectTypes.Span, ElectTypes.Span, Bool) -> ElectTypes.Span
+    ) -> ControlError? {
+        guard minimumValidityMilliseconds > 0, status.answer.role != .unsure,
+            let lease = status.settings?.lease, let heartbeat = status.settings?.heartbeat
+        else { return nil }
+        let isOwnLease =
+            switch wanted {
+            case .thisHost: true
+            case .anotherHost: false
+            case .anyone: status.answer.role == .leader
+            case .host(let name): name == status.selfName
+            }
+        let longest = longestValidity(.milliseconds(lease), .milliseconds(heartbeat), isOwnLease)
+            .wholeMilliseconds
+        guard minimumValidityMilliseconds >= longest else { return nil }
+        return .refused(
+            """
+            no answer can be valid for \(exactText(milliseconds: minimumValidityMilliseconds)), \
+            because the lease is \(exactText(milliseconds: lease)); ask for less than \
+            \(exactText(milliseconds: longest)), or raise the lease with 'electctl set'
+            """
+        )
     }
 
     func writeFields(to writer: inout JSONWriter) {

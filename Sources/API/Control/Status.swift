@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import FoundationEssentials
+
 /// Everything that a host knows: the reply of GetStatus and the contents of `status.json`.
 public struct Status: Hashable, Sendable, Decodable {
     /// How many voters are needed, and how many answer.
@@ -153,6 +155,16 @@ public struct Status: Hashable, Sendable, Decodable {
         case withoutJob = "without_job"
         case missingUnits = "missing_units"
         case lastOutage = "last_outage"
+    }
+}
+
+extension Status {
+    /// Parses the contents of `status.json`.
+    package init?(file: [UInt8]) {
+        guard let status = try? JSONDecoder().decode(Status.self, from: Data(file)) else {
+            return nil
+        }
+        self = status
     }
 }
 

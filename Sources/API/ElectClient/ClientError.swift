@@ -17,14 +17,16 @@ public enum ClientError: Error, Hashable, Sendable, CustomStringConvertible {
 
     /// A sentence for people: what failed, and what to do.
     public var description: String {
-        switch self {
+        if let socket = socketWithoutDaemon, let absence = PublicFiles(beside: socket).absence {
+            return absence.text
+        }
+        return switch self {
         case .unreachable(let socket, .noSuchFileOrDirectory):
             "electd is not running here: there is no \(socket); start it, or name its socket with --socket"
         case .unreachable(let socket, .connectionRefused):
             "electd is not running: no process listens on \(socket); see 'systemctl status electd'"
         case .unreachable(let socket, .permissionDenied):
-            "cannot ask electd at \(socket): this process is not in the group \(group(of: socket)) of "
-                + "this socket; add its user to that group, and start it again"
+            "cannot ask electd at \(socket): \(missingGroup(for: socket))"
         case .unreachable(let socket, let error):
             "cannot reach electd at \(socket): \(error); see 'systemctl status electd'"
         case .disconnected(let socket):
@@ -34,6 +36,21 @@ public enum ClientError: Error, Hashable, Sendable, CustomStringConvertible {
             "electd at \(socket) does not answer; see 'systemctl status electd'"
         case .answered(let error): error.description
         }
+    }
+
+    /// The socket, if this error means that no daemon listens there.
+    package var socketWithoutDaemon: String? {
+        switch self {
+        case .unreachable(let socket, .noSuchFileOrDirectory),
+            .unreachable(let socket, .connectionRefused):
+            socket
+        case .unreachable, .disconnected, .silent, .answered: nil
+        }
+    }
+
+    /// Whether this process lacks the permission to use the socket.
+    package var isForbidden: Bool {
+        if case .unreachable(_, .permissionDenied) = self { true } else { false }
     }
 
     /// The exit status for a program whose only call failed with this error.
@@ -46,18 +63,28 @@ public enum ClientError: Error, Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// Returns the name of a file's group, or its number if the name is unknown. Reads /etc/group
-/// itself, because a static program cannot load NSS modules.
-private func group(of path: String) -> String {
-    guard let status = try? FileSystem.status(of: path) else { return "" }
-    let number = String(status.groupID.rawValue)
-    let groups = (try? File.contents("/etc/group", limit: 1 << 20)) ?? []
-    for line in groups.split(separator: UInt8(ascii: "\n")) {
+/// Says which group a process needs for a socket, and how its user gets it.
+private func missingGroup(for socket: String) -> String {
+    guard let id = try? FileSystem.status(of: socket).groupID.rawValue else {
+        return "this process may not search its directory"
+    }
+    let group = name(of: id, in: "/etc/group") ?? String(id)
+    let problem = "this process is not in the group \(group) of this socket; run it as root"
+    // Root's group would give the user far more than this socket.
+    guard id != 0 else { return problem }
+    let user = name(of: effectiveUser(), in: "/etc/passwd") ?? "USER"
+    return "\(problem), or add its user with 'usermod -aG \(group) \(user)' and log in again"
+}
+
+/// Looks up a user or a group in its file, because a static program cannot load NSS modules.
+private func name(of id: UInt32, in file: String) -> String? {
+    let entries = (try? File.contents(file, limit: 1 << 20)) ?? []
+    for line in entries.split(separator: UInt8(ascii: "\n")) {
         let fields = String(decoding: line, as: UTF8.self).split(
             separator: ":",
             omittingEmptySubsequences: false
         )
-        if fields.count > 2, fields[2] == number { return String(fields[0]) }
+        if fields.count > 2, fields[2] == String(id) { return String(fields[0]) }
     }
-    return number
+    return nil
 }

@@ -55,6 +55,11 @@ public struct LeasePageReader: ~Copyable {
         }
     }
 
+    /// Opens the page of the daemon that listens on this socket.
+    package init(beside socket: String) throws(ClientError) {
+        try self.init(path: Self.path(beside: socket))
+    }
+
     private init(opening path: String) throws(SystemError) {
         let bytes = try BootClock.bootID()
         let namespace = try BootClock.timeNamespace()
@@ -71,6 +76,11 @@ public struct LeasePageReader: ~Copyable {
 
     /// Whether the times of the page are on a clock that differs from this process's.
     package var hasOtherClock: Bool { read()?.clock.agrees(with: clock) == false }
+
+    /// Whether the times of these fields belong to the boot and the clock of this process.
+    func canTellTime(of fields: LeaseFields) -> Bool {
+        fields.clock.agrees(with: clock) && (isOfThisBoot || LeaseSnapshot(fields).bootID == bootID)
+    }
 
     /// Whether electd would grant a hold although the lease is too near its end to start work.
     package func isRenewalLate(_ warning: JobEnd.Warning = .standard) -> Bool {

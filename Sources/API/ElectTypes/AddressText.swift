@@ -9,4 +9,12 @@ package enum AddressText {
     package static func isPlain(_ text: some StringProtocol) -> Bool {
         text.utf8.allSatisfy { HostName.isPart($0) || "_:%[]".utf8.contains($0) }
     }
+
+    /// The address without its port and brackets. Returns nil if a command could mistake it for
+    /// anything else, such as an option.
+    package static func host(of address: String) -> String? {
+        guard isPlain(address), let colon = address.lastIndex(of: ":") else { return nil }
+        let host = address[..<colon].filter { $0 != "[" && $0 != "]" }
+        return host.isEmpty || host.hasPrefix("-") ? nil : host
+    }
 }

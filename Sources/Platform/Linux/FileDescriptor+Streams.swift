@@ -61,8 +61,8 @@ extension FileDescriptor {
     /// Whether a short write would return at once.
     package var isWritable: Bool { poll(POLLOUT, timeout: .zero) & POLLOUT != 0 }
 
-    /// Whether this is a pipe whose reader has exited.
-    package var isBrokenPipe: Bool { poll(0, timeout: .zero) & POLLERR != 0 }
+    /// Whether this is a pipe or a socket whose reader has exited.
+    package var isBrokenPipe: Bool { poll(0, timeout: .zero) & (POLLERR | POLLHUP) != 0 }
 
     private func poll(_ events: Int32, timeout: Span?) -> Int32 {
         var watched = pollfd(fd: rawValue, events: Int16(events), revents: 0)

@@ -118,8 +118,11 @@ public struct Poller: ~Copyable {
 }
 
 /// Waits until a descriptor is readable, for a loop whose few descriptors come and go.
-package func waitForInput(at descriptors: [Int32?], timeout: Span? = nil) {
+///
+/// - Parameter output: also ends the wait when its reader has exited.
+package func waitForInput(at descriptors: [Int32?], output: Int32? = nil, timeout: Span? = nil) {
     var watched = descriptors.map { pollfd(fd: $0 ?? -1, events: Int16(POLLIN), revents: 0) }
+    if let output { watched.append(pollfd(fd: output, events: 0, revents: 0)) }
     let limit = timeout.map { Int32(clamping: max(0, $0.millisecondsUp)) } ?? -1
     _ = unsafe poll(&watched, nfds_t(watched.count), limit)
 }

@@ -336,14 +336,18 @@ struct CommandTests {
 
                 """
         )
+        let said = try electctl(
+            "timing --socket \(daemon.socket)",
+            environment: withoutCapabilities
+        )
         #expect(
-            try electctl("leader --socket \(daemon.socket)", environment: withoutCapabilities)
-                == """
-                electctl: cannot ask electd at \(daemon.socket): this process is not in the group \
-                \(ownGroup) of this socket; add its user to that group, and start it again
-                exit 5
-
+            said.hasPrefix(
                 """
+                electctl: cannot ask electd at \(daemon.socket): this process is not in the group \
+                \(ownGroup) of this socket; run it as root
+                """
+            ) && said.hasSuffix("\nexit 5\n"),
+            "\(said)"
         )
     }
 

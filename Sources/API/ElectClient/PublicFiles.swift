@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import Control
+package import Linux
+import SystemPackage
+
+/// Reads the status from the files that every user may read, for when the socket cannot be used.
+///
+/// `status.json` has the details, but it outlives its daemon, and is refreshed only a few times in
+/// a lease. So it names a leader only as long as the lease page confirms that leadership.
+///
+/// The daemon's user can write anything into these files. They are therefore opened through
+/// `Directory`, with a limit on their size, and believed no more than a reply on the socket.
+package struct PublicFiles {
+    let socket: String
+
+    package init(beside socket: String) { self.socket = socket }
+
+    var directory: String { "\(socket.lastIndex(of: "/").map { socket[...$0] } ?? "")." }
+
+    /// Why the daemon has exited, if it has said so. Only the code is taken from the file, so its
+    /// writer cannot make root read advice of its own.
+    var absence: Problem? { (try? lastStatus())?.noLeaderCause?.absence }
+
+    /// The contents of `status.json`, however old they are.
+    package func lastStatus() throws(SystemError) -> Status {
+        let name = RuntimeFile.status.rawValue
+        let bytes = try Directory.open(directory).contents(name, limit: FrameSplitter.replyLimit)
+        guard let status = Status(file: bytes) else {
+            throw SystemError("parse", name, .badMessage)
+        }
+        return status
+    }
+
+    /// The status now, whose answer is `unsure` in every case of doubt.
+    ///
+    /// - Throws: what the socket would throw if the daemon has exited or the files are forbidden,
+    ///   and `unsure` if they cannot be read for another reason.
+    package func status() throws(ClientError) -> Status {
+        // The daemon writes the page first. In this order, the page is never older than the file.
+        var status: Status
+        do { status = try lastStatus() } catch { throw unreadable("status.json", error.errno) }
+        if status.noLeaderCause?.absence != nil {
+            throw .unreachable(socket: socket, .connectionRefused)
+        }
+        let page = try trustedPage()
+        if !status.isFromDaemon(of: page) { status.membersUntil = 0 }
+        guard status.answer.role != .unsure else { return status }
+        if let page, status.hasLeadership(of: page) {
+            // A file of an earlier decree is about to be replaced. Do not extend it, or a daemon
+            // that cannot replace it would publish old labels forever.
+            let isNewest = status.answer.decree == page.decree
+            status.answer.validUntil = min(
+                page.validUntil,
+                isNewest ? .max : status.answer.validUntil
+            )
+        } else {
+            status.answer.validUntil = 0
+        }
+        return status.withdrawnIfExpired()
+    }
+
+    /// The lease page; nil if it is missing, half written, or of another boot or clock.
+    private func trustedPage() throws(ClientError) -> LeaseFields? {
+        do {
+            let reader = try LeasePageReader(beside: socket)
+            guard let fields = reader.read(), reader.canTellTime(of: fields) else { return nil }
+            return fields
+        } catch {
+            if error.isForbidden { throw unreadable("lease", .permissionDenied) }
+            return nil
+        }
+    }
+
+    private func unreadable(_ name: String, _ errno: Errno) -> ClientError {
+        let forbidden = ClientError.unreachable(socket: socket, .permissionDenied)
+        if errno == .permissionDenied { return forbidden }
+        return .answered(
+            .unsure(
+                "electd has published no \(name) (\(errno)), so it may not have started yet; \(forbidden)"
+            )
+        )
+    }
+}
+
+extension Status {
+    /// This status, but `unsure` if its answer has expired.
+    func withdrawnIfExpired() -> Status {
+        guard answer.role != answer.role(at: UInt64(.now())) else { return self }
+        var status = self
+        if answer.validUntil > 0 {
+            let age = Instant.now() - Instant(answer.validUntil)
+            status.since = timestamp(unixSeconds: WallClock.seconds - Int(age.wholeSeconds))
+            status.sinceBoottime = answer.validUntil
+        }
+        status.withdraw(because: .silent)
+        return status
+    }
+
+    /// Whether the same member has written both files, in the same boot.
+    fileprivate func isFromDaemon(of page: LeaseFields?) -> Bool {
+        guard let page else { return false }
+        // The cluster's ID has the same form as the boot's.
+        return selfName == page.selfName && BootClock.bootID(answer.bootID) == page.bootID
+            && BootClock.bootID(clusterID) == page.clusterID
+    }
+
+    fileprivate func hasLeadership(of page: LeaseFields) -> Bool {
+        isFromDaemon(of: page) && page.answer == (answer.role == .leader ? .leader : .follower)
+            && answer.epoch == page.epoch && answer.leader == page.leader
+            && HostName.isValid(page.leader.utf8)
+    }
+}
+
+extension Electd {
+    /// Asks electd, or derives the reply from its public files if the socket is forbidden.
+    ///
+    /// A lost connection is tried once more, because systemd keeps the listening socket open while
+    /// the daemon restarts.
+    package static func read<Reply>(
+        at socket: String,
+        asking ask: (inout Electd) throws(ClientError) -> Reply,
+        orFromFiles derive: (Status) -> Reply
+    ) throws(ClientError) -> Reply {
+        do throws(ClientError) {
+            var electd = try Electd(socket: socket)
+            do throws(ClientError) { return try ask(&electd) } catch .disconnected {
+                return try ask(&electd)
+            }
+        } catch  where error.isForbidden {
+            return derive(try PublicFiles(beside: socket).status())
+        }
+    }
+
+    /// The status, for any user.
+    package static func status(
+        at socket: String,
+        timeout: Duration = .seconds(5)
+    ) throws(ClientError) -> Status {
+        try read(at: socket) { electd throws(ClientError) in
+            electd.timeout = timeout
+            return try electd.status()
+        } orFromFiles: {
+            $0
+        }
+    }
+}

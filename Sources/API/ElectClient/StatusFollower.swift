@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import Control
+package import Linux
+import SystemPackage
+
+/// Follows the status of this host for any user, through hangs, stops and restarts of the daemon.
+///
+///     the socket    each event of Watch; halfway to the expiry, a new snapshot
+///     otherwise     `PublicFiles`, whenever their directory changes
+///
+/// A renewal is not an event, and a daemon that hangs sends nothing. So the follower also wakes
+/// when the answer or the member list expires, and never returns an expired answer.
+package struct StatusFollower: ~Copyable {
+    private let files: PublicFiles
+    private var timer: BootTimer
+    private var connection: Connection?
+    /// Exists while there is no connection.
+    private var directory: DirectoryChanges?
+    private var status: Status?
+    /// When to call Watch again; `never` while its reply is awaited, or the directory is watched.
+    private var askAt = Instant.zero
+    /// When the status that was last returned changes by itself.
+    private var expiry = Instant.never
+    /// Whether `next` must not sleep, because more events may already be in the buffer.
+    private var mayHaveMore = true
+    /// Why `next` has returned nil.
+    package private(set) var obstacle: ClientError
+
+    /// The longest time between two calls of Watch. It bounds the delay of the changes that have no
+    /// event, such as a member that becomes reachable.
+    private static let longestInterval = Span.seconds(1)
+    private static let shortestInterval = Span.milliseconds(10)
+    /// How long a daemon that runs normally may take to answer.
+    private static let replyTime = Span.milliseconds(100)
+
+    package init(socket: String) throws(ClientError) {
+        let timer: BootTimer
+        do { timer = try BootTimer() } catch { throw .unreachable(socket: socket, error.errno) }
+        self.timer = timer
+        files = PublicFiles(beside: socket)
+        obstacle = .silent(socket: socket)
+    }
+
+    /// Waits until the status may have changed, and returns it. The first call does not wait for a
+    /// change. The result is nil while there is no daemon.
+    ///
+    /// - Parameters:
+    ///   - wakeup: also ends the wait when it is readable.
+    ///   - output: also ends the wait when its reader has exited.
+    /// - Throws: only the errors that waiting cannot cure.
+    package mutating func next(
+        until end: Instant = .never,
+        wakeup: Int32? = nil,
+        output: Int32? = nil
+    ) throws(ClientError) -> Status? {
+        if !mayHaveMore {
+            let wakeAt = min(end, askAt, expiry)
+            do { try timer.arm(at: wakeAt == .never ? nil : wakeAt) } catch {
+                throw .unreachable(socket: files.socket, error.errno)
+            }
+            let sources = [connection?.descriptor.rawValue, directory?.descriptor]
+            waitForInput(at: sources + [timer.descriptor.rawValue, wakeup], output: output)
+        }
+        mayHaveMore = false
+        do { try readSocket(until: end) } catch { try readFiles(after: error) }
+        // A daemon that hangs may have renewed its lease since its last reply.
+        if isExpired, let newer = try? files.status() { status = newer }
+        // Note the deadline before checking it, so that it cannot pass unnoticed in between.
+        expiry = status?.nextExpiry(after: .now()) ?? .never
+        return status?.withdrawnIfExpired()
+    }
+
+    private mutating func readSocket(until end: Instant) throws(ClientError) {
+        // Skip the events that have expired in the buffer, behind a caller that was slow.
+        while try receive(until: .now()) {
+            if !isExpired { return }
+        }
+        guard connection == nil || askAt <= .now() else { return }
+        // Close the old connection first, so that a follower never occupies two.
+        connection = nil
+        let limit = min(end, .now() + Self.replyTime)
+        let new = try Connection(socket: files.socket, deadline: limit)
+        try new.send(Call(.watch, more: true).bytes(), deadline: limit)
+        connection = consume new
+        directory = nil
+        askAt = .never
+        // Without a valid answer to return meanwhile, wait for the reply. Otherwise the caller would
+        // see `unsure` merely because it has just started, or has asked late.
+        if status == nil {
+            obstacle = .silent(socket: files.socket)
+            _ = try receive(until: min(end, .now() + Self.longestInterval))
+        } else if isExpired {
+            _ = try receive(until: limit)
+        }
+    }
+
+    private var isExpired: Bool {
+        status.map { $0.answer.role != $0.answer.role(at: UInt64(.now())) } ?? false
+    }
+
+    /// Takes the status from the next event. Returns false if there is none.
+    private mutating func receive(until end: Instant) throws(ClientError) -> Bool {
+        guard let message = try connection?.next(deadline: end) else { return false }
+        let new: Status
+        do { new = try Reply<WatchReply>(message).content.status } catch { throw .answered(error) }
+        let now = Instant.now()
+        let left = new.nextExpiry(after: now) - now
+        askAt = now + max(Self.shortestInterval, min(left / 2, Self.longestInterval))
+        status = new
+        mayHaveMore = true
+        return true
+    }
+
+    /// Falls back on the files. They also tell a restart, which keeps the lease, from a stop.
+    private mutating func readFiles(after error: ClientError) throws(ClientError) {
+        guard error.isForbidden || error.exitCode == .unreachable else { throw error }
+        connection = nil
+        obstacle = error
+        if directory == nil { directory = DirectoryChanges(files.directory) }
+        let isWatched = directory?.clear() ?? false
+        switch error {
+        case _ where !isWatched: askAt = .now() + Self.replyTime
+        // A daemon that starts creates the socket, and writes the files.
+        case .unreachable(_, .noSuchFileOrDirectory), .unreachable(_, .permissionDenied):
+            askAt = .never
+        case .disconnected: askAt = .now() + Self.replyTime
+        default: askAt = .now() + Self.longestInterval
+        }
+        do {
+            status = try files.status()
+        } catch let failure {
+            status = nil
+            guard error.isForbidden else { return }
+            if failure.isForbidden { throw failure }
+            obstacle = failure
+        }
+    }
+}
+
+extension Status {
+    /// When the answer or the member list expires next; `never` if both have expired by `time`.
+    fileprivate func nextExpiry(after time: Instant) -> Instant {
+        [answer.validUntil, membersUntil ?? 0].map { Instant($0) }.filter { $0 > time }.min()
+            ?? .never
+    }
+}
