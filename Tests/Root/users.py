@@ -17,7 +17,7 @@ import pytest
 from harness.hosts import LONG_LEASE, Cluster
 from harness.membership import leads_on
 from harness.paths import PROGRAMS
-from harness.processes import resident, someone
+from harness.processes import become, resident, someone
 from harness.waiting import eventually
 
 # The number of connections that electd accepts from one user.
@@ -25,13 +25,6 @@ LIMIT = 2048
 WATCHERS = 1000
 # How much more memory electd may need for each watcher, in bytes.
 COST = 8 << 10
-
-
-def become(user):
-    """The words that run the command behind them as this user."""
-    return [
-        "setpriv", f"--reuid={user.pw_uid}", f"--regid={user.pw_gid}", "--clear-groups", "--"
-    ]
 
 
 @contextlib.contextmanager
@@ -159,17 +152,6 @@ def daemon_chooses_no_option():
         mock.chmod(0o755)
         host.electctl("doctor", inside=["env", f"PATH={host.directory}:{os.environ['PATH']}"])
         assert " -- --version" in calls.read_text(), f"systemctl was called with: {calls.read_text()}"
-
-
-@pytest.mark.case
-@pytest.mark.ci
-def strangers_may_not_ask():
-    """`electctl` tells a user outside the socket's group which group is needed, and exits with 5 ("refused")"""
-    user = someone()
-    with Cluster(PROGRAMS) as cluster:
-        leader = cluster.start()
-        code, text = leader.electctl("leader", inside=become(user))
-        assert code == 5 and "group" in text, f"electctl leader exits with {code}: {text}"
 
 
 @contextlib.contextmanager

@@ -41,17 +41,17 @@ def elects_and_runs_the_job():
 
 @pytest.mark.case
 def who_may_ask():
-    """members of the group electd may read but not change; other users are told which group they need"""
+    """members of the group electd may use the socket but not change; other users are told which group they need"""
     machine = fleet.ready()
 
     def as_nobody(*words, group=None):
         who = [f"--groups={group}"] if group else ["--clear-groups"]
         return machine.run("setpriv", "--reuid=nobody", "--regid=nogroup", *who, "--", *words)
 
-    done = as_nobody("electctl", "leader")
+    done = as_nobody("electctl", "history")
     assert done.returncode == 5 and "group" in done.stderr, f"a user in no group: {done}"
-    done = as_nobody("electctl", "leader", group="electd")
-    assert done.stdout.strip() == machine.name, f"a member of electd: {done}"
+    done = as_nobody("electctl", "history", group="electd")
+    assert done.returncode == 0, f"a member of electd: {done}"
     done = as_nobody("electctl", "transfer", group="electd")
     assert done.returncode == 5, f"a member of electd may change things: {done}"
     done = as_nobody("electctl", "transfer", group="electd,electd-admin")

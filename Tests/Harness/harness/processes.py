@@ -41,3 +41,8 @@ def someone():
         return pwd.getpwnam("nobody")
     except KeyError:
         pytest.skip("needs the user 'nobody'")
+
+
+def become(user):
+    """The words that run the command behind them as this user."""
+    return ["setpriv", f"--reuid={user.pw_uid}", f"--regid={user.pw_gid}", "--clear-groups", "--"]

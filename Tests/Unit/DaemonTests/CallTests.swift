@@ -222,8 +222,8 @@ struct ChangeTests {
         try caller.send(Call(.change(ChangeRequest(.resume))))
         #expect(server.commands.isEmpty)
         let sentence =
-            "only root and members of the group electd-admin may change anything: use sudo, or have "
-            + "yourself added to that group"
+            "only root and members of the group electd-admin may change anything: use sudo, or "
+            + "'usermod -aG electd-admin USER' and log in again"
         let refused = String(
             decoding: ControlError.permissionDenied(sentence).reply(),
             as: UTF8.self

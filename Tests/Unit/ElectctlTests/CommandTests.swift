@@ -297,6 +297,8 @@ struct CommandTests {
         "an invalid command line exits with 2",
         arguments: [
             "leadr", "leader db1", "wait-leader --self --host db1", "wait-leader --timeout soon",
+            "leader --print port", "leader --print name,", "leader --print label.",
+            "leader --watch --json", "wait-leader --print name --json", "wait-leader --lost --self",
             "wait-leader --host ''", "wait-leader --host db_1", "watch --count 0", "", "key",
             "init", "init --member db1", "init --member db1=::1",
             "init --member db1=10.0.0.1 --member db1=10.0.0.2",

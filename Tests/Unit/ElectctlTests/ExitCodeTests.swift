@@ -84,10 +84,14 @@ struct ExitCodeTests {
         #expect(try status(command) == "exit 69")
     }
 
-    @Test("the status is 5 without permission for the socket", arguments: asking)
+    @Test(
+        "the status is 5 without permission for the socket and the public files",
+        arguments: asking
+    )
     func forbidden(command: String) throws {
         let daemon = try FakeDaemon(in: directory.path) { _, _ in [] }
         setMode(0, of: daemon.socket)
+        setMode(0, of: try directory.replace("status.json", with: Samples.status().json))
         #expect(try status(command, socket: daemon.socket, after: withoutCapabilities) == "exit 5")
     }
 

@@ -7,7 +7,6 @@ import Config
 import Control
 import ElectClient
 import ElectTypes
-import FoundationEssentials
 import Linux
 
 extension Configuration {
@@ -20,9 +19,7 @@ extension Configuration {
         // A status file in the configured directory shows that the daemon uses that directory, even
         // if it is stopped now.
         if FileSystem.exists(RuntimeFile.status.path(in: runtimeDirectory)) { return true }
-        guard let text = HostProbe.file(RuntimeFile.status.path(beside: other)),
-            let status = try? JSONDecoder().decode(Status.self, from: Data(text.utf8))
-        else { return false }
+        guard let status = try? PublicFiles(beside: other).lastStatus() else { return false }
         return status.cluster != clusterName
     }
 

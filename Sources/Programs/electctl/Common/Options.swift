@@ -25,12 +25,10 @@ struct SocketOption: ParsableArguments {
     func connect() throws(Failure) -> Electd {
         do { return try Electd(socket: path) } catch { throw Failure(error) }
     }
-}
 
-/// Retries a request once if the connection is lost. A restarting daemon closes its connections,
-/// but systemd keeps the listening socket open.
-func acrossRestart<Reply>(_ ask: () throws(ClientError) -> Reply) throws(ClientError) -> Reply {
-    do throws(ClientError) { return try ask() } catch .disconnected { return try ask() }
+    func follow() throws(Failure) -> StatusFollower {
+        do { return try StatusFollower(socket: path) } catch { throw Failure(error) }
+    }
 }
 
 /// `--config`, for the commands that read electd.conf themselves.
@@ -83,7 +81,7 @@ struct HostOptions: ParsableArguments {
 
 extension Failure {
     init(_ error: ClientError) {
-        self.init(error.exitCode, error.description)
+        self.init(error.exitCode, error.explanation)
     }
 
     /// The failure of a call that changes the cluster. If electd has not replied, it may still have
@@ -218,9 +216,7 @@ extension Electd {
 /// Requests the status with a short timeout, for callers that can do without it and must not hang
 /// together with the daemon.
 func quickStatus(at socket: String) throws(ClientError) -> Status {
-    var electd = try Electd(socket: socket)
-    electd.timeout = .milliseconds(500)
-    return try electd.status()
+    try Electd.status(at: socket, timeout: .milliseconds(500))
 }
 
 /// Tells the user why a command is still waiting.
@@ -229,7 +225,7 @@ func quickStatus(at socket: String) throws(ClientError) -> Status {
 func reportWait(for goal: String, at socket: String, leader: WaitLeader.Wanted = .anyone) {
     let reason: String
     do { reason = try quickStatus(at: socket).reasonToWait(for: leader) } catch {
-        reason = error.description
+        reason = error.explanation
     }
     standardError("electctl: waiting for \(goal): \(reason.printable)")
 }

@@ -2,6 +2,7 @@
 
 import Config
 import Control
+import ElectClient
 import ElectTypes
 import Glibc
 import Linux
@@ -54,6 +55,22 @@ func endIfOutputIsClosed() {
     guard FileDescriptor.standardOutput.isBrokenPipe else { return }
     // Restore the default action, because a parent such as systemd may have set SIGPIPE to ignored.
     Signals.raiseWithDefaultAction(SIGPIPE)
+}
+
+/// Prints lines whenever the status may have changed, until the reader of standard output exits.
+///
+/// - Parameter lines: gets the status, or nil while there is no daemon.
+func printLines(following socket: String, _ lines: (Status?) -> [String]) throws(Failure) {
+    do throws(ClientError) {
+        var follower = try StatusFollower(socket: socket)
+        while true {
+            let status = try follower.next(output: FileDescriptor.standardOutput.rawValue)
+            standardOutput(data: lines(status))
+            endIfOutputIsClosed()
+        }
+    } catch {
+        throw Failure(error)
+    }
 }
 
 private func variable(_ name: String) -> String {

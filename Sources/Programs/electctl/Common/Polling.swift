@@ -20,22 +20,22 @@ enum Verdict: Equatable {
 
 /// Repeats a question until the answer is yes. electd may not run yet, or restart meanwhile.
 ///
-/// - Parameter question: gets the time that is left.
+/// - Parameter question: gets the time until which it may wait for a change.
 func waitUntil(
     _ goal: String,
     timeout: Span?,
     interval: Span = .milliseconds(250),
-    _ question: (Span) throws(ClientError) -> Verdict
+    _ question: (Instant) throws(ClientError) -> Verdict
 ) throws(Failure) -> Verdict {
     let deadline = timeout.flatMap { $0 == .zero ? nil : Instant.now() + $0 } ?? .never
     var noticeAt = Instant.now() + progressDelay
     while true {
         let verdict: Verdict
         do throws(ClientError) {
-            verdict = try question(deadline - .now())
+            verdict = try question(min(deadline, noticeAt))
         } catch {
             guard error.exitCode == .unreachable else { throw Failure(error) }
-            verdict = .unknown(error.description)
+            verdict = .unknown(error.explanation)
         }
         if case .yes = verdict { return verdict }
         if deadline <= .now() {

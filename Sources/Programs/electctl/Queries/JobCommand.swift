@@ -31,18 +31,13 @@ struct JobCommand: ParsableCommand {
     @Flag(name: .shortAndLong, help: "Print nothing.") var quiet = false
     @Flag(help: "Print the state as JSON.") var json = false
 
-    private static let pollInterval = Span.milliseconds(50)
-
     func validate() throws {
         if timeout != nil, !wait { throw ValidationError("--timeout needs --wait") }
     }
 
     func run() throws {
         var job: JobStatus?
-        func ask(within timeLeft: Span) throws(ClientError) -> Verdict {
-            var electd = try Electd(socket: socket.path)
-            electd.timeout = Duration(min(.seconds(5), max(timeLeft, .seconds(1))))
-            let status = try acrossRestart { () throws(ClientError) in try electd.status() }
+        func judge(_ status: Status) throws(ClientError) -> Verdict {
             job = status.job
             guard let kind = job?.kind else {
                 throw .answered(.unsure("this electd is too old to know the job; restart it"))
@@ -53,14 +48,18 @@ struct JobCommand: ParsableCommand {
 
         let verdict: Verdict
         if wait {
-            verdict = try waitUntil(
-                "the job runs",
-                timeout: timeout,
-                interval: Self.pollInterval,
-                ask
-            )
+            var follower = try socket.follow()
+            verdict = try waitUntil("the job runs", timeout: timeout, interval: .zero) {
+                end throws(ClientError) in
+                guard let status = try follower.next(until: end) else {
+                    return .unknown(follower.obstacle.explanation)
+                }
+                return try judge(status)
+            }
         } else {
-            do { verdict = try ask(within: .seconds(5)) } catch { throw Failure(error) }
+            do { verdict = try judge(Electd.status(at: socket.path)) } catch {
+                throw Failure(error)
+            }
         }
         if json, let job {
             standardOutput(job.json)

@@ -12,14 +12,40 @@ struct LeaderCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "leader",
         abstract: "Print the name of the leader.",
-        discussion:
-            "If this host does not know the leader, it prints nothing and exits with status 4."
+        discussion: """
+            If this host does not know the leader, it prints nothing and exits with status 4. To follow \
+            the leader in a script:
+
+              electctl leader --watch --print host,label.port |
+                  while read -r host port; do ...; done
+            """
     )
 
     @OptionGroup var socket: SocketOption
+    @Flag(help: "Print a line at once and at each change; it is empty while unsure.")
+    var watch = false
+    @Option(name: .customLong("print"), help: LeaderFields.help, transform: LeaderFields.parse)
+    var fields: LeaderFields?
     @Flag(help: "Print the whole reply as JSON, even if it is unsure.") var json = false
 
-    func run() throws { try printLeader(askingAt: socket.path, json: json) }
+    func validate() throws {
+        if json, watch || fields != nil {
+            throw ValidationError("--json cannot be combined with --watch or --print")
+        }
+    }
+
+    func run() throws {
+        let fields = fields ?? .name
+        guard watch else { return try printLeader(askingAt: socket.path, fields, json: json) }
+        var last: [String?]?
+        try printLines(following: socket.path) { status in
+            let answer = status?.answer.role == .unsure ? nil : status?.answer
+            let line = answer.map(fields.line) ?? ""
+            let shown = [line, answer?.leader, answer.map { String($0.epoch) }]
+            defer { last = shown }
+            return shown == last ? [] : [line]
+        }
+    }
 }
 
 /// `electctl is-leader` gives scripts and probes this host's role as an exit status.
@@ -40,19 +66,23 @@ struct IsLeaderCommand: ParsableCommand {
     func run() throws { try printRole(askingAt: socket.path, quiet: quiet, json: json) }
 }
 
-func printLeader(askingAt path: String, json: Bool = false) throws(Failure) {
+private func printLeader(
+    askingAt path: String,
+    _ fields: LeaderFields = .name,
+    json: Bool = false
+) throws(Failure) {
     let answer = try askForLeader(at: path)
     if json { standardOutput(answer.json) }
-    guard answer.role(at: UInt64(.now())) != .unsure, let leader = answer.leader else {
+    guard answer.role(at: UInt64(.now())) != .unsure, answer.leader != nil else {
         throw Failure(
             .unknown,
             "this host does not know who leads; run 'electctl status' to see why"
         )
     }
-    if !json { standardOutput(leader) }
+    if !json { standardOutput(data: [fields.line(for: answer)]) }
 }
 
-func printRole(askingAt path: String, quiet: Bool, json: Bool = false) throws(Failure) {
+private func printRole(askingAt path: String, quiet: Bool, json: Bool = false) throws(Failure) {
     let answer = try askForLeader(at: path)
     let role = answer.role(at: UInt64(.now()))
     if json {
@@ -67,11 +97,19 @@ func printRole(askingAt path: String, quiet: Bool, json: Bool = false) throws(Fa
     }
 }
 
-private func askForLeader(at path: String) throws(Failure) -> LeaderReply {
-    do {
-        var electd = try Electd(socket: path)
-        return try acrossRestart { () throws(ClientError) in try electd.leader() }
-    } catch { throw Failure(error) }
+func askForLeader(at path: String) throws(Failure) -> LeaderReply {
+    do throws(ClientError) {
+        return try Electd.read(
+            at: path,
+            asking: { electd throws(ClientError) in try electd.leader() },
+            orFromFiles: \.answer
+        )
+    } catch .answered(.unsure) {
+        // The daemon has published nothing yet.
+        return LeaderReply(role: .unsure, epoch: 0, decree: 0, bootID: "", validUntil: 0)
+    } catch {
+        throw Failure(error)
+    }
 }
 
 /// A fast path for the two commands that probes run every second. ArgumentParser finds options by
@@ -112,114 +150,5 @@ struct FastQuery: Equatable {
         case .leader: try printLeader(askingAt: path)
         case .isLeader(let quiet): try printRole(askingAt: path, quiet: quiet)
         }
-    }
-}
-
-/// `electctl wait-leader` blocks a script until a matching host leads.
-struct WaitLeaderCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "wait-leader",
-        abstract: "Wait until there is a leader, and print its name.",
-        discussion: """
-            It does not poll: electd reports the change. If electd does not run yet, it waits for that \
-            too. Write times as 1500ms, 2s or 5min.
-
-            A job that starts after this command continues when the leadership ends. To stop it in time, \
-            use 'electctl run -- JOB' instead.
-            """
-    )
-
-    @OptionGroup var socket: SocketOption
-    @Option(
-        help: ArgumentHelp(
-            "Exit with status 124 after this time; 0 is never. Default: 0.",
-            valueName: "time"
-        ),
-        transform: timeSpan
-    )
-    var timeout: Span = .zero
-    @Flag(name: .customLong("self"), help: "Wait until this host leads.") var wantsThisHost = false
-    @Flag(name: .customLong("not-self"), help: "Wait until another host leads.")
-    var wantsAnotherHost = false
-    @Option(
-        help: ArgumentHelp("Wait until the host with this name leads.", valueName: "name"),
-        completion: memberCompletion()
-    )
-    var host: String?
-    @Option(help: ArgumentHelp("Wait for an epoch greater than this.", valueName: "epoch"))
-    var after: UInt64?
-    @Option(
-        help: ArgumentHelp(
-            "Wait for a lease that lasts at least this much longer.",
-            valueName: "time"
-        ),
-        transform: timeSpan
-    )
-    var minValidity: Span = .zero
-    @Flag(name: .shortAndLong, help: "Print nothing.") var quiet = false
-    @Flag(help: "Print the whole reply as JSON.") var json = false
-
-    func validate() throws {
-        let wishes = [wantsThisHost, wantsAnotherHost, host != nil]
-        if wishes.count(where: { $0 }) > 1 {
-            throw ValidationError("use only one of --self, --not-self and --host")
-        }
-        // No host can have an invalid name, so the command would wait forever.
-        if let objection = host.flatMap(HostName.objection(to:)) {
-            throw ValidationError(objection)
-        }
-    }
-
-    func run() throws {
-        let wanted: WaitLeader.Wanted =
-            if wantsThisHost {
-                .thisHost
-            } else if wantsAnotherHost {
-                .anotherHost
-            } else if let host {
-                .host(host)
-            } else {
-                .anyone
-            }
-        let wait = WaitLeader(
-            wanted,
-            afterEpoch: after ?? 0,
-            minimumValidityMilliseconds: UInt64(minValidity.millisecondsUp)
-        )
-        let answer = try answer(to: wait)
-        if json {
-            standardOutput(answer.json)
-        } else if !quiet {
-            standardOutput(answer.leader ?? "")
-        }
-    }
-
-    private func answer(to wait: WaitLeader) throws(Failure) -> LeaderReply {
-        let limit = timeout == .zero ? nil : timeout
-        do throws(ClientError) {
-            do throws(ClientError) {
-                let first = Duration(min(limit ?? progressDelay, progressDelay))
-                return try Electd.waitLeader(wait, socket: socket.path, timeout: first)
-            } catch .answered(.timedOut(let text)) {
-                if let limit, limit <= progressDelay { throw .answered(.timedOut(text)) }
-                reportWait(for: wanted, at: socket.path, leader: wait.wanted)
-                return try Electd.waitLeader(
-                    wait,
-                    socket: socket.path,
-                    timeout: limit.map { Duration($0 - progressDelay) }
-                )
-            }
-        } catch {
-            throw Failure(error)
-        }
-    }
-
-    private var wanted: String {
-        var words = host.map { "\($0) to lead" } ?? "a leader"
-        if wantsThisHost { words = "this host to lead" }
-        if wantsAnotherHost { words = "another host to lead" }
-        if let after { words += " under an epoch above \(after)" }
-        if minValidity > .zero { words += " for another \(minValidity.exactText)" }
-        return words
     }
 }

@@ -7,69 +7,56 @@ import Linux
 
 /// Turns one status after another into the lines of `electctl members --watch`.
 struct MemberWatch {
-    /// The members for which `join` was printed.
+    /// The members that were up at some time.
     private var known: [MemberList.Entry] = []
-    private(set) var isCurrent = true
+    /// Those of them for which `join` was printed.
+    private var announced: Set<String> = []
+    private var isCurrent = true
 
-    mutating func changes(to list: MemberList) -> [String] {
-        var lines = known.filter { old in !list.entries.contains { $0.name == old.name } }
-            .map { "leave \($0.name)" }
-        known = list.entries.filter { new in
-            guard let old = known.first(where: { $0.name == new.name }) else {
-                if new.isUp { lines.append("join \(new.name)") }
-                return new.isUp
-            }
-            if old.isUp != new.isUp {
-                lines.append("\(new.isUp ? "up" : "down") \(new.name)")
+    /// - Parameter status: nil while there is no daemon.
+    mutating func lines(for status: Status?, at now: Instant) -> [String] {
+        let wasCurrent = isCurrent
+        isCurrent = now < status?.listEnd ?? .zero
+        // Do not derive changes from an expired list. After a lost disk it is empty, which would
+        // look as if all members had left.
+        guard let status, isCurrent else { return wasCurrent ? ["stale"] : [] }
+        return changes(to: status) + (wasCurrent ? [] : ["current"])
+    }
+
+    private mutating func changes(to status: Status) -> [String] {
+        let entries = MemberList(status).entries
+        // A host that has died stays up until `down-after` has passed, and a new leader's hook
+        // starts within that time. So announce only the members that answer, which this host can
+        // tell only while it has a leader.
+        let answering = status.answer.role == .unsure ? [] : status.members.filter(\.reachable)
+        var lines: [String] = []
+        for old in known where !entries.contains(where: { $0.name == old.name }) {
+            lines.append("leave \(old.name)")
+            announced.remove(old.name)
+        }
+        known = entries.filter { new in
+            let old = known.first { $0.name == new.name }
+            if old?.isUp == true, !new.isUp {
+                lines.append("down \(new.name)")
+            } else if !announced.contains(new.name) {
+                if new.isUp, answering.contains(where: { $0.name == new.name }) {
+                    lines.append("join \(new.name)")
+                    announced.insert(new.name)
+                }
             } else if old != new {
-                lines.append("update \(new.name)")
+                lines.append("\(old?.isUp == new.isUp ? "update" : "up") \(new.name)")
             }
-            return true
+            return old != nil || new.isUp
         }
         return lines
     }
-
-    mutating func changes(isCurrent new: Bool) -> [String] {
-        defer { isCurrent = new }
-        return new == isCurrent ? [] : [new ? "current" : "stale"]
-    }
 }
 
-/// Prints the changes of the member list. Events announce them, but do not announce that an
-/// unchanged list is still current, so this also polls when the list is about to expire.
+/// Prints the changes of the member list. Only at the start must electd be running.
 func watchMembers(at socket: String) throws(Failure) {
+    do { _ = try Electd.status(at: socket) } catch { throw Failure(error) }
     var members = MemberWatch()
-    var until = Instant.zero
-    /// The sequence number of the newest status; nil before the first.
-    var sequence: UInt64?
-    do throws(ClientError) {
-        var watch = try Watch(socket: socket)
-        var wait: Span?
-        while true {
-            endIfOutputIsClosed()
-            switch try watch.next(timeout: wait.map(Duration.init)) {
-            case .snapshot(let status): update(status)
-            case .event(let reply): if reply.sequence > sequence ?? 0 { update(reply.status) }
-            case .gap: until = .zero
-            case nil: if let status = try? quickStatus(at: socket) { update(status) }
-            }
-            let now = Instant.now()
-            standardOutput(data: members.changes(isCurrent: now < until))
-            wait = members.isCurrent ? min(until - now, .seconds(1)) : .milliseconds(200)
-        }
-    } catch {
-        throw Failure(error)
-    }
-
-    func update(_ status: Status) {
-        until = status.listEnd
-        // Do not derive changes from an expired list. After a lost disk it is empty, which would
-        // look as if all members had left.
-        if sequence == nil || .now() < until {
-            standardOutput(data: members.changes(to: MemberList(status)))
-        }
-        sequence = status.sequence
-    }
+    try printLines(following: socket) { members.lines(for: $0, at: .now()) }
 }
 
 extension Status {

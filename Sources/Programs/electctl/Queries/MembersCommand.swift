@@ -47,9 +47,16 @@ struct MembersCommand: ParsableCommand {
 
     func run() throws {
         if watch { return try watchMembers(at: socket.path) }
-        var electd = try socket.connect()
         var reply: MembersReply
-        do { reply = try electd.members() } catch { throw Failure(error) }
+        do {
+            reply = try Electd.read(
+                at: socket.path,
+                asking: { electd throws(ClientError) in try electd.members() },
+                orFromFiles: MembersReply.init
+            )
+        } catch {
+            throw Failure(error)
+        }
         let isOld = reply.membersUntil.map { $0 <= UInt64(.now()) } ?? false
         guard isFiltered else {
             standardOutput(
@@ -80,6 +87,19 @@ struct MembersCommand: ParsableCommand {
 }
 
 extension MembersReply {
+    /// The part of the reply that the status has too.
+    fileprivate init(_ status: Status) {
+        let pause = Instant(status.pausedUntil) - .now()
+        self.init(
+            decree: status.answer.decree,
+            members: status.members.map { MemberDetail(member: $0, roundTrip: nil, identity: "") },
+            announced: [],
+            pauseLeft: pause > .zero ? UInt64(pause.millisecondsUp) : nil
+        )
+        membersUntil = status.membersUntil
+        unready = status.unready
+    }
+
     fileprivate var line: String { String(decoding: json, as: UTF8.self) }
 
     func page(_ paint: TerminalColours) -> [String] {
@@ -97,7 +117,7 @@ extension MembersReply {
                     + (member.reachable ? "" : ", silent"),
                 String(member.priority),
                 detail.roundTrip.map(milliseconds) ?? "-",
-                detail.identity,
+                detail.identity.isEmpty ? "-" : detail.identity,
                 member.addresses.joined(separator: " "),
             ])
         }

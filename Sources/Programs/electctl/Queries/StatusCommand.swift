@@ -23,12 +23,7 @@ struct StatusCommand: ParsableCommand {
         // Fetch the history first, so that the status is fresh when it is printed.
         let newest = json ? nil : newestDecree()
         let status: Status
-        do throws(ClientError) {
-            var electd = try Electd(socket: socket.path)
-            status = try electd.status()
-        } catch {
-            throw Failure(error, advising: socket)
-        }
+        do { status = try Electd.status(at: socket.path) } catch { throw Failure(error) }
         let now = UInt64(.now())
         if json {
             standardOutput(status.json)

@@ -81,8 +81,12 @@ struct RunCommand: ParsableCommand {
     /// sends no mail. Every other failure has a message, because the command may then run on no
     /// host.
     private func demandLeadership() throws(Failure) {
-        do { try printRole(askingAt: socket.path, quiet: true) } catch {
-            guard error.status == .unknown, error.message.isEmpty else { throw error }
+        // The hold needs the socket, so report a missing permission on every host.
+        _ = try socket.connect()
+        switch try askForLeader(at: socket.path).role(at: UInt64(.now())) {
+        case .leader: return
+        case .follower: throw Failure(.no)
+        case .unsure:
             throw Failure(.unknown, "this host does not know who leads, so the command was not run")
         }
     }
@@ -115,7 +119,11 @@ struct RunCommand: ParsableCommand {
             }
             // Do not restart the command on the remainder of the lease that has just forced it to
             // stop. Wait for a renewal.
-            if forever, try openPage().isRenewalLate(grace.map { .grace($0) } ?? .standard) {
+            if forever,
+                try openLeasePage(beside: socket.path).isRenewalLate(
+                    grace.map { .grace($0) } ?? .standard
+                )
+            {
                 sleep(for: .milliseconds(100))
                 continue
             }
@@ -131,7 +139,7 @@ struct RunCommand: ParsableCommand {
                 if noWait { throw Failure(error) }
             }
             if let epoch, let hold = hold.take(), !areJobsBlocked(beside: socket.path) {
-                var page = try openPage()
+                var page = try openLeasePage(beside: socket.path)
                 if page.lease()?.epoch == epoch, let status = try readStatus() {
                     return try run(epoch, status, page, hold, readiness)
                 }
@@ -169,31 +177,6 @@ struct RunCommand: ParsableCommand {
                 throw Failure(error)
             }
         }
-    }
-
-    private func openPage() throws(Failure) -> LeasePageReader {
-        do { _ = try BootClock.bootID() } catch {
-            throw Failure(
-                .unreachable,
-                "cannot check the lease without the boot ID: \(error); "
-                    + "if the unit has ProcSubset=pid, remove that setting"
-            )
-        }
-        let page: LeasePageReader
-        do { page = try LeasePageReader(path: LeasePageReader.path(beside: socket.path)) } catch {
-            throw Failure(
-                .unreachable,
-                "cannot read the lease page, which is beside the socket of electd: \(error)"
-            )
-        }
-        if page.hasOtherClock {
-            throw Failure(
-                .failure,
-                "cannot tell when the lease ends, because the clock of electd has another offset; "
-                    + "run this command in a time namespace with the same offsets"
-            )
-        }
-        return page
     }
 
     /// Returns nil if electd has just gone away, and `--forever` must wait for it again.

@@ -172,16 +172,13 @@ struct SetupFiles {
     }
 }
 
-extension Failure {
-    /// The failure for an unreachable daemon. It replaces the usual advice to start electd on a
-    /// host that is not set up, was removed, or is a clone.
-    init(_ error: ClientError, advising socket: SocketOption) {
-        guard error.exitCode == .unreachable, socket.path == Instance.current.socket,
+extension ClientError {
+    /// The description for an operator. It replaces the usual advice to start electd on a host that
+    /// is not set up, was removed, or is a clone.
+    var explanation: String {
+        guard socketWithoutDaemon == Instance.current.socket,
             let reason = (try? SetupFiles(path: nil))?.reasonNotToStart
-        else {
-            self.init(error)
-            return
-        }
-        self.init(.unreachable, "electd is not running here: \(reason)")
+        else { return description }
+        return "electd is not running here: \(reason)"
     }
 }
