@@ -146,7 +146,7 @@ install -D Packaging/dev/lease.h "$work/include/electd/lease.h"
 cc -std=c99 -O1 -Wall -Wextra -Wpedantic -Werror -I "$work/include" -o "$work/lease" "$work/lease.c" \
     >"$work/said" 2>&1 || echo "it does not compile" >>"$work/said"
 silent "docs/lease-page: the example in C"
-for example in "man/electd-status.5 sh" "docs/fencing fence" "docs/fencing fenced"; do
+for example in "docs/fencing fence" "docs/fencing fenced"; do
     between "${example% *}" "example ${example#* }" >"$work/example.sh"
     { [ -s "$work/example.sh" ] && sh -n "$work/example.sh" || echo "it is not a valid script"; } \
         >"$work/said" 2>&1
@@ -172,8 +172,7 @@ done
 for row in "0:0 10 1" "69:69 10 0"; do
     status=0
     (
-        electctl() { echo '{"epoch":10}' && return "${row%%:*}"; }
-        jq() { sed 's/.*:\(.*\)}/\1/'; }
+        electctl() { echo 10 && return "${row%%:*}"; }
         fenced() { sh "$work/fence.sh" "$1" touch written; }
         . "$work/job.sh"
     ) || status=$?

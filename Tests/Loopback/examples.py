@@ -98,16 +98,15 @@ def one_example_in_python():
 
 @pytest.mark.case
 @pytest.mark.example("README.md", "$ ")
-@pytest.mark.example("electd-status.5", "$ ")
-@pytest.mark.example("electctl.1", "electctl leader ")
+@pytest.mark.example("electctl.1", "electctl leader  ")
 def asks_electd():
     """the commands, the socket and the status file show the leader"""
-    sessions = pages.take(pages.named("README.md", "$ ") + pages.named("electd-status.5", "$ "))
+    sessions = pages.take(pages.named("README.md", "$ "))
     for step in re.split(r"(?m)^\$ ", "".join(sessions))[1:]:
         command, shown = step.split("\n", 1)
         eventually(f"'{command}' prints its lines", lambda: pages.fits(shown, hosts[0].run(command)[1]))
         hosts[0].does(command)
-    questions = text("electctl.1", "electctl leader ")
+    questions = text("electctl.1", "electctl leader  ")
     assert [host.run(questions) for host in hosts[:2]] == [(0, "db1\n"), (3, "db1\n")], "the shell is wrong"
 
 
@@ -120,20 +119,6 @@ def samples_of_the_status_file():
     for page in ("README.md", "electd-status.5"):
         sample = json.loads(text(page, "{"))
         expect_fit(json.dumps(sample), json.dumps({key: real[key] for key in sample}))
-
-
-@pytest.mark.case
-def jq_notices_an_expired_file():
-    """after the leader's daemon was killed, the jq line of electd-status(5) names no leader on its host"""
-    [line] = re.findall(r"(?m)^\$ (.* jq .*)", text("electd-status.5", "$ "))
-    hosts[0].stop()
-    try:
-        hosts[1].does("electctl wait-leader --timeout 20s --after $(jq .epoch /run/electd/status.json)")
-        assert hosts[0].does("jq -r .leader /run/electd/status.json") == "db1\n", "the file is not outdated"
-        assert hosts[0].does(line) == "", "jq names the dead leader"
-    finally:
-        hosts[0].start()
-        hosts[0].leads()
 
 
 def keeps_its_epoch(*command):
@@ -190,17 +175,18 @@ def three_answers():
 
 
 @pytest.mark.case
-@pytest.mark.example("electctl.1", "epoch=0")
+@pytest.mark.example("electctl.1", "electctl leader --watch")
 def each_change_of_leader():
-    """a loop of wait-leader prints each change of the leader once"""
-    script = text("electctl.1", "epoch=0")
+    """a loop over leader --watch prints each change of the leader once"""
+    script = text("electctl.1", "electctl leader --watch")
     process = world.begin(hosts[2].words("timeout", "60", "sh", "-c", script), stdout=subprocess.PIPE)
     try:
-        first = process.stdout.readline()
+        known = (line for line in process.stdout if "no leader" not in line)
+        first = next(known)
         hosts[1].leads()
-        second = process.stdout.readline()
+        second = next(known)
         hosts[0].leads()
-        third = process.stdout.readline()
+        third = next(known)
     finally:
         world.end(process)
     found = [re.fullmatch(r"epoch (\d+): (db\d)\n", line) for line in (first, second, third)]
@@ -209,36 +195,6 @@ def each_change_of_leader():
 
 
 # The status file and the lease page.
-
-
-@pytest.mark.case
-@pytest.mark.example("electd-status.5", "#!/bin/sh")
-def status_file_in_a_shell():
-    """a script that reads only status.env always knows whether this host leads"""
-    script = text("electd-status.5", "#!/bin/sh")
-    look = f"for i in $(seq 10); do sh -c \"$1\" || exit 1; done"
-    for _ in range(10):
-        status, said = hosts[0].run(look, script)
-        assert status == 0, f"on the leader it exits with {status}: {said}"
-    assert hosts[1].run(script)[0] != 0, "a follower leads"
-
-
-@pytest.mark.case
-def status_file_is_only_data():
-    """that script notices an expired answer, runs nothing from the file, and follows no link"""
-    script = text("electd-status.5", "#!/bin/sh").replace("/run/electd", "/srv/copy")
-    file = pathlib.Path("/srv/copy/status.env")
-    file.parent.mkdir()
-    real = hosts[0].does("cat /run/electd/status.env")
-    # Nothing renews a copy, just as after a crash of electd.
-    file.write_text(real)
-    eventually("the copy has expired", lambda: hosts[0].run(script)[0] == 1)
-    lasting = re.sub(r"(VALID_UNTIL_BOOTTIME_NS=)\d+", rf"\g<1>{2**62}", real)
-    file.write_text(lasting + "touch /srv/copy/ran\n")
-    assert hosts[0].run(script)[0] == 0, "a valid answer is not accepted"
-    assert not (file.parent / "ran").exists(), "the script runs the file"
-    file.symlink_to(file.rename(file.parent / "other"))
-    assert hosts[0].run(script)[0] != 0, "the script follows a link"
 
 
 @pytest.mark.case
@@ -285,6 +241,22 @@ def batch_job_in_swift():
 
 
 @pytest.mark.case
+@pytest.mark.example("ElectClient.md", "import ElectClient\n\nfor try await")
+def follows_the_leader_in_swift():
+    """the loop on ElectClient's first page prints the host of each leader"""
+    source = text("ElectClient.md", "import ElectClient\n\nfor try await")
+    program = str(swift_program.build(source, world_.directory / "follow", PROGRAMS))
+    process = world.begin(hosts[2].words("timeout", "60", "stdbuf", "-oL", program), stdout=subprocess.PIPE)
+    try:
+        for host in (hosts[1], hosts[0]):
+            host.leads()
+            address = host.does("electctl leader --print host").strip()
+            assert f'{address} ["db1", "db2", "db3"]\n' in process.stdout
+    finally:
+        world.end(process)
+
+
+@pytest.mark.case
 def links_are_whole():
     """the documentation of ElectClient builds without a warning"""
     compiles(str(ROOT / "Packaging/docs.sh"), str(world_.directory / "docs"))
@@ -311,7 +283,7 @@ def fence_in_a_database():
 
 
 @pytest.mark.case
-@pytest.mark.example("fencing", "#!/bin/sh", "reply=")
+@pytest.mark.example("fencing", "#!/bin/sh", "epoch=")
 def fence_in_a_shell():
     """a job writes with the epoch in which it began, and a job with an older epoch writes nothing"""
     world_.program("fenced", text("fencing", "#!/bin/sh"))
@@ -319,7 +291,7 @@ def fence_in_a_shell():
     shared = pathlib.Path("/srv/shared")
     shared.mkdir()
     (shared / "fence").write_text("0\n")
-    said = hosts[0].does(text("fencing", "reply="))
+    said = hosts[0].does(text("fencing", "epoch="))
     assert said == "written\n", f"it says {said}"
     epoch = int((shared / "fence").read_text())
     assert epoch > 0, "the fence has no epoch"

@@ -107,22 +107,16 @@ struct StatusEnvironmentTests {
         #expect(!text.contains("LABEL"))
     }
 
-    /// The example of electd-status(5), which people copy. After SIGKILL, a reboot or with a full
+    /// People have copied this script from electd-status(5). After SIGKILL, a reboot or with a full
     /// /run, the file is old and still says "leader".
-    @Test(
-        "the script of the manual page rejects files that are old or from another boot"
-    )
-    func exampleOfThePage() throws {
-        let page = URL(filePath: #filePath).deletingLastPathComponent()
-            .appending(path: "../../../man/electd-status.5.adoc")
-        let text = try String(contentsOf: page, encoding: .utf8)
-        let example = try #require(
-            text.components(separatedBy: "// begin example sh\n----\n").last?
-                .components(separatedBy: "\n----\n").first
-        )
+    @Test("the script of earlier manuals rejects files that are old or from another boot")
+    func copiedScript() throws {
+        let source = URL(filePath: #filePath).deletingLastPathComponent()
+            .appending(path: "../../Harness/Programs/reader.sh")
+        let example = try String(contentsOf: source, encoding: .utf8)
         let file = FileManager.default.temporaryDirectory.path + "/electd-\(UUID().uuidString).env"
         defer { try? FileManager.default.removeItem(atPath: file) }
-        let script = example.replacing("/run/electd/status.env", with: file)
+        let script = example.replacing("\"$1/status.env\"", with: file)
         #expect(script.contains("if=\(file) "), "\(script)")
         let boot = try shell("cat /proc/sys/kernel/random/boot_id").filter { $0 != "\n" }
         let now = try #require(

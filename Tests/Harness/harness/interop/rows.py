@@ -12,7 +12,6 @@ import sys
 import threading
 import typing
 
-from harness import pages
 from harness.interop import servers, socket_clients
 from harness.interop.servers import ask
 from harness.paths import ROOT, TEST_PROGRAMS
@@ -53,9 +52,6 @@ def local_rows(host, inside, stack):
     def client(command):
         return socket_clients.Output(start(*command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)).works
 
-    def example(beginning):
-        return pages.example("electd-status.5", beginning).replace("/run/electd", str(host.runtime))
-
     runner = None
 
     def job_lives():
@@ -75,7 +71,7 @@ def local_rows(host, inside, stack):
         Row("socket", python("socket")),
         *(Row(name, client(command)) for name, command in socket_clients.commands(place).items()),
         Row("status.json", python("status.json")),
-        Row("status.env", python("command", "sh", "-c", example("#!/bin/sh")), pause=0.2),
+        Row("status.env", python("command", "sh", TEST_PROGRAMS / "reader.sh", host.runtime), pause=0.2),
         Row("lease page", python("page"), is_steady=True),
         Row("C header", program(place / "reader", host.runtime / "lease"), is_steady=True),
         Row("Swift leader", swift("leader")),
