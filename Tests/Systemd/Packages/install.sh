@@ -23,7 +23,7 @@ for source in man/*.adoc; do
 done
 documents=$root/usr/share/doc/electd
 for guide in UPGRADING.md docs/*; do
-    [ -s "$documents/$(echo "$guide" | sed 's/adoc$/html/')" ] || fail "$guide is missing"
+    [ -s "$documents/${guide/%adoc/html}" ] || fail "$guide is missing"
 done
 # Each link between the installed documents, and each path that a manual page names, leads to an installed file.
 {
