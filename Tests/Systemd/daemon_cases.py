@@ -501,9 +501,10 @@ def catalog_fits_the_journal():
 
 
 @pytest.mark.case
-def run_under_a_filter():
-    """`electctl run` starts its command in a unit that kills the caller of mlockall"""
-    unit = ["systemd-run", "--quiet", "--pipe", "--collect", "-p", "SystemCallFilter=~@memlock"]
+@pytest.mark.parametrize("calls", ["@memlock", "munlock"])
+def run_under_a_filter(calls):
+    """`electctl run` starts its command in a unit that kills the caller of mlockall or munlock"""
+    unit = ["systemd-run", "--quiet", "--pipe", "--collect", "-p", f"SystemCallFilter=~{calls}"]
     done = fleet.ready().run(*unit, "electctl", "run", "--", "echo", "on")
     assert (done.returncode, done.stdout) == (0, "on\n"), f"{done}"
 

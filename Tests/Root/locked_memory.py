@@ -1,0 +1,88 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The processes that end a job must have all their code and data in RAM, without wasting memory on it."""
+
+import collections
+import mmap
+import os
+import pathlib
+import re
+import subprocess
+
+import pytest
+
+from harness.electctl import alone, findings, hears, started
+from harness.faults import children
+from harness.machine import need
+
+# Root may lock any amount, unless it gives up this capability.
+LIMITED = ["prlimit", "--memlock=0", "setpriv", "--bounding-set=-ipc_lock"]
+NEVER_READ = (".rela.dyn", ".eh_frame", ".eh_frame_hdr")
+
+Page = collections.namedtuple("Page", "file offset is_resident is_locked is_copy")
+
+
+def pages(process):
+    """Each readable page of the program and its libraries, according to the page table of the process."""
+    text = pathlib.Path(f"/proc/{process}/smaps").read_text()
+    mappings = re.findall(r"(?ms)^(\w+)-(\w+) r.(.)p (\w+) \S+ \d+ +(/[^\n]*).*?^VmFlags:([^\n]*)", text)
+    with_code = {file for _, _, executable, _, file, _ in mappings if executable == "x"}
+    assert with_code, text
+    with open(f"/proc/{process}/pagemap", "rb", buffering=0) as table:
+        for start, end, _, offset, file, flags in mappings:
+            if file not in with_code:
+                continue
+            first, last = (int(address, 16) // mmap.PAGESIZE for address in (start, end))
+            entries = memoryview(os.pread(table.fileno(), 8 * (last - first), 8 * first)).cast("Q")
+            for number, entry in enumerate(entries):
+                is_resident = bool(entry >> 63)
+                is_copy = is_resident and not entry >> 61 & 1
+                yield Page(file, int(offset, 16) + number * mmap.PAGESIZE, is_resident, " lo" in flags, is_copy)
+
+
+def within(process, *sections):
+    """The pages that lie wholly in these sections of the program, and all others."""
+    program = os.readlink(f"/proc/{process}/exe")
+    table = subprocess.check_output(["readelf", "--sections", "--wide", program], text=True)
+    rows = re.findall(r"\] (\S+) +\S+ +\w{16} (\w+) (\w+)", table)
+    spans = [(int(start, 16), int(size, 16)) for name, start, size in rows if name in sections]
+    inside, outside = [], []
+    for page in pages(process):
+        fits = any(start <= page.offset <= start + size - mmap.PAGESIZE for start, size in spans)
+        (inside if fits and page.file == program else outside).append(page)
+    return inside, outside
+
+
+def on_disk(process):
+    """For each file, how many pages the process may have to read from the disk."""
+    _, needed = within(process, *NEVER_READ)
+    return collections.Counter(page.file for page in needed if not (page.is_resident and page.is_locked))
+
+
+@pytest.mark.case
+@pytest.mark.ci
+def memory_is_locked():
+    """electd and both processes of `electctl run` lock each page; under a limit they run, and the doctor says so"""
+    need("prlimit", "setpriv", "readelf")
+    for inside in ((), LIMITED):
+        with alone(inside) as host, started(host, "run", "--", "sh", "-c", "echo on; cat", inside=inside) as run:
+            hears(run, b"on")
+            (guard,) = children(run.pid)
+            for process in (host.process.pid, run.pid, guard):
+                files = on_disk(process)
+                assert bool(files) == bool(inside), (inside, process, files)
+            assert not any(page.is_locked for page in pages(children(guard)[0])), "the command has inherited the lock"
+            assert ("memory-not-locked" in findings(host)) == bool(inside), findings(host)
+
+
+@pytest.mark.case
+@pytest.mark.ci
+def locking_wastes_no_memory():
+    """a locked process shares its constant data, and keeps neither unwind tables nor relocations in RAM"""
+    need("readelf")
+    with alone() as host, started(host, "run", "--", "sh", "-c", "echo on; cat") as run:
+        hears(run, b"on")
+        for process in (host.process.pid, run.pid, *children(run.pid)):
+            constants, _ = within(process, ".rodata")
+            assert sum(page.is_copy for page in constants) < len(constants) / 10, process
+            tables, _ = within(process, *NEVER_READ)
+            assert sum(page.is_resident for page in tables) < len(tables) / 10, process
