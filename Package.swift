@@ -8,7 +8,7 @@ let isStatic = Context.environment["ELECTD_STATIC"] != nil
 let fullyStatic: [LinkerSetting] = isStatic ? [.unsafeFlags(["-static-executable"])] : []
 
 /// Hardens the services: every symbol is bound at the start, so the table of symbols can be read-only.
-/// Exported symbols would take 1.7 MiB. CLinux/hypot.c explains the last flag.
+/// Exported symbols would take 1.7 MiB. CLinux/old_libraries.c explains the last flag.
 let daemon: [LinkerSetting] = [
     .unsafeFlags(
         ["-z", "now", "--no-export-dynamic", "--wrap=hypotf"].flatMap { ["-Xlinker", $0] }

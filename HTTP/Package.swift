@@ -8,6 +8,9 @@ import PackageDescription
 let warnings: [SwiftSetting] =
     Context.environment["ELECTD_WARNINGS_AS_ERRORS"] == nil ? [] : [.treatAllWarnings(as: .error)]
 
+/// Lets the program start with the libraries of RHEL 9; see CLinux/old_libraries.c.
+let wrapped = ["hypot", "hypotf", "_ZNSt18condition_variable4waitERSt11unique_lockISt5mutexE"]
+
 // A separate package, so that building electd does not build an HTTP server.
 let package = Package(
     name: "electd-http",
@@ -30,7 +33,8 @@ let package = Package(
             swiftSettings: [
                 .enableUpcomingFeature("ExistentialAny"),
                 .enableUpcomingFeature("InternalImportsByDefault"),
-            ] + warnings
+            ] + warnings,
+            linkerSettings: [.unsafeFlags(wrapped.flatMap { ["-Xlinker", "--wrap=\($0)"] })]
         ),
         .executableTarget(
             name: "swift-reader",
