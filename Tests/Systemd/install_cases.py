@@ -75,7 +75,9 @@ def installed_from_the_tar_file():
 @pytest.mark.ci
 def installed_from_the_rpm():
     """three hosts from the RPM package follow README; an upgrade keeps the job, a removal keeps gates and state"""
-    # The machines have Debian, so the database of rpm knows none of their libraries.
-    install = "rpm --install --nodeps electd-*.rpm"
-    upgrade = "rpm --reinstall --nodeps electd-*.rpm"
+    # The machines have Debian, so the database of rpm knows none of their libraries. Fedora demands signatures.
+    options = "--nodeps --define '_pkgverify_level all'"
+    command = re.search(r"`\+(rpm --install .*?)\+`", (ROOT / "man/electd-operations.7.adoc").read_text())[1]
+    install = f"{command} {options}"
+    upgrade = install.replace("--install", "--reinstall")
     whole_life(newest("electd-[0-9]*.rpm", "rpm"), install, upgrade, "rpm --erase electd")
