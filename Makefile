@@ -87,6 +87,9 @@ uninstall: ## stop and remove what `make install` has installed; the configurati
 http: needs ## electd-http into HTTP/.build/release
 	$(HTTP) --product electd-http
 
+# Good compression takes minutes, so the targets that only install the packages in a lab use the fastest level.
+test-host test-services test-operations hung-disk power-cut bus-recordings long-run pacemaker: export FAST_PACKAGES = 1
+
 deb: build ## Debian packages into dist/
 	Packaging/deb.sh
 
@@ -103,7 +106,7 @@ docs: debug-electctl ## web pages: the manual and the guides into dist/manual, t
 release: ## packages, programs, notes and checksums of a release, into dist/
 	@Packaging/notes.sh >/dev/null
 	$(MAKE) http $(VENV)/ready
-	$(MAKE) test-packages
+	$(MAKE) test-packages FAST_PACKAGES=
 	Packaging/release.sh
 
 ##@ Simulation, proofs and checks of the code

@@ -9,8 +9,9 @@ Packaging/need.sh rpm
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-# The default compression takes longer than all other steps together.
-if ! rpmbuild -bb --define "top $PWD" --define "_topdir $work" --define "_binary_payload w1.gzdio" \
+payload=w9.xzdio
+[ -z "${FAST_PACKAGES:-}" ] || payload=w1.gzdio
+if ! rpmbuild -bb --define "top $PWD" --define "_topdir $work" --define "_binary_payload $payload" \
     Packaging/rpm/electd.spec >"$work/log" 2>&1; then
     tail -30 "$work/log" >&2
     exit 1

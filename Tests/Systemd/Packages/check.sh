@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Checks the packages of `make deb` with lintian, and that each program comes with the notices of its libraries.
+# Checks the packages of `make deb` with lintian, their size, and that each program comes with the notices of its libraries.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 
@@ -22,4 +22,10 @@ notices() { # PACKAGE TEXT...
 notices electd "The SwiftCrypto Project" "The BoringSSL Authors" "GNU C Library"
 notices electsim "The SwiftCrypto Project" "GNU C Library"
 [ ! -x HTTP/.build/release/electd-http ] || notices electd-http "MIT License"
+
+# The fastest level of xz leaves a third of the installed size, and a release should have a fifth.
+package=$(echo dist/electd_"$version"_*.deb)
+if [ -z "${FAST_PACKAGES:-}" ] && (($(stat -c %s "$package") > $(dpkg-deb --field "$package" Installed-Size) * 1024 / 4)); then
+    echo "$package is not compressed as a release should be" >&2 && exit 1
+fi
 echo "packages: lintian finds nothing, and the notices are there"
