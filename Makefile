@@ -103,7 +103,7 @@ docs: debug-electctl ## web pages: the manual and the guides into dist/manual, t
 	Packaging/manual.sh html dist/manual
 	Packaging/docs.sh
 
-release: ## packages, programs, notes and checksums of a release, into dist/
+release: ## packages, programs, notes and checksums of a release, into dist/; DRAFT=1 accepts unreleased changes
 	@Packaging/notes.sh >/dev/null
 	$(MAKE) http $(VENV)/ready
 	$(MAKE) test-packages FAST_PACKAGES=
@@ -113,6 +113,10 @@ release: ## packages, programs, notes and checksums of a release, into dist/
 
 simulate: release-electsim ## 4,000 simulated worlds of all profiles, and a new one with each commit
 	@Tests/Search/Seeds/seeds.sh
+
+simulate-more: release-electsim ## 5,000 further worlds of each profile, which SEED=1 selects
+	@first=$$(($(or $(SEED),1) * 5000)); for profile in $$(awk '/^[a-z]/ { print $$1 }' Tests/Search/Seeds/ranges.txt); do \
+		.build/release/electsim run --seeds $$first..$$((first + 4999)) --profile $$profile -j || exit 1; done
 
 test-long: test-programs ## the Swift tests that simulate too much for `make test`; Tests/Unit/long.txt lists them
 	@BUILD= SKIP= Tests/run.sh long

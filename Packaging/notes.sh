@@ -5,17 +5,23 @@
 # the line `Versions:`, which tells users whether they can downgrade.
 #
 #   Packaging/notes.sh [CHANGELOG]
+#
+#   DRAFT=1    also accept a top section `## Unreleased`, to rehearse a release
 set -eu
 here=$(dirname "$0")
 changelog=${1:-$here/../CHANGELOG.md}
 
 version=$("$here/version.sh")
 top=$(sed -n '/^## /{s/^## //p;q}' "$changelog")
+notes=$(awk '/^## / { section++; next } section == 1' "$changelog")
+if [ -n "${DRAFT:-}" ] && [ "$top" = Unreleased ]; then
+    printf '%s\n' "$notes"
+    exit
+fi
 if [ "$top" != "$version" ]; then
     echo "notes: CHANGELOG.md begins with '$top', but this is version $version; add a section '## $version'" >&2
     exit 1
 fi
-notes=$(awk '/^## / { section++; next } section == 1' "$changelog")
 if ! printf '%s\n' "$notes" | grep -q '^Versions: '; then
     echo "notes: the section '## $version' of CHANGELOG.md needs a line such as 'Versions: protocol 1, record 1.'" >&2
     exit 1

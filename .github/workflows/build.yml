@@ -1,65 +1,100 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# Runs README's commands on Ubuntu, and attaches the packages to the release of each version tag.
+# Tests each push and builds its release files, so that a version tag only adds their publication.
 name: build
 
 on:
   pull_request:
   push:
-    branches: [main]
+    branches: ["**"]
     tags: ["[0-9]+.[0-9]+.[0-9]+"]
 
 permissions:
   contents: read
 
+env:
+  ELECTD_WARNINGS_AS_ERRORS: 1
+
 jobs:
-  build:
+  # README's commands.
+  ubuntu:
     strategy:
       fail-fast: false
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
     runs-on: ${{ matrix.runner }}
     container:
-      # Ubuntu 22.04, because programs that are built with a newer glibc do not start on older systems.
       image: swift:6.3-jammy
       options: --init
     timeout-minutes: 90
-    env:
-      ELECTD_WARNINGS_AS_ERRORS: 1
     steps:
       - run: apt-get update && apt-get install -y make
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: make demo test
-      # This is `make release` without the checks of test-packages that depend on Debian's version of lintian.
+
+  # These suites create namespaces, cgroups and loop devices, which a container job may not do.
+  ci:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v7
+      - run: sudo .ci/on-debian .ci/run
+
+  packages:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    container:
+      # Debian 12, because programs that are built with a newer glibc do not start on older systems.
+      image: swift:6.3-bookworm
+      options: --init
+    timeout-minutes: 90
+    steps:
+      - run: apt-get update && apt-get install -y make
+      - uses: actions/checkout@v7
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - if: github.ref_type == 'tag'
+        run: test "$GITHUB_REF_NAME" = "$(Packaging/version.sh)"
+      - run: make release
+        env:
+          DRAFT: ${{ github.ref_type != 'tag' && '1' || '' }}
+      - name: Install the packages, and run the demo with their programs
         run: |
-          test "$GITHUB_REF_NAME" = "$(Packaging/version.sh)"
-          make http deb rpm tar
-          Tests/Systemd/Packages/symbols.sh
-          Tests/Systemd/Packages/install.sh
-          Packaging/release.sh
-      - if: github.ref_type == 'tag'
-        uses: actions/upload-artifact@v4
+          apt-get install -y ./dist/*.deb
+          electd-http --version
+          mkdir /tmp/installed
+          ln -s /usr/sbin/electd /usr/bin/electctl /tmp/installed
+          ELECTD_BIN=/tmp/installed Demo/demo.sh
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.runner }}
           path: dist
+          if-no-files-found: error
+          retention-days: 7
 
   release:
-    if: github.ref_type == 'tag'
-    needs: build
+    needs: [ubuntu, ci, packages]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
-    env:
-      GH_TOKEN: ${{ github.token }}
-      GH_REPO: ${{ github.repository }}
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
       # Both builds contain the wheel and the other files that fit every architecture, so one copy replaces the other.
       - run: |
           mkdir dist
-          for build in ubuntu-*; do cp "$build"/*"$GITHUB_REF_NAME"* dist; done
+          for build in ubuntu-*; do
+            (cd "$build" && sha256sum --check SHA256SUMS)
+            cp "$build"/* dist
+          done
           cd dist
-          sha256sum -- *"$GITHUB_REF_NAME"* >SHA256SUMS
-          gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file "NOTES-$GITHUB_REF_NAME.md" ./*
+          rm SHA256SUMS
+          sha256sum -- * >../SHA256SUMS
+          mv ../SHA256SUMS .
+      - if: github.ref_type == 'tag'
+        run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file "dist/NOTES-$GITHUB_REF_NAME.md" dist/*
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
