@@ -41,10 +41,10 @@ struct SwitchLoop: ~Copyable {
     private var failedTurns = 0
     private var readiness: HostReadiness
 
-    /// How long the loop sleeps at most: normally, on a host whose follower units must notice a new
-    /// leader, and while it waits for something that causes no event.
-    private static let pollInterval: (idle: Span, following: Span, polling: Span) = (
-        .milliseconds(250), .milliseconds(100), .milliseconds(10)
+    /// How long the loop sleeps at most: on a host without units, normally, on a host whose follower
+    /// units must notice a new leader, and while it waits for something that causes no event.
+    private static let pollInterval: (idle: Span, normal: Span, following: Span, polling: Span) = (
+        .seconds(1), .milliseconds(250), .milliseconds(100), .milliseconds(10)
     )
 
     init(_ configuration: Configuration, target: UnitName?) throws(SystemError) {
@@ -275,9 +275,29 @@ struct SwitchLoop: ~Copyable {
         }
     }
 
+    /// Whether no unit is enabled or running, and the leader target is not about to start or stop.
+    /// Then only an event can bring work: enabling a unit reloads systemd, and electd announces a
+    /// new role.
+    private mutating func isIdle() -> Bool {
+        let target = seen.set.leader.target
+        let hasLeaderUnits =
+            !seen.set.leader.members.isEmpty
+            || seen.all(.leader).contains { $0 != target && !seen[$0].hasEnded }
+        guard !hasLeaderUnits, seen.set.follower.units.isEmpty, !seen.isShuttingDown,
+            hold?.descriptor != nil
+        else { return false }
+        return seen.hold == .held ? seen.files.gates[.leader] != nil : seen.files.listed == nil
+    }
+
     private mutating func wait() {
         var limit =
-            seen.set.follower.units.isEmpty ? Self.pollInterval.idle : Self.pollInterval.following
+            seen.set.follower.units.isEmpty ? Self.pollInterval.normal : Self.pollInterval.following
+        var feedAt = notifier.due
+        if isIdle() {
+            limit = Self.pollInterval.idle
+            // Feed the watchdog after half of its timeout instead of a quarter.
+            if let timeout = notifier.watchdogInterval { feedAt = feedAt + timeout / 4 }
+        }
         let lacksNames = seen.lease != nil && seen.environments.isEmpty
         if supervisor.isPolling || units.hasWork || lacksNames { limit = Self.pollInterval.polling }
         if hold == nil {
@@ -297,6 +317,6 @@ struct SwitchLoop: ~Copyable {
             signals.descriptor.rawValue, units.descriptor, readiness.descriptor,
             hold?.descriptor?.rawValue,
         ]
-        waitForInput(at: watched, timeout: min(limit, notifier.due - .now()))
+        waitForInput(at: watched, timeout: min(limit, feedAt - .now()))
     }
 }
