@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Measures the installation of README's "Use it", with one `Unit=` check. Needs root, and `make deb`.
+"""Measures the installation of README's "Use it", with one `Unit=` check; then without a job; then the daemon alone.
+
+It needs root, and `make deb`:
 
     .venv/bin/python Benchmarks/costs.py [SECONDS [PACKAGE...]]
 
@@ -16,7 +18,7 @@ import time
 from harness.systemd.fleet import everywhere, fleet, status
 from harness.systemd.lab import Machine
 from harness.systemd.network_watch import Answers
-from harness.systemd.setting_up import follow_readme, fresh_hosts, serves
+from harness.systemd.setting_up import UNITS, follow_readme, fresh_hosts, serves
 from harness.waiting import eventually
 
 KEEPALIVED = """vrrp_script check {
@@ -55,7 +57,7 @@ def usage(machine):
 def wake_ups(machine: Machine) -> dict[str, int]:
     """How often the threads of each resident service have slept, and so have been woken."""
     counts = {}
-    for unit in ("electd", "electd-switch", "electd-guard"):
+    for unit in filter(machine.is_active, ("electd", "electd-switch", "electd-guard")):
         text = machine.run("sh", "-c", f"cat /proc/$(systemctl show -P MainPID {unit})/task/*/status").stdout
         counts[unit] = sum(map(int, re.findall(r"^voluntary_ctxt_switches:\s+(\d+)", text, re.MULTILINE)))
     return counts
@@ -126,6 +128,14 @@ def measure(package, memory, span):
         for name, is_cut in (("hand-over", False), ("cut cable", True)):
             gaps = [1000 * gap(is_cut) for _ in range(7)]
             print(f"  {name}: no answer for {statistics.median(gaps):.0f} ms ({min(gaps):.0f} to {max(gaps):.0f})")
+        print(" without a job")
+        everywhere(f"systemctl disable --now {' '.join(UNITS)}")
+        everywhere("sed -i '/^Unit=/d' /etc/electd/electd.conf; systemctl reload electd")
+        idle(span)
+        print(" the daemon alone")
+        everywhere("systemctl mask --now electd-switch electd-guard")
+        idle(span)
+        everywhere("systemctl unmask electd-switch electd-guard")
 
 
 if __name__ == "__main__":
