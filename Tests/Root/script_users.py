@@ -222,6 +222,28 @@ def commands_during_a_boot():
 
 @pytest.mark.case
 @pytest.mark.ci
+def runtime_directory_is_recreated():
+    """both watchers find the new directory, although a program still maps the lease page of the old one"""
+    with alone() as host, contextlib.ExitStack() as stack:
+        watches = [stack.enter_context(script(host, "electctl leader --watch", user)) for user in users()]
+        for watch in watches:
+            watch.ends_with("n1")
+        host.send(signal.SIGTERM)
+        host.ended()
+        for file in host.runtime.iterdir():
+            file.unlink()
+        for watch in watches:
+            watch.ends_with("")
+        # Let the watchers fall asleep in the empty directory.
+        time.sleep(0.5)
+        host.runtime.rmdir()
+        host.start()
+        for watch in watches:
+            watch.ends_with("n1")
+
+
+@pytest.mark.case
+@pytest.mark.ci
 def ordinary_user_reads_the_files():
     """without the group, a user gets the answers of root until they expire, and is told how to get more"""
     user = someone()

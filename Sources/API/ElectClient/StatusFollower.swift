@@ -117,8 +117,9 @@ package struct StatusFollower: ~Copyable {
         guard error.isForbidden || error.exitCode == .unreachable else { throw error }
         connection = nil
         obstacle = error
-        if directory == nil { directory = DirectoryChanges(files.directory) }
-        let isWatched = directory?.clear() ?? false
+        let isFirstAttempt = directory == nil
+        if isFirstAttempt { directory = DirectoryChanges(files.directory) }
+        let isWatched = directory?.clearWithAncestors() ?? false
         switch error {
         case _ where !isWatched: askAt = .now() + Self.replyTime
         // A daemon that starts creates the socket, and writes the files.
@@ -132,7 +133,8 @@ package struct StatusFollower: ~Copyable {
         } catch let failure {
             status = nil
             guard error.isForbidden else { return }
-            if failure.isForbidden { throw failure }
+            // A directory that has just been created may not have its final mode yet.
+            if failure.isForbidden, isFirstAttempt { throw failure }
             obstacle = failure
         }
     }
