@@ -180,3 +180,18 @@ def overdue_timer_is_no_stall():
         for host in cluster.others(removed):
             lag = float(re.search(r"electd_loop_lag_seconds_sum (\S+)", does(host, "metrics"))[1])
             assert lag < (boottime() - began) / 1e9
+
+
+@pytest.mark.case
+def job_and_members_need_the_daemon():
+    """job --wait always awaits one reply; after a crash, the files confirm neither the job nor the members"""
+    with alone(election=LONG_LEASE) as host, script(host, "electctl members --watch") as watch:
+        with script(host, "electctl run -- sleep 60"):
+            does(host, "job", "--wait")
+            eventually("the job is published", lambda: published(host)["job"]["state"] == "running")
+            watch.ends_with("join n1")
+            for _ in range(5):
+                does(host, "job", "--wait", "--timeout", "1ms")
+            host.kill()
+            does(host, "job", "--wait", "--timeout", "50ms", status=124)
+            assert watch.ends_with("stale") < published(host)["members_until_boottime_ns"]

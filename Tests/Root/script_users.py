@@ -263,6 +263,23 @@ def ordinary_user_reads_the_files():
 
 
 @pytest.mark.case
+def member_list_is_stale_once_in_a_restart():
+    """the socket disappears and returns, which must not make an ordinary user's list stale a second time"""
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
+        leader = cluster.start()
+        host = cluster.others(leader)[0]
+        with script(host, "electctl members --watch", become(someone())) as watch:
+            eventually("all have joined", lambda: len(watch.lines) == 3)
+            host.send(signal.SIGUSR1)
+            host.ended()
+            host.start()
+            does(host, "wait-leader")
+            does(leader, "set", "n1", "label=a=b")
+            eventually("the update", lambda: "update n1" in watch.lines)
+            assert watch.lines.count("stale") <= 1, watch.lines
+
+
+@pytest.mark.case
 def root_follows_no_link():
     """root reads no status.json to which the daemon's user has made a link"""
     with alone() as host:

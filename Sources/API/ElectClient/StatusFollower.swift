@@ -13,6 +13,8 @@ import SystemPackage
 /// when the answer or the member list expires, and never returns an expired answer.
 package struct StatusFollower: ~Copyable {
     private let files: PublicFiles
+    /// Whether the files stand in for a missing daemon. They always do once the socket was forbidden.
+    private var usesFiles: Bool
     private var timer: BootTimer
     private var connection: Connection?
     /// Exists while there is no connection.
@@ -34,10 +36,14 @@ package struct StatusFollower: ~Copyable {
     /// How long a daemon that runs normally may take to answer.
     private static let replyTime = Span.milliseconds(100)
 
-    package init(socket: String) throws(ClientError) {
+    /// - Parameter bridgesRestarts: whether a user of the socket gets the last status of a daemon that
+    ///   is gone, until its lease expires. That suits the leader, but not the job or the members,
+    ///   which may change meanwhile.
+    package init(socket: String, bridgesRestarts: Bool = true) throws(ClientError) {
         let timer: BootTimer
         do { timer = try BootTimer() } catch { throw .unreachable(socket: socket, error.errno) }
         self.timer = timer
+        usesFiles = bridgesRestarts
         files = PublicFiles(beside: socket)
         obstacle = .silent(socket: socket)
     }
@@ -128,10 +134,12 @@ package struct StatusFollower: ~Copyable {
         case .disconnected: askAt = .now() + Self.replyTime
         default: askAt = .now() + Self.longestInterval
         }
+        status = nil
+        if error.isForbidden { usesFiles = true }
+        guard usesFiles else { return }
         do {
             status = try files.status()
         } catch let failure {
-            status = nil
             guard error.isForbidden else { return }
             // A directory that has just been created may not have its final mode yet.
             if failure.isForbidden, isFirstAttempt { throw failure }

@@ -26,8 +26,10 @@ struct SocketOption: ParsableArguments {
         do { return try Electd(socket: path) } catch { throw Failure(error) }
     }
 
-    func follow() throws(Failure) -> StatusFollower {
-        do { return try StatusFollower(socket: path) } catch { throw Failure(error) }
+    func follow(bridgingRestarts: Bool = true) throws(Failure) -> StatusFollower {
+        do { return try StatusFollower(socket: path, bridgesRestarts: bridgingRestarts) } catch {
+            throw Failure(error)
+        }
     }
 }
 

@@ -60,9 +60,11 @@ func endIfOutputIsClosed() {
 /// Prints lines whenever the status may have changed, until the reader of standard output exits.
 ///
 /// - Parameter lines: gets the status, or nil while there is no daemon.
-func printLines(following socket: String, _ lines: (Status?) -> [String]) throws(Failure) {
+func printLines(
+    from follower: consuming StatusFollower,
+    _ lines: (Status?) -> [String]
+) throws(Failure) {
     do throws(ClientError) {
-        var follower = try StatusFollower(socket: socket)
         while true {
             let status = try follower.next(output: FileDescriptor.standardOutput.rawValue)
             standardOutput(data: lines(status))

@@ -48,10 +48,13 @@ struct JobCommand: ParsableCommand {
 
         let verdict: Verdict
         if wait {
-            var follower = try socket.follow()
+            var follower = try socket.follow(bridgingRestarts: false)
+            // Always wait for the first reply, so that a short timeout does not hide a running job.
+            var earliestEnd = Instant.now() + .seconds(1)
             verdict = try waitUntil("the job runs", timeout: timeout, interval: .zero) {
                 end throws(ClientError) in
-                guard let status = try follower.next(until: end) else {
+                defer { earliestEnd = .zero }
+                guard let status = try follower.next(until: max(end, earliestEnd)) else {
                     return .unknown(follower.obstacle.explanation)
                 }
                 return try judge(status)

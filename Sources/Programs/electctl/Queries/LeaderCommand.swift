@@ -38,7 +38,7 @@ struct LeaderCommand: ParsableCommand {
         let fields = fields ?? .name
         guard watch else { return try printLeader(askingAt: socket.path, fields, json: json) }
         var last: [String?]?
-        try printLines(following: socket.path) { status in
+        try printLines(from: socket.follow()) { status in
             let answer = status?.answer.role == .unsure ? nil : status?.answer
             let line = answer.map(fields.line) ?? ""
             let shown = [line, answer?.leader, answer.map { String($0.epoch) }]

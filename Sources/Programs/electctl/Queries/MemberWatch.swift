@@ -53,10 +53,12 @@ struct MemberWatch {
 }
 
 /// Prints the changes of the member list. Only at the start must electd be running.
-func watchMembers(at socket: String) throws(Failure) {
-    do { _ = try Electd.status(at: socket) } catch { throw Failure(error) }
+func watchMembers(at socket: SocketOption) throws(Failure) {
+    do { _ = try Electd.status(at: socket.path) } catch { throw Failure(error) }
     var members = MemberWatch()
-    try printLines(following: socket) { members.lines(for: $0, at: .now()) }
+    try printLines(from: socket.follow(bridgingRestarts: false)) {
+        members.lines(for: $0, at: .now())
+    }
 }
 
 extension Status {

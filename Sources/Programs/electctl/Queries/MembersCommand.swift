@@ -46,7 +46,7 @@ struct MembersCommand: ParsableCommand {
     }
 
     func run() throws {
-        if watch { return try watchMembers(at: socket.path) }
+        if watch { return try watchMembers(at: socket) }
         var reply: MembersReply
         do {
             reply = try Electd.read(
