@@ -4,6 +4,7 @@
 import contextlib
 import functools
 import grp
+import json
 import os
 import pathlib
 import re
@@ -314,3 +315,24 @@ def loop_in_a_partition(is_root):
         network.plug_in(cluster.hosts.index(old))
         cluster.agreed()
         assert sorted(loop.lines for loop in loops.values()) == [[], ["start"], ["start", "stop"]]
+
+
+@pytest.mark.case
+@pytest.mark.ci
+def files_send_nothing_to_the_terminal():
+    """control characters that the daemon's user has put into status.json are not printed"""
+    with alone(election=LONG_LEASE) as host:
+        does(host, "wait-leader")
+        host.kill()
+        file = host.runtime / "status.json"
+        status = json.loads(file.read_text())
+        title = "\x1b]0;title\x07"
+        status.update(dict.fromkeys(("cluster", "since", "epoch_since", "text"), title))
+        status.update(dict.fromkeys(("without_new_key", "unready_reasons"), [title]))
+        status["members"][0]["labels"] = status["leader_labels"] = {"a": title}
+        for name in ("n1", title):
+            file.write_text(json.dumps({**status, "self": name}))
+            for command in ("status", "members", "members --label a"):
+                text = host.electctl(*command.split(), inside=become(someone()))[1]
+                assert "title" in text
+                assert "\x1b" not in text

@@ -54,11 +54,12 @@ extension Status {
         // The headline has no label, because scripts treat a line starting with `Job` as a fault.
         let headline = job == nil ? [] : [paint.headline(of: diagnosis)]
         let head = [
-            "Cluster  \(cluster)",
-            "Host     \(selfName), \(standing(at: now, paint))",
+            "Cluster  \(cluster.printable)",
+            "Host     \(selfName.printable), \(standing(at: now, paint))",
             "Leader   \(leadership(at: now, paint))",
             "Quorum   \(majority(paint))",
-            "Since    \(since) (\(brief(now, minus: sinceBoottime))): \(lastChange(newest))",
+            "Since    \(since) (\(brief(now, minus: sinceBoottime))): \(lastChange(newest))"
+                .printable,
         ]
         let parts: [[String]] = [
             headline, head, epochAge(at: now), outage(diagnosis, at: now), pause(at: now, paint),
@@ -82,7 +83,7 @@ extension Status {
         guard let newest, newest.decree == answer.decree else { return text }
         // Add the time of the change if it precedes `since`, which is also reset by a restart or a
         // loss of the quorum.
-        return (newest.message + (newest.time < since ? " (at \(newest.time))" : "")).printable
+        return newest.message + (newest.time < since ? " (at \(newest.time))" : "")
     }
 
     private func epochAge(at now: UInt64) -> [String] {
@@ -94,7 +95,8 @@ extension Status {
     /// would mistake it for the present outage.
     private func outage(_ diagnosis: Diagnosis, at now: UInt64) -> [String] {
         guard diagnosis.mainProblem == nil, let last = lastOutage else { return [] }
-        return ["Outage   \(last.ended) (\(brief(now, minus: last.endedBoottime))): \(last.text)"]
+        let age = brief(now, minus: last.endedBoottime)
+        return ["Outage   \(last.ended) (\(age)): \(last.text)".printable]
     }
 
     private func standing(at now: UInt64, _ paint: TerminalColours) -> String {
@@ -108,7 +110,8 @@ extension Status {
     private func leadership(at now: UInt64, _ paint: TerminalColours) -> String {
         if answer.role(at: now) != .unsure, let leader = answer.leader {
             let left = brief(answer.validUntil, minus: now)
-            return "\(paint.good(leader)), epoch \(answer.epoch), the lease has \(left) left"
+            return
+                "\(paint.good(leader.printable)), epoch \(answer.epoch), the lease has \(left) left"
         }
         if answer.epoch == 0 { return "\(paint.bad("unsure")), and no cluster yet" }
         let unsure = "\(paint.bad("unsure")), epoch \(answer.epoch) at least"
@@ -126,14 +129,14 @@ extension Status {
 
     private func keyChange(_ paint: TerminalColours) -> [String] {
         guard !withoutNewKey.isEmpty else { return [] }
-        let names = withoutNewKey.joined(separator: ", ")
+        let names = withoutNewKey.joined(separator: ", ").printable
         return [
             "Key      \(paint.bad("the new cluster key is missing on \(names)")): copy it there"
         ]
     }
 
     private func readiness(_ paint: TerminalColours) -> [String] {
-        unreadyReasons.map { "Ready    \(paint.bad("no")): \($0)" }
+        unreadyReasons.map { "Ready    \(paint.bad("no")): \($0.printable)" }
     }
 
     /// The lines for the problems and warnings that the headline does not mention.
