@@ -195,3 +195,13 @@ def job_and_members_need_the_daemon():
             host.kill()
             does(host, "job", "--wait", "--timeout", "50ms", status=124)
             assert watch.ends_with("stale") < published(host)["members_until_boottime_ns"]
+
+
+@pytest.mark.case
+def loop_ends_without_the_lease_page():
+    """if --lost cannot follow the lease, the manual's loop stops its work and ends, instead of spinning"""
+    with alone(election=LONG_LEASE) as host:
+        (host.runtime / "lease").unlink()
+        with script(host, work_loop()) as loop:
+            assert loop.process.wait(PATIENCE) == 1
+        assert loop.lines == ["start", "stop"]
