@@ -336,3 +336,22 @@ def files_send_nothing_to_the_terminal():
                 text = host.electctl(*command.split(), inside=become(someone()))[1]
                 assert "title" in text
                 assert "\x1b" not in text
+
+
+@pytest.mark.case
+@pytest.mark.ci
+def daemon_waits_for_a_prerequisite():
+    """both users learn what is missing, and afterwards that the daemon has stopped"""
+    with Cluster(PROGRAMS) as cluster:
+        host = cluster.hosts[0]
+        # Only a service waits.
+        host.inside = ["env", f"NOTIFY_SOCKET={host.directory}/notify"]
+        host.start()
+        eventually("the status is published", (host.runtime / "status.json").exists)
+        for user in users():
+            assert "cluster.key" in does(host, "status", inside=user, status=4)
+            assert does(host, "is-leader", inside=user, status=4) == "unsure"
+        host.send(signal.SIGTERM)
+        host.ended()
+        for user in users():
+            assert "it has stopped" in does(host, "leader", inside=user, status=69)
