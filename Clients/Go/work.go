@@ -42,12 +42,17 @@ func (work Work) start(ctx context.Context, epoch uint64) <-chan outcome {
 func isCancellation(ctx context.Context, err error) bool {
 	// database/sql rolls a transaction back when its context ends.
 	for _, known := range []error{ctx.Err(), causeOf(ctx), context.Canceled, sql.ErrTxDone} {
-		// gRPC, and any code that wraps with %v, keep only the text.
-		if errors.Is(err, known) || strings.HasSuffix(err.Error(), ": "+known.Error()) {
+		if errors.Is(err, known) || quotes(err, known) {
 			return true
 		}
 	}
 	const queryCanceled = "57014"
 	var postgres interface{ SQLState() string }
 	return errors.As(err, &postgres) && postgres.SQLState() == queryCanceled
+}
+
+// quotes recognises the wrappers that keep only the text of an error: %v, and the status of gRPC.
+func quotes(outer, inner error) bool {
+	return strings.HasSuffix(outer.Error(), ": "+inner.Error()) ||
+		strings.HasSuffix(outer.Error(), " desc = "+inner.Error())
 }

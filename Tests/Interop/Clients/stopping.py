@@ -16,7 +16,10 @@ SOURCES = TEST_PROGRAMS / "stopper"
 # For each language, the errors that the request to stop has caused, and the others.
 EXPECTED = {
     "Python": ("cancelled_future cancelled_task wrapped", "failed_clean_up killed_child"),
-    "Go": ("request wrapped", "failed_clean_up killed_child unasked"),
+    "Go": (
+        "request wrapped grpc cancelled_query late_commit",
+        "failed_clean_up deadlock killed_child unasked panic",
+    ),
     "Node": ("request axios wrapped own_reason", "failed_clean_up killed_child"),
     "Swift": ("request named wrapped", "failed_clean_up timeout"),
 }

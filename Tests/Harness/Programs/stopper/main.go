@@ -5,6 +5,7 @@ package main
 
 import (
 	"context"
+	"database/sql"
 	"electd"
 	"errors"
 	"fmt"
@@ -32,6 +33,34 @@ func try(name string, step func(ctx context.Context, stop func()) error) {
 	}
 }
 
+// afterStop is a step that returns this error when it is asked to stop.
+func afterStop(err error) func(context.Context, func()) error {
+	return func(_ context.Context, stop func()) error {
+		stop()
+		return err
+	}
+}
+
+// postgresError has the method through which lib/pq and pgx offer the server's error code.
+type postgresError string
+
+func (e postgresError) Error() string    { return "pq: error " + string(e) }
+func (e postgresError) SQLState() string { return string(e) }
+
+// tryPanic returns when Leading has survived a panic, and has started the work again.
+func tryPanic() {
+	runs := make(chan context.Context)
+	stop := electd.Leading(context.Background(), "app", func(ctx context.Context, _ uint64) error {
+		runs <- ctx
+		panic("a bug")
+	})
+	defer stop()
+	first := <-runs
+	<-first.Done()
+	<-runs
+	fmt.Println("fails panic")
+}
+
 func main() {
 	try("request", func(ctx context.Context, stop func()) error {
 		stop()
@@ -43,10 +72,12 @@ func main() {
 		stop()
 		return fmt.Errorf("no report: %v", ctx.Err())
 	})
-	try("failed_clean_up", func(_ context.Context, stop func()) error {
-		stop()
-		return errors.New("cannot roll back")
-	})
+	// These are the errors of grpc-go 1.33, lib/pq 1.10 and database/sql after a cancellation.
+	try("grpc", afterStop(errors.New("rpc error: code = Canceled desc = context canceled")))
+	try("cancelled_query", afterStop(postgresError("57014")))
+	try("late_commit", afterStop(sql.ErrTxDone))
+	try("failed_clean_up", afterStop(errors.New("cannot roll back")))
+	try("deadlock", afterStop(postgresError("40P01")))
 	try("killed_child", func(ctx context.Context, stop func()) error {
 		child := exec.CommandContext(ctx, "sleep", "60")
 		child.Start()
@@ -54,4 +85,5 @@ func main() {
 		return child.Wait()
 	})
 	try("unasked", func(context.Context, func()) error { return context.Canceled })
+	tryPanic()
 }
