@@ -14,7 +14,8 @@ from typing import Callable, Generic
 
 from ._calls import T
 
-_CANCELLED = re.compile(r"Cancell?ed(Error|Exception)?$")
+# Only whole names count, because an error such as DynamoDB's `TransactionCanceledException` is a real failure.
+_CANCELLED = re.compile(r"(Future|Query)?Cancell?ed(Error)?")
 
 
 @dataclass(frozen=True)
@@ -73,7 +74,10 @@ def is_cancellation(error: BaseException | None, depth: int = 10) -> bool:
     names = [kind.__name__ for kind in type(error).__mro__]
     if "BaseExceptionGroup" in names:
         return all(is_cancellation(part, depth - 1) for part in getattr(error, "exceptions", ()))
-    return any(map(_CANCELLED.search, names)) or is_cancellation(error.__cause__, depth - 1)
+    if "TimeoutError" in names:
+        # asyncio gives a timeout a cancellation as its cause, although the step may still be running in a thread.
+        return False
+    return any(map(_CANCELLED.fullmatch, names)) or is_cancellation(error.__cause__, depth - 1)
 
 
 def spawn(name: str, function: Callable[[], T], outcome: Future[T]) -> None:

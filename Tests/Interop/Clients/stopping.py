@@ -15,7 +15,10 @@ from harness.waiting import PATIENCE
 SOURCES = TEST_PROGRAMS / "stopper"
 # For each language, the errors that the request to stop has caused, and the others.
 EXPECTED = {
-    "Python": ("cancelled_future cancelled_task wrapped", "failed_clean_up killed_child"),
+    "Python": (
+        "cancelled_future cancelled_task wrapped cancelled_group",
+        "mixed_group timeout similar_name failed_clean_up killed_child",
+    ),
     "Go": (
         "request wrapped grpc cancelled_query late_commit",
         "failed_clean_up deadlock killed_child unasked panic",

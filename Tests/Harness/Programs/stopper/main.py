@@ -2,6 +2,7 @@
 """Answers a request to stop with each kind of error, and prints whether `lead` takes that for a failure."""
 
 import asyncio
+import builtins
 import concurrent.futures
 import os
 import signal
@@ -28,6 +29,25 @@ def wrapped():
     raise RuntimeError("no report") from asyncio.CancelledError()
 
 
+def cancelled_group():
+    raise builtins.BaseExceptionGroup("tasks", [asyncio.CancelledError(), asyncio.CancelledError()])
+
+
+def mixed_group():
+    raise builtins.BaseExceptionGroup("tasks", [asyncio.CancelledError(), OSError("cannot roll back")])
+
+
+def timeout():
+    asyncio.run(asyncio.wait_for(asyncio.sleep(60), 0.01))
+
+
+def similar_name():
+    class TransactionCanceledError(Exception):
+        pass
+
+    raise TransactionCanceledError
+
+
 def failed_clean_up():
     try:
         cancelled_future()
@@ -52,5 +72,6 @@ def outcome(step):
     return "obeys"
 
 
-for step in (cancelled_future, cancelled_task, wrapped, failed_clean_up, killed_child):
+obedient = (cancelled_future, cancelled_task, wrapped, cancelled_group)
+for step in (*obedient, mixed_group, timeout, similar_name, failed_clean_up, killed_child):
     print(outcome(step), step.__name__)
