@@ -2,8 +2,9 @@
 "use strict";
 
 // Libraries share no class for a cancellation. Node and fetch have AbortError, axios has CanceledError,
-// got has CancelError, and many generated API clients have APIUserAbortError.
-const CANCELLED = /(Abort|Aborted|Cancel|Cancell?ed)Error$/;
+// got has CancelError, and many generated API clients have APIUserAbortError. Only whole names count,
+// because an error such as TransactionAbortedError is a real failure.
+const CANCELLED = /^(Abort|APIUserAbort|Cancel|Cancell?ed)Error$/;
 const DEEPEST_CAUSE = 10;
 
 /**

@@ -23,7 +23,7 @@ EXPECTED = {
         "request wrapped grpc cancelled_query late_commit",
         "failed_clean_up deadlock killed_child unasked panic",
     ),
-    "Node": ("request axios wrapped own_reason", "failed_clean_up killed_child"),
+    "Node": ("request axios wrapped own_reason", "failed_clean_up similar_name killed_child"),
     "Swift": ("request named wrapped", "failed_clean_up timeout"),
 }
 

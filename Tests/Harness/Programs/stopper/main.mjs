@@ -13,6 +13,7 @@ const steps = {
   wrapped: (signal) => Promise.reject(new Error("no report", { cause: signal.reason })),
   own_reason: (_, callers) => callers.throwIfAborted(),
   failed_clean_up: (signal) => Promise.reject(new AggregateError([signal.reason, new Error("cannot roll back")])),
+  similar_name: () => Promise.reject(new (class TransactionAbortedError extends Error {})()),
   killed_child: () => execSync("kill -KILL $$"),
 };
 
