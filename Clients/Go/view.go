@@ -121,8 +121,30 @@ func (f *follower) show(view View) {
 	if !f.hasShown || !reflect.DeepEqual(view, f.view) {
 		f.hasShown = true
 		f.view = view
-		f.onChange(view)
+		f.onChange(view.clone())
 	}
+}
+
+// clone returns a view that the caller may modify, for example by sorting its members.
+func (v View) clone() View {
+	result := View{Epoch: v.Epoch}
+	if v.Leader != nil {
+		leader := v.Leader.clone()
+		result.Leader = &leader
+	}
+	for _, member := range v.Members {
+		result.Members = append(result.Members, member.clone())
+	}
+	return result
+}
+
+func (m Member) clone() Member {
+	labels := make(map[string]string, len(m.Labels))
+	for key, value := range m.Labels {
+		labels[key] = value
+	}
+	m.Labels = labels
+	return m
 }
 
 // status has the fields of electd-status(5) that a View needs.

@@ -73,7 +73,7 @@ const follow = async function* (options = {}) {
       if (hasFailed || expiresAt <= performance.now()) view = { ...view, leader: null };
       if (!isDeepStrictEqual(view, shown)) {
         shown = view;
-        yield view;
+        yield JSON.parse(JSON.stringify(view)); // a copy, because the caller may sort its members
       }
       await (hasFailed ? sleep(RECONNECT_MS, signal) : watch.news(askAt - performance.now()));
     } finally {

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import contextlib
+import copy
 import dataclasses
 import math
 import time
@@ -82,7 +83,7 @@ class Follower:
                 self._view = dataclasses.replace(self._view or View(None, 0, ()), leader=None)
                 self._ask_at = deadline(_RECONNECT)
             if self._view != previous:
-                return self._view
+                return copy.deepcopy(self._view)  # the caller may modify its labels
 
     def end(self) -> None:
         if self._call:

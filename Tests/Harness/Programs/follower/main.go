@@ -26,6 +26,10 @@ func show(view electd.View) {
 		words = append(words, describe(member))
 	}
 	fmt.Println(words...)
+	// The view belongs to the reader, so this must not count as a change.
+	for _, member := range view.Members {
+		member.Labels["port"] = "modified"
+	}
 }
 
 func main() {

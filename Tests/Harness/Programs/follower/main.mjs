@@ -6,6 +6,8 @@ const describe = ({ name, host, labels, up, isLocal }) => [name, host, labels.po
 
 function show({ epoch, leader, members }) {
   console.log([epoch, leader ? describe(leader) : "unknown", ...members.map(describe)].join(" "));
+  // The view belongs to the reader, so this must not count as a change.
+  members.reverse();
 }
 
 async function main() {

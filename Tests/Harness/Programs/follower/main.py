@@ -16,6 +16,9 @@ def show(view):
 
     leader = describe(view.leader) if view.leader else "unknown"
     print(view.epoch, leader, *map(describe, view.members), flush=True)
+    # The view belongs to the reader, so this must not count as a change.
+    for member in view.members:
+        member.labels["port"] = "modified"
 
 
 def with_threads():
