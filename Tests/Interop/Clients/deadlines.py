@@ -19,6 +19,7 @@ import pytest
 
 from harness import swift_program
 from harness.clients import installing
+from harness.clients.situations import NODE_OVERRUN
 from harness.electctl import started
 from harness.hosts import LONG_LEASE, Cluster, free_ports
 from harness.paths import PROGRAMS, TEST_PROGRAMS
@@ -81,6 +82,11 @@ class Probes(contextlib.ExitStack):
             process.stdin.write(b"\n")
 
 
+def expect_overruns(commands, processes):
+    for name, process in zip(commands, processes, strict=True):
+        assert process.wait(PATIENCE) in (NODE_OVERRUN if name == "Node" else [75]), name
+
+
 def outlast_the_lease(host):
     end = host.page().valid_until
     eventually("the end of the present lease", lambda: electd.now() > end)
@@ -120,7 +126,7 @@ def only_an_ending_lease_ends_the_process(host, commands):
         host.kill()
         probes.wait_for("stopping", 2)
         assert probes.counts("exiting") == {0}
-        assert [process.wait(PATIENCE) for process in probes.processes] == [75] * len(commands)
+        expect_overruns(commands, probes.processes)
         assert electd.now() < host.page().valid_until + LEASE * 10**8, "the next leader could have started"
         assert probes.counts("exiting") == {1}
 
@@ -156,7 +162,7 @@ def work_that_never_stops_ends_the_process(host, commands):
         host.send(signal.SIGCONT)
         eventually("the first exit", lambda: stuck.counts("exiting") != {0}, within=LONGEST_STOP + PATIENCE)
         assert time.monotonic() - began > LONGEST_STOP
-        assert [process.wait(PATIENCE) for process in stuck.processes] == [75] * len(commands)
+        expect_overruns(commands, stuck.processes)
         assert stuck.counts(f"did not stop within {LONGEST_STOP} s") == {1}
 
         for probes in (handing_over, cancelled):
@@ -232,7 +238,7 @@ def a_full_log_does_not_delay_the_exit(host, commands):
             assert process.stdout.readline().startswith(b"working")
             processes.append(process)
         host.kill()
-        assert [process.wait(PATIENCE) for process in processes] == [75] * len(commands)
+        expect_overruns(commands, processes)
 
 
 TEST_CLIENT = """

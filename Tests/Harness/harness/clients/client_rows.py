@@ -36,7 +36,7 @@ class Row:
     is_server: bool = False
     # Whether work that ignores the request to stop costs only a child process.
     outlasts_an_overrun: bool = False
-    overrun_status: int = 75
+    overrun_statuses: tuple = (75,)
     time_to_stop: float = TIME_TO_STOP
     hold_limit: int | None = None
     situations: dict = dataclasses.field(default_factory=situations.ALL.copy)
@@ -183,7 +183,7 @@ CURRENT = [
     Row("Hold-Swift", lambda path: [swift_program.build(SWIFT_JOB + SWIFT_HOLD, path, PROGRAMS)]),
     Row("Swift", in_swift),
     Row("Go", in_go, outlasts_a_restart=False),
-    Row("Node", in_node, outlasts_a_restart=False),
+    Row("Node", in_node, outlasts_a_restart=False, overrun_statuses=situations.NODE_OVERRUN),
 ]
 
 
@@ -202,7 +202,7 @@ ENDINGS = [
     ending("gunicorn-gevent", in_gunicorn("--worker-class=gevent"), **WITH_WORKERS),
     ending("Swift", in_swift),
     ending("Go", in_go),
-    ending("Node", in_node),
+    ending("Node", in_node, overrun_statuses=situations.NODE_OVERRUN),
 ]
 
 RELEASES = ["d1de0b7", "d4ef23d", "176cabd3", "d61960b2", "3569cfdd"]

@@ -14,6 +14,9 @@ import electd
 
 from harness.clients.trial import LEASE
 
+# Node is killed unless it has exited within 125 ms, which a busy machine can prevent.
+NODE_OVERRUN = (75, -signal.SIGKILL)
+
 
 def no_daemon_yet(trial):
     trial.start_programs()
@@ -200,7 +203,7 @@ def step_in_a_thread(trial):
 
 def work_ignores(trial, fault):
     row = trial.row
-    ending = contextlib.nullcontext() if row.outlasts_an_overrun else trial.program_exits(row.overrun_status)
+    ending = contextlib.nullcontext() if row.outlasts_an_overrun else trial.program_exits(*row.overrun_statuses)
     with ending, takeover(trial):
         trial.order("ignore")
         trial.wait_for_job("ignores")

@@ -95,5 +95,5 @@ ROWS = [
     ending("Python-pool", python_workload("in_a_pool"), CHILDREN),
     ending("Python-child", python_workload("in_a_child"), CHILDREN),
     ending("Python-native", python_workload("with_a_native_call"), BLOCKED),
-    ending("Node-native", node_native_call, BLOCKED, overrun_status=-signal.SIGKILL),
+    ending("Node-native", node_native_call, BLOCKED, overrun_statuses=(-signal.SIGKILL,)),
 ]
