@@ -12,7 +12,6 @@ import logging
 import multiprocessing
 import os
 import queue
-import re
 import shutil
 import signal
 import subprocess
@@ -25,6 +24,7 @@ import electd.aio
 import pytest
 from electd._lock import WorkerLock
 
+from harness import pages
 from harness.hosts import LONG_LEASE, Cluster, free_ports
 from harness.paths import PROGRAMS, ROOT
 from harness.waiting import PATIENCE, eventually
@@ -426,12 +426,11 @@ def the_lock_never_moves_to_another_directory(monkeypatch, tmp_path, number):
 
 
 @pytest.mark.case
+@pytest.mark.example("Clients/Python", "import electd\n\ndef work", "import os, pytest")
 def the_published_failover_test_passes(tmp_path):
     """with the program and the fixture of the module's README"""
-    readme = (ROOT / "Clients/Python/README.md").read_text()
-    examples = re.findall(r"(?s)```python\n(.*?)```", readme)
-    (tmp_path / "app.py").write_text(next(text for text in examples if "electd.lead(" in text))
-    (tmp_path / "test_app.py").write_text(next(text for text in examples if "def test_" in text))
+    (tmp_path / "app.py").write_text(pages.example("Clients/Python", "import electd\n\ndef work"))
+    (tmp_path / "test_app.py").write_text(pages.example("Clients/Python", "import os, pytest"))
     path = f"{PROGRAMS}:{os.path.dirname(sys.executable)}:{os.environ['PATH']}"
     # The path of a socket must be short.
     with tempfile.TemporaryDirectory(dir="/var/tmp") as directory:

@@ -15,7 +15,7 @@ import threading
 import electd
 import pytest
 
-from harness import lease_page
+from harness import lease_page, pages
 from harness.hosts import LONG_LEASE, Cluster
 from harness.paths import PROGRAMS, ROOT, TEST_PROGRAMS
 from harness.waiting import PATIENCE, eventually
@@ -170,10 +170,10 @@ def watches_and_holds():
 
 
 @pytest.mark.case
+@pytest.mark.example("Clients/Python", "import electd\n\nfence")
 def the_example_fences():
     """the example of the README writes as the leader, and exits if the fence has a newer epoch"""
-    text = (ROOT / "Clients" / "Python" / "README.md").read_text()
-    [example] = [block for block in re.findall(r"```python\n(.*?)```", text, re.S) if "UPDATE fence" in block]
+    example = pages.example("Clients/Python", "import electd\n\nfence")
     os.environ["ELECTD_SOCKET"] = str(leader.socket)
     try:
         names = {}

@@ -76,12 +76,18 @@ def no_call_outlasts_its_timeout():
 @pytest.mark.case
 @pytest.mark.example("README.md", "import electd")
 @pytest.mark.example("ElectClient.md", "import ElectClient\n\ntry await")
+@pytest.mark.example("Clients/Python", "import asyncio", "import contextlib")
+@pytest.mark.example("Clients/Go", "package main")
+@pytest.mark.example("Clients/Node", "import { setInterval }", "const shutdown")
 def every_client_keeps_the_contract():
     """no client's job runs on two hosts, or stays away for long, in any situation"""
     run_tables(rows.CURRENT, rows.ENDINGS)
 
 
 @pytest.mark.case
+@pytest.mark.example("Clients/Python", "from apscheduler")
+@pytest.mark.example("Clients/Go", "func work", "func main")
+@pytest.mark.example("Clients/Node", "import { once }", "import { createServer }")
 def real_programs_keep_the_contract():
     """nor does work with a helper thread, a scheduler, a process pool, a child or a blocked native call"""
     run_tables(workload_rows.ROWS)

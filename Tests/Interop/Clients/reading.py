@@ -191,6 +191,9 @@ func example(ctx context.Context) error {
 
 
 @pytest.mark.case
+@pytest.mark.example("Clients/Python", "pip install", "import electd\n\nif")
+@pytest.mark.example("Clients/Go", "go mod", "view, err")
+@pytest.mark.example("Clients/Node", "npm install", "import { follow")
 def the_published_readers_run(cluster, tmp_path):
     """the first example of each README prints the members, and then the leader's host"""
     (tmp_path / "main.go").write_text(GO_MAIN + installing.example("Go", "GetView") + "}")

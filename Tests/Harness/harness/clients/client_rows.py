@@ -22,6 +22,10 @@ from harness.paths import PROGRAMS, ROOT, TEST_PROGRAMS
 # Debian's gevent, eventlet and APScheduler belong to Debian's Python.
 PYTHON = "/usr/bin/python3"
 MODULE = ROOT / "Clients/Python"
+FASTAPI = installing.example("Python", "fastapi")
+GO_MAIN = installing.example("Go", "package main")
+NODE_MAIN = installing.example("Node", "working under")
+NODE_SIGNALS = installing.example("Node", "shutdown.signal")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -94,8 +98,7 @@ def web_server(path, files, *arguments):
 
 
 def in_uvicorn(path):
-    example = installing.example("Python", "fastapi")
-    files = {"web.py": with_work(example, PYTHON_WORK, "from job import work_in_a_task as work\n")}
+    files = {"web.py": with_work(FASTAPI, PYTHON_WORK, "from job import work_in_a_task as work\n")}
     return web_server(path, files, "uvicorn", "--uds=http", "web:app")
 
 
@@ -112,22 +115,22 @@ def under_run(_):
     return [*pages.example("README.md", "electctl run --forever ").split()[:-1], PYTHON, "-B", TEST_PROGRAMS / "job.py"]
 
 
-def in_go(path, readme=None):
-    example = installing.example("Go", "package main", readme).replace('\t"time"\n', "")  # only the work uses it
+def in_go(path, main=GO_MAIN):
+    example = main.replace('\t"time"\n', "")  # only the work uses it
     source = path.with_suffix(".go")
     source.write_text(with_work(example, r"^func work\(.*?^}", "var work = Work"))
     return installing.go_program(path, source, TEST_PROGRAMS / "job.go")
 
 
-def node_main(work, readme=None):
+def node_main(work, main=NODE_MAIN, signals=NODE_SIGNALS):
     """README's program with this work, and with the lines that handle signals."""
-    text = with_work(installing.example("Node", "working under", readme), r"^async function work\(.*?^}", work)
-    return with_work(text, r"^await lead.*", installing.example("Node", "shutdown.signal", readme))
+    text = with_work(main, r"^async function work\(.*?^}", work)
+    return with_work(text, r"^await lead.*", signals)
 
 
-def in_node(path, readme=None):
+def in_node(path, *parts):
     source = path.with_suffix(".mjs")
-    source.write_text(node_main(f'import {{ work }} from "{TEST_PROGRAMS}/job.mjs";', readme))
+    source.write_text(node_main(f'import {{ work }} from "{TEST_PROGRAMS}/job.mjs";', *parts))
     return installing.node_program(path, source)
 
 
@@ -258,9 +261,10 @@ def calls_of_lead(release):
         return git("show", f"{release}:Clients/{language}/README.md").decode()
 
     script = with_work(installing.example("Python", "electd.lead(", readme("Python")), PYTHON_WORK, THREAD_WORK)
+    node_parts = [installing.example("Node", part, readme("Node")) for part in ("working under", "shutdown.signal")]
     builds = {
         "Python": lambda _: python(script),
-        "Go": lambda path: in_go(path, readme("Go")),
-        "Node": lambda path: in_node(path, readme("Node")),
+        "Go": lambda path: in_go(path, installing.example("Go", "package main", readme("Go"))),
+        "Node": lambda path: in_node(path, *node_parts),
     }
     return [Row(f"{name}-{release}", build, situations=situations.RELEASED) for name, build in builds.items()]

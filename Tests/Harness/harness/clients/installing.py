@@ -11,6 +11,7 @@ import subprocess
 import sys
 import tempfile
 
+from harness import pages
 from harness.paths import ROOT
 
 GO_SCHEDULER = "github.com/robfig/cron/v3"
@@ -18,8 +19,8 @@ GO_SCHEDULER = "github.com/robfig/cron/v3"
 
 def example(language, part, readme=None):
     """The code block of a client's README that contains this text. `readme` is the text of an earlier one."""
-    blocks = re.findall(r"(?s)```\w+\n(.*?)```", readme or (ROOT / "Clients" / language / "README.md").read_text())
-    [found] = [block for block in blocks if part in block]
+    blocks = re.findall(pages.FENCED, readme) if readme else pages.named(f"Clients/{language}", "")
+    [found] = pages.take([block for block in blocks if part in block])
     return found
 
 

@@ -5,11 +5,15 @@ import re
 import signal
 
 from harness.clients import installing, situations
-from harness.clients.client_rows import LEAD_EXAMPLE, PYTHON, PYTHON_WORK, ending, node_main, python, with_work
+from harness.clients.client_rows import GO_MAIN, LEAD_EXAMPLE, PYTHON, PYTHON_WORK, ending, node_main, python, with_work
 from harness.paths import TEST_PROGRAMS
 
 GO_JOBS = [TEST_PROGRAMS / "job.go", TEST_PROGRAMS / "workloads.go"]
 NODE_JOBS = TEST_PROGRAMS / "workloads.mjs"
+GO_SERVER = installing.example("Go", "Leading")
+GO_CRON = installing.example("Go", "cron.New")
+NODE_SERVER = installing.example("Node", "leading")
+NODE_TIMER = installing.example("Node", "clearInterval")
 IN_THE_BACKGROUND = """
 import electd, signal, workloads
 with electd.leading(workloads.with_a_helper, program="app"):
@@ -45,13 +49,13 @@ def go_with(path, text, *imports):
 
 
 def go_server(path):
-    example = installing.example("Go", "Leading").replace('"tcp", ":8080"', '"unix", "http"')
+    example = GO_SERVER.replace('"tcp", ":8080"', '"unix", "http"')
     return go_with(path, f"var work = WithAHelper\n{example}", "net", "net/http")
 
 
 def go_scheduler(path):
-    main = re.search(r"(?s)func main.*", installing.example("Go", "package main"))[0]
-    example = installing.example("Go", "cron.New").replace("time.Minute", "time.Second")
+    main = re.search(r"(?s)func main.*", GO_MAIN)[0]
+    example = GO_CRON.replace("time.Minute", "time.Second")
     return go_with(path, f"var sendReports = SendReports\n{example}{main}", "time", installing.GO_SCHEDULER)
 
 
@@ -62,12 +66,12 @@ def node_with(path, text):
 
 
 def node_server(path):
-    example = installing.example("Node", "leading").replace("8080", '"http"')
+    example = NODE_SERVER.replace("8080", '"http"')
     return node_with(path, f'import {{ withAHelper as work }} from "{NODE_JOBS}";\n{example}')
 
 
 def node_scheduler(path):
-    example = installing.example("Node", "clearInterval").replace("60_000", "200")
+    example = NODE_TIMER.replace("60_000", "200")
     imports = f'import {{ lead }} from "electd";\nimport {{ sendReports }} from "{NODE_JOBS}";\n'
     return node_with(path, f'{imports}{example}await lead("app", work);')
 
