@@ -23,6 +23,8 @@ struct Tally {
     var longestOutage = (time: 0, seed: 0)
     /// In hundredths of a lease.
     var failovers: [Int] = []
+    /// The longest outage of each world that has one and is not excused, in milliseconds.
+    var outages: [Int] = []
 
     mutating func add(_ run: Run) {
         seeds += 1
@@ -40,6 +42,7 @@ struct Tally {
         excusedSeeds += run.isExcused ? 1 : 0
         let outage = (Int(run.longestOutage / 1_000_000), Int(truncatingIfNeeded: run.plan.seed))
         if !run.isExcused, outage > longestOutage { longestOutage = outage }
+        if !run.isExcused, outage.0 > 0 { outages.append(outage.0) }
         if let failover = run.failover { failovers.append(failover) }
         if let election = run.election {
             elections += 1
@@ -63,6 +66,7 @@ struct Tally {
         excusedSeeds += other.excusedSeeds
         if other.longestOutage > longestOutage { longestOutage = other.longestOutage }
         failovers += other.failovers
+        outages += other.outages
     }
 
     var text: String {
@@ -77,15 +81,18 @@ struct Tally {
         if longestOutage.time > 0 {
             let seed = UInt64(truncatingIfNeeded: longestOutage.seed)
             lines.append("longest outage: \(longestOutage.time) ms, in seed \(seed)")
+            lines.append(
+                "outages: \(outages.count), median \(outages.percentile(50)) ms, "
+                    + "99th percentile \(outages.percentile(99)) ms"
+            )
         }
         guard !failovers.isEmpty else { return lines }
-        let sorted = failovers.sorted()
-        func percentile(_ percent: Int) -> String {
-            let time = sorted[(sorted.count * percent + 99) / 100 - 1]
+        func leases(_ percent: Int) -> String {
+            let time = failovers.percentile(percent)
             return "\(time / 100).\(time / 10 % 10)\(time % 10) leases"
         }
         return lines + [
-            "failovers: \(sorted.count), median \(percentile(50)), 99th percentile \(percentile(99))"
+            "failovers: \(failovers.count), median \(leases(50)), 99th percentile \(leases(99))"
         ]
     }
 
@@ -98,7 +105,8 @@ struct Tally {
 
     /// The result for the parent process.
     var line: String {
-        let lists = [Self.numbers.map { self[keyPath: $0] }, reached, excused, waived, failovers]
+        let numbers = Self.numbers.map { self[keyPath: $0] }
+        let lists = [numbers, reached, excused, waived, failovers, outages]
         let fields = lists.map { $0.map(String.init).joined(separator: " ") }
         return "TALLY;\(hash);" + fields.joined(separator: ";")
     }
@@ -107,7 +115,7 @@ struct Tally {
 
     init?(line: String) {
         let fields = line.split(separator: ";", omittingEmptySubsequences: false)
-        guard fields.count == 7, fields[0] == "TALLY", let hash = UInt64(fields[1]) else {
+        guard fields.count == 8, fields[0] == "TALLY", let hash = UInt64(fields[1]) else {
             return nil
         }
         self.hash = hash
@@ -117,5 +125,12 @@ struct Tally {
         excused = lists[2]
         waived = lists[3]
         failovers = lists[4]
+        outages = lists[5]
+    }
+}
+
+extension [Int] {
+    fileprivate func percentile(_ percent: Int) -> Int {
+        sorted()[(count * percent + 99) / 100 - 1]
     }
 }

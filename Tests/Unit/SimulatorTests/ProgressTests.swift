@@ -43,15 +43,19 @@ import Testing
         #expect(world.mayLoseDisk(1))
     }
 
-    @Test("a wait that stops the clock of the job's outage is counted")
-    func stoppedClock() {
-        var world = World(Plan(seed: 1, nodes: 1, profile: .jobs))
+    @Test("the back-off after an aborted hand-over counts as part of the outage")
+    func abortedHandover() throws {
+        var world = World(
+            Plan(seed: 1, nodes: 1, profile: .jobs, only: Selection([])),
+            setup: JobSetup(JobSetup.Service(restart: .no), moveAfter: .seconds(1))
+        )
+        world.hosts[0].machine.defect = .failingService
+        _ = world.pass(5 * World.second)
+        try #require(world.leader == 0)
+        world.recordAbort()
         world.watchJob()
-        let outage = world.jobWatch.progress.outage
-        #expect(outage > 0 && world.waivers.isEmpty)
-        world.countOutage(waivedBy: .abortedHandover)
+        let progress = world.jobWatch.progress
         #expect(world.waivers == [.abortedHandover])
-        #expect(world.jobWatch.progress.outage == outage)
-        #expect(world.jobWatch.progress.waited == outage)
+        #expect(progress.abortedTime > 0 && progress.longestOutage == progress.abortedTime)
     }
 }

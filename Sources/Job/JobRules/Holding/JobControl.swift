@@ -74,14 +74,19 @@ package struct JobControl {
 
     /// The part of the job that this host would lack as the leader.
     ///
-    /// - Parameter virtualIP: The unit of another candidate's virtual IP, if this host has no such unit.
-    package func missingPart(virtualIP: String?, at now: Instant) -> MissingPart? {
+    /// - Parameters:
+    ///   - virtualIP: The unit of another candidate's virtual IP, if this host has no such unit.
+    ///   - service: A service of another candidate, if this host has only timers.
+    package func missingPart(virtualIP: String?, service: String? = nil, at now: Instant)
+        -> MissingPart?
+    {
         let looping = readiness.crashes.looping(at: now)
         if !looping.isEmpty { return .failingPrograms(looping) }
         let programs = readiness.missingPrograms(at: now)
         if !programs.isEmpty { return .programs(programs) }
-        if claims.contains(where: { $0.method == .holdAddress }) { return nil }
-        return virtualIP.map { .virtualIP(unit: $0) }
+        let holdsAddress = claims.contains { $0.method == .holdAddress }
+        if let virtualIP, !holdsAddress { return .virtualIP(unit: virtualIP) }
+        return service.map { .service(unit: $0) }
     }
 
     // Inputs. Each takes effect in the next step.

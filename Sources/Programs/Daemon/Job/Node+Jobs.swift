@@ -70,9 +70,11 @@ extension Node {
         let margin = JobMargin(lease: lease, heartbeat: clusterSettings.heartbeat, warning)
         facts.survivableOutage = margin.silence
         facts.moveAfter = settings.moveAfter
-        facts.missingPart =
-            jobs.missingPart(virtualIP: replica.missingVirtualIP, at: now)
-            ?? replica.missingService.map { .service(unit: $0) }
+        facts.missingPart = jobs.missingPart(
+            virtualIP: replica.missingVirtualIP,
+            service: replica.missingService,
+            at: now
+        )
         facts.program = describeProgram
         return facts
     }

@@ -24,8 +24,7 @@ package enum Waiver: String, CaseIterable, Sendable {
     case removal = "more time: a removed host has not yet left"
     case longerLease = "more time: the leader is adapting its lease"
     case givingWay = "more time: hosts are about to give way to a survivor"
-    case abortedHandover = "clock stopped: an unready leader backs off after an aborted hand-over"
-    case noReadySuccessor = "clock stopped: an unready leader waits for a ready host"
+    case abortedHandover = "more time: an unready leader backs off after an aborted hand-over"
 }
 
 extension World {

@@ -19,10 +19,12 @@ package enum Excuse: String, CaseIterable, Sendable {
 
 extension World {
     /// The hosts that can run the job.
-    var ableHosts: [Host] {
+    var ableHosts: [Host] { possibleLeaders.filter { $0.machine.defect == nil } }
+
+    /// The hosts that may lead and have the job, even if it is broken there.
+    var possibleLeaders: [Host] {
         hosts.filter { host in
-            !host.staysDown && host.machine.defect == nil
-                && (hasService(host.index) || !setup.usesUnits)
+            !host.staysDown && (hasService(host.index) || !setup.usesUnits)
                 && history.newest?.state.member(host.node)?.mayLead == true
         }
     }

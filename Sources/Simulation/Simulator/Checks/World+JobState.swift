@@ -25,9 +25,11 @@ extension World {
         }
     }
 
-    /// One move in 15 s, unless more hosts than that finish their wait of a minute.
+    /// One move in 15 s, unless more hosts than that finish their wait of a minute. A failing service
+    /// also moves once in each `MoveAfter=`.
     func fruitlessMovesAreRare(movesInLastMinute moves: UInt64) {
-        if moves > max(4, hosts.count) + 2 {
+        let ofService = setup.usesUnits ? 60 * Self.second / setup.moveAfter.nanoseconds : 0
+        if moves > max(4, hosts.count) + 2 + Int(ofService) {
             violate("fruitlessMovesAreRare", "a failing job has moved \(moves) times in a minute")
         }
     }
@@ -42,12 +44,19 @@ extension World {
         violate("jobStateIsTrue", "\(fact), and \(hosts[host].node) says \(said)")
     }
 
-    /// Called when the job has been up for long. A broken leader may not know that.
-    func allHostsSayThatJobRuns() {
+    /// Called when the job has been up for long. A broken leader may not know that, and a leader
+    /// without the virtual IP must report it as missing if it has heard of it.
+    func allHostsSayThatJobRuns(on leader: Int) {
+        let mayMissAddress = !hasAddress(leader) && hosts.indices.contains(where: hasAddress)
+        let missesAddress = mayMissAddress && ableHosts.contains { hasAddress($0.index) }
         for host in hosts.indices {
-            guard let kind = publishedJob(on: host)?.kind, kind != .running else { continue }
-            if kind == .unknown, let leader, hosts[leader].machine.defect != nil { continue }
-            violateJobState(of: host, although: "the job runs")
+            guard let state = publishedJob(on: host) else { continue }
+            let missing = MissingPart(unit: state.unit, reason: state.reason)
+            if state.kind == .running, !missesAddress { continue }
+            if missing == .virtualIP(unit: JobSetup.address.text), mayMissAddress { continue }
+            if state.kind == .unknown, hosts[leader].machine.defect != nil { continue }
+            let fact = missesAddress ? "the job runs without its virtual IP" : "the job runs"
+            violateJobState(of: host, although: fact)
         }
     }
 

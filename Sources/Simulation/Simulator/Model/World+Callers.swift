@@ -66,6 +66,12 @@ extension World {
             else { return }
             if process.isPaused { return queue.plan(.caller(step), at: now + plan.lease) }
             self.step(host, .asked(.abandon(id)))
+        case .writeLabel(let count, let period):
+            queue.plan(.caller(.writeLabel(count: count + 1, period: period)), at: now + period)
+            guard let leader else { return }
+            let label = Label(key: "position", value: "\(count)")
+            let change = MemberChange(labels: [label], labelKeys: [label.key])
+            order(.set(name: hosts[leader].node.name, change), on: leader)
         case .overlap(let id, let host):
             guard calmSince == nil else { return }
             let label = Label(key: "o", value: "\(id.number % 10)")
@@ -81,4 +87,6 @@ enum CallerStep {
     /// Another operator changes a label. A decree names only the last command, so this one hides the
     /// one before it from every host that misses a message.
     case overlap(RequestID, host: Int)
+    /// A script publishes a counter in a label, such as the position of a replica.
+    case writeLabel(count: Int, period: Moment)
 }

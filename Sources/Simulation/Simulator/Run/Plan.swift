@@ -76,12 +76,14 @@ package struct Plan: Sendable {
         let isTight = faults.contains(.drift) && dice.one(in: 2)
         // The rules of the job have fixed times, which fit the leases of real clusters.
         let leases = profile == .jobs ? [500, 2000, 2000, 2000, 10_000] : [20, 50, 100, 500, 500]
-        let lease =
+        let drawnLease =
             isTight || [.narrow, .passing].contains(profile) ? 500 : dice.choose(leases) ?? 500
+        let isCreated = jobFeatures.contains(.createdSettings)
+        let lease = isCreated ? 2000 : drawnLease
         let rho = isTight ? 50_000 : dice.choose([100, 1000, 1000, 10_000]) ?? 1000
         var settings = Settings(
             leaseMilliseconds: UInt32(lease),
-            heartbeatMilliseconds: UInt32(lease / 5),
+            heartbeatMilliseconds: UInt32(isCreated ? 200 : lease / 5),
             driftPPM: UInt32(rho)
         )
         // The default of two seconds is longer than many runs.

@@ -17,10 +17,10 @@ package struct Run: Sendable {
     /// Why the job was allowed to stay down after the faults.
     package let excuses: Set<Excuse>
     package let waivers: Set<Waiver>
-    /// The longest outage of the job after the faults, including waived time, in nanoseconds.
+    /// The longest outage of the job after the faults, in nanoseconds.
     package let longestOutage: Int64
-    /// The time of the election, or of the job's last outage in the profile `jobs`, in hundredths of
-    /// a lease. Nil if the world is excused, or if the leader or the job has outlasted the faults.
+    /// The time of the election, or of the job's longest outage in the profile `jobs`, in hundredths
+    /// of a lease. Nil if the world is excused, or if the leader or the job has outlasted the faults.
     package let failover: Int?
     /// The limit for `election`, in nanoseconds.
     package let bound: Int64
@@ -47,7 +47,7 @@ package struct Run: Sendable {
         election = world.agreedAt.flatMap { at in world.calmSince.map { at - $0 } }
         bound = world.bound
         faults = world.faultFilter.struck
-        let outage = progress.excuse == nil && progress.outage > 0 ? progress.outage : nil
+        let outage = excuses.isEmpty && longestOutage > 0 ? longestOutage : nil
         failover = (world.wasLeaderless ? election : outage).map { Int($0 * 100 / plan.lease) }
     }
 

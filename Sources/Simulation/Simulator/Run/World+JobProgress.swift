@@ -14,17 +14,18 @@ import Paxos
 struct JobProgress {
     /// Since when the job has been up, and where.
     var up: (host: Int, since: Moment)?
-    /// How long the job has been down since the last fault, without the waits that the manual allows.
+    /// How long the job has been down since the last fault.
     var outage: Moment = 0
-    /// How long those waits have stopped the clock of this outage.
-    var waited: Moment = 0
-    /// The longer one of the two outages, including the waits.
+    /// How much of that time has passed in the back-off after an aborted hand-over.
+    var abortedTime: Moment = 0
+    /// The longer one of the two outages.
     var longestOutage: Moment = 0
+    /// `Installation.unreadyMoves` at the last fault, and its highest value since then.
+    var unreadyMoves = (before: 0, most: 0)
     var badRelease: BadRelease?
     /// Whether all units have run together, and since when they could do so again on another host.
     var wasComplete = false
     var incompleteSince: Moment?
-    var lastFaultAt: Moment = 0
     var isLastFaultDue = false
     /// When random faults last caused a hand-over to be aborted, and the longest back-off after that.
     var abort: (at: Moment, backoff: Moment) = (0, 0)
@@ -46,9 +47,21 @@ extension World {
 
     mutating func expectJob() {
         for host in hosts.indices { endJobFaults(on: host) }
-        jobWatch.progress.lastFaultAt = now
+        beginOutage()
         if !plan.has(.ripple) { addLastingFaults() }
+        if setup.has(.labelWriter) {
+            let heartbeat = plan.settings.heartbeat.nanoseconds
+            call(.writeLabel(count: 0, period: faultDice.pick(heartbeat / 3...heartbeat * 9 / 10)))
+        }
         watchJob()
+    }
+
+    mutating func beginOutage() {
+        jobWatch.progress.outage = 0
+        jobWatch.progress.abortedTime = 0
+        jobWatch.progress.unreadyMoves = (installation.unreadyMoves, installation.unreadyMoves)
+        jobWatch.progress.up = nil
+        jobWatch.progress.excuse = nil
     }
 
     private mutating func addLastingFaults() {
@@ -96,11 +109,7 @@ extension World {
     private mutating func strikeLast(_ host: Int) {
         trace.record(now, host, .jobChange, 0, "THE LAST FAULT")
         jobWatch.progress.isLastFaultDue = false
-        jobWatch.progress.outage = 0
-        jobWatch.progress.lastFaultAt = now
-        jobWatch.progress.waited = 0
-        jobWatch.progress.up = nil
-        jobWatch.progress.excuse = nil
+        beginOutage()
         switch faultDice.below(5) {
         case 0 where setup.usesUnits: kill([JobSetup.service], on: host)
         case 0 where setup.has(.program): deploy()
@@ -143,13 +152,13 @@ extension World {
             if jobWatch.progress.isLastFaultDue, faultDice.one(in: 30) { return strikeLast(host) }
             isOver = now - since > Self.settleTime && !jobWatch.progress.isLastFaultDue
             if isOver {
-                allHostsSayThatJobRuns()
+                allHostsSayThatJobRuns(on: host)
                 votersKnowTimerRuns(of: host)
             }
             return
         }
         if hosts.contains(where: \.machine.isLeftDown) { jobWatch.progress.wasLeftDown = true }
-        countOutage(waivedBy: waitOfUnreadyLeader)
+        countOutage()
         guard jobWatch.progress.outage > jobBound else { return }
         if let excuse = jobWatch.progress.excuse ?? presentExcuse {
             jobWatch.progress.excuse = excuse
@@ -160,18 +169,17 @@ extension World {
         violate("jobRunsAgain", "the job has run nowhere for \(bound); " + activities)
     }
 
-    mutating func countOutage(waivedBy reason: Waiver?) {
-        if let reason {
-            waive(reason)
-            jobWatch.progress.waited += Self.pollInterval
-        } else {
-            jobWatch.progress.outage += Self.pollInterval
+    private mutating func countOutage() {
+        var progress = jobWatch.progress
+        progress.outage += Self.pollInterval
+        progress.longestOutage = max(progress.longestOutage, progress.outage)
+        if waive(.abortedHandover, if: backsOffAfterAbort) {
+            progress.abortedTime += Self.pollInterval
         }
-        let progress = jobWatch.progress
-        jobWatch.progress.longestOutage = max(
-            progress.longestOutage,
-            progress.outage + progress.waited
-        )
+        // Moves that go on after each host has had its turn must not extend the bound.
+        let moves = min(installation.unreadyMoves, progress.unreadyMoves.before + hosts.count)
+        progress.unreadyMoves.most = max(progress.unreadyMoves.most, moves)
+        jobWatch.progress = progress
     }
 
     /// The time that docs/performance.adoc states. After the faults, units need less than a second for a step.
@@ -185,8 +193,25 @@ extension World {
         if installation.hasChanged { time = time + Placement.installationGrace }
         if progress.wasLeftDown { time = time + timeToLeave(.failingService) }
         if let defect = progress.defect { time = time + timeToLeave(defect) }
+        if setup.has(.badRelease), setup.usesUnits {
+            let broken = possibleLeaders.count - ableHosts.count
+            time = time + (timeToLeave(.failingService) + JobTimeout.unitRetry) * broken
+        }
+        time = time + waitBetweenMoves
         // A clock may lose a tenth.
-        return bound + time.nanoseconds * 11 / 10
+        return bound + progress.abortedTime + time.nanoseconds * 11 / 10
+    }
+
+    /// The limits on the rate of moves to hosts that have failed before.
+    private var waitBetweenMoves: Span {
+        // The sidecar may be at work, so its host waits for one that is ready.
+        if setup.has(.sidecar) { return Backoff.recovery.limit }
+        let moves = jobWatch.progress.unreadyMoves.most
+        guard moves > 0 else { return .zero }
+        // The promotion is a second service, so the waits double. This is the sum of all of them.
+        let hasNeighbour = setup.members.contains(JobSetup.promotion)
+        let doubling = Backoff(from: setup.moveAfter, to: .seconds(7200))
+        return .seconds(15) + (hasNeighbour ? doubling.delay(doublings: moves) : .zero)
     }
 
     /// From the election of a broken host until the next one leads.
@@ -204,27 +229,13 @@ extension World {
         return notice + plan.settings.lease * 2
     }
 
-    /// An unready leader may wait for a host that has failed before, and after a hand-over that was
-    /// aborted.
-    private var waitOfUnreadyLeader: Waiver? {
-        guard let leader else { return nil }
+    private var backsOffAfterAbort: Bool {
+        guard let leader else { return false }
         // A leader without the service must stop its address and its mount, which can fail too.
         let isUnready = hosts[leader].process?.jobs.readiness.reasons.isEmpty == false
-        guard isUnready || (hasJob(leader) && !hasService(leader)) else { return nil }
+        guard isUnready || (hasJob(leader) && !hasService(leader)) else { return false }
         let abort = jobWatch.progress.abort
-        let lastFaultAt = jobWatch.progress.lastFaultAt
-        if now - abort.at < abort.backoff * 11 / 10 { return .abortedHandover }
-        // After a rollback nothing runs, so only the interval between fruitless moves applies. A
-        // sidecar may be at work, however.
-        if setup.has(.badRelease), !setup.has(.sidecar), now - lastFaultAt > 17 * Self.second {
-            return nil
-        }
-        // A relapse doubles the time of `MoveAfter=`, so all earlier ones together were as long.
-        let verdict = setup.moveAfter > .zero ? setup.moveAfter.nanoseconds * 11 + lastFaultAt : 0
-        let longestUnready = max(Backoff.recovery.limit.nanoseconds, verdict)
-        guard now - lastFaultAt < longestUnready * 11 / 10 else { return nil }
-        let isAnyReady = ableHosts.contains { $0.process?.jobs.readiness.reasons.isEmpty == true }
-        return isAnyReady ? nil : .noReadySuccessor
+        return now - abort.at < abort.backoff * 11 / 10
     }
 }
 

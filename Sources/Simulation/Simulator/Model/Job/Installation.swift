@@ -15,6 +15,8 @@ struct Installation {
     fileprivate var epoch: UInt64 = 0
     /// Whether an operator has named the leader of that epoch.
     fileprivate(set) var isNamed = false
+    /// How many epochs in a row have begun with a hand-over by an unready leader.
+    fileprivate(set) var unreadyMoves = 0
 
     init(_ plan: Plan) {
         var dice = Dice(seed: plan.seed, 21)
@@ -35,6 +37,11 @@ extension World {
 
     func hasService(_ host: Int) -> Bool {
         hasJob(host) && !(setup.has(.differentUnits) && installation.withoutService.contains(host))
+    }
+
+    /// Whether the host has a virtual IP whenever the job is installed there.
+    func hasAddress(_ host: Int) -> Bool {
+        setup.members.contains(JobSetup.address) && !installation.withoutAddress.contains(host)
     }
 
     func unitSet(of host: Int) -> UnitSet {
@@ -85,6 +92,8 @@ extension World {
         installation.epoch = state.epoch
         installation.isNamed =
             state.cause == .transfer && state.initiator.memberName != nil
+        let isUnreadyMove = MoveReason(text: state.reason ?? "") == .unready
+        installation.unreadyMoves = isUnreadyMove ? installation.unreadyMoves + 1 : 0
         if installation.isNamed { jobWatch.progress.wasComplete = false }
     }
 

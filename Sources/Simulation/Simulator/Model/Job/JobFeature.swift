@@ -13,13 +13,27 @@ enum JobFeature: CaseIterable {
     case program
     /// `Program=` also names a second program, which holds no leadership.
     case sidecar
-    /// After the faults, the command fails on each host that starts it, until it is rolled back.
+    /// After the faults, the command or the service fails on each host that starts it, until it is
+    /// rolled back. A service is rolled back on one host only.
     case badRelease
     /// The command of `electctl run` holds a virtual IP.
     case heldAddress
+    /// The lease, the heartbeat, `MoveAfter=` and `HoldLimit=` are those of `electctl create`.
+    case createdSettings
+    /// After the faults, a script keeps changing a label, more often than the leader sends heartbeats.
+    case labelWriter
+
+    static func some(seed: UInt64) -> [JobFeature] {
+        var dice = Dice(seed: seed, 23)
+        var features = ofJob(seed: seed)
+        if dice.one(in: 4), !features.contains(.program) { features.append(.badRelease) }
+        if dice.one(in: 3) { features.append(.createdSettings) }
+        if dice.one(in: 8) { features.append(.labelWriter) }
+        return features
+    }
 
     /// Half of the worlds keep the plain job.
-    static func some(seed: UInt64) -> [JobFeature] {
+    private static func ofJob(seed: UInt64) -> [JobFeature] {
         var dice = Dice(seed: seed, 22)
         if dice.one(in: 2) { return [] }
         if dice.one(in: 2) {

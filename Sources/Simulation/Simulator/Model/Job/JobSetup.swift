@@ -83,6 +83,14 @@ struct JobSetup {
         }
         features = plan.jobFeatures
         if !dice.one(in: 6), !has(.program) { addUnits(&dice) }
+        if has(.createdSettings) {
+            holdLimit = .seconds(120)
+            moveAfter = .seconds(30)
+        }
+        // Without `Program=` or `MoveAfter=`, a job that fails does not move.
+        if !has(.program), !usesUnits || moveAfter == .zero {
+            features.removeAll { $0 == .badRelease }
+        }
         if has(.twoChecks) { ready.conditions = [Self.check, Self.secondCheck] }
         if !ready.conditions.isEmpty { parts.append(.checker) }
         if has(.program) { ready.conditions.append(Self.program) }

@@ -110,6 +110,11 @@ extension World {
         facts.switchConnection = setup.usesUnits ? Self.holdConnection : nil
         facts.survivableOutage = silence()
         facts.moveAfter = setup.moveAfter
+        facts.missingPart = process.jobs.missingPart(
+            virtualIP: process.inspect { $0.missingVirtualIP },
+            service: process.inspect { $0.missingService },
+            at: clock
+        )
         return facts
     }
 
