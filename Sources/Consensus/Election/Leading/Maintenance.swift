@@ -10,6 +10,8 @@ struct Maintenance: Hashable, Sendable {
     private(set) var since = Instant.zero
     /// When to check for automatic changes, if that should not wait for the next heartbeat.
     private(set) var due = Instant.never
+    /// Set after a command's decree, while automatic changes have their turn before the next command.
+    private(set) var turnEndsAt: Instant?
     /// When a member was first found to be up or down while the decree says otherwise.
     private var livenessChangedAt: Instant?
     /// When a learned address was last written into a decree.
@@ -46,7 +48,15 @@ struct Maintenance: Hashable, Sendable {
         since = now
     }
 
-    mutating func scheduleCheck(at now: Instant) { due = now }
+    mutating func scheduleCheck(at time: Instant) { due = time }
+
+    mutating func beginTurn(until end: Instant) { turnEndsAt = end }
+
+    /// Ends the turn with a check.
+    mutating func takeTurn(at now: Instant) {
+        turnEndsAt = nil
+        due = now
+    }
 
     /// Returns whether to look for changes now.
     mutating func beginCheck(nextHeartbeat: Instant, at now: Instant) -> Bool {

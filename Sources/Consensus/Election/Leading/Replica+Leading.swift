@@ -75,7 +75,7 @@ extension Replica {
 
     /// The decree to propose next, if any. A value that voters have reported as accepted must come
     /// first (R13, proposing; R14, who leads). Next comes a decree that makes this host the leader
-    /// (R21, successor), then the commands of operators, and then automatic changes.
+    /// (R21, successor), and then the commands of operators and automatic changes.
     private mutating func nextDecree(at now: Instant) -> Decree? {
         guard let index = leader.ballots.indices.last else { return nil }
         let pending = leader.ballots[index].proposer.pending(for: voter.slot, by: phaseOneQuorum)
@@ -83,8 +83,7 @@ extension Replica {
         if let pending { return pending.value }
         guard let decided = learner.decided else { return foundingDecree() }
         if decided.leader == me {
-            return nextCommandDecree(at: now) ?? nextMaintenance(after: decided, at: now)
-                ?? emptyDecree(after: decided)
+            return nextChange(after: decided, at: now) ?? emptyDecree(after: decided)
         }
         var state = nextState(after: decided)
         let isGone = decided.leader == candidate.departedLeader && candidate.successor == nil

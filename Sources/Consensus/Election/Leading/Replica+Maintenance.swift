@@ -3,7 +3,7 @@
 import Paxos
 
 // Changes that a leader makes without a command. It looks for one such change at each heartbeat,
-// after the commands of operators.
+// and after each command, so that a stream of commands cannot keep it from making them.
 
 extension Replica {
     mutating func beginLeading(epoch: UInt64, at now: Instant) {
@@ -33,7 +33,37 @@ extension Replica {
         }
     }
 
-    mutating func nextMaintenance(after decided: Decree, at now: Instant) -> Decree? {
+    /// The decree for a command or for an automatic change, which take turns.
+    mutating func nextChange(after decided: Decree, at now: Instant) -> Decree? {
+        guard let turnEnd = maintenance.turnEndsAt, !isStopping else {
+            return nextCommandDecree(at: now) ?? nextMaintenance(after: decided, at: now)
+        }
+        if now < turnEnd, awaitsConfirmations(of: decided, at: now) {
+            maintenance.scheduleCheck(at: turnEnd)
+            return nil
+        }
+        maintenance.takeTurn(at: now)
+        return nextMaintenance(after: decided, at: now) ?? nextCommandDecree(at: now)
+    }
+
+    /// Whether an automatic change would be due once the members have confirmed the newest decree.
+    ///
+    /// A hand-over or a promotion needs those confirmations, which come with the next heartbeat. A
+    /// trial on a copy finds that out, so that commands wait only if there is something to wait for.
+    private func awaitsConfirmations(of decided: Decree, at now: Instant) -> Bool {
+        let lagging = peers.indices.filter { index in
+            let host = health(of: peers[index], by: decided, at: now)
+            return host.isReportFresh && !host.isUpToDate
+        }
+        guard !lagging.isEmpty else { return false }
+        var trial = self
+        for index in lagging { trial.peers[index].recordDurableSlot(decided.slot, at: now) }
+        trial.maintenance.takeTurn(at: now)
+        return trial.nextMaintenance(after: decided, at: now) != nil
+            || trial.handover.waiters.contains(.leader)
+    }
+
+    private mutating func nextMaintenance(after decided: Decree, at now: Instant) -> Decree? {
         guard maintenance.beginCheck(nextHeartbeat: leader.nextHeartbeat, at: now) else {
             return nil
         }

@@ -182,6 +182,7 @@ extension Replica {
         // Give a stopping leader more time, because its successor must first confirm this decree.
         queue.setStopDeadline(until: now + settings.stopTimeout)
         guard let queued = queue.settle(by: decree) else { return }
+        maintenance.beginTurn(until: now + settings.commandTimeout)
         reply(to: queued, .done(slot: decree.slot))
     }
 }
