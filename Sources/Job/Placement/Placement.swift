@@ -57,7 +57,7 @@ package struct Placement: Sendable {
 
     /// How suitable a host is as the leader, from 0 (best) to 3. Having the job matters more than
     /// being ready.
-    package func rank(_ host: HostReport) -> Int {
+    func rank(_ host: HostReport) -> Int {
         (lacksJob(host) ? 2 : 0) + (host.isReady ? 0 : 1)
     }
 
@@ -87,8 +87,17 @@ package struct Placement: Sendable {
         let best = all.filter { host in
             host.isRecovering || !all.contains { isLessBroken($0, than: host) }
         }
-        func order(_ host: HostReport) -> (Int, Int) { (rank(host), host.isRecovering ? 0 : 1) }
-        return best.min { order($0) < order($1) }?.id
+        return best.min { isBetterSuccessor($0, than: $1) }?.id
+    }
+
+    /// Whether `host` goes before `other` in such a hand-over, whatever their priorities are. A
+    /// planned hand-over should not lose a part of the job, so the leader's units count too.
+    package func isBetterSuccessor(_ host: HostReport, than other: HostReport) -> Bool {
+        func order(_ host: HostReport) -> (Int, Int, Int) {
+            let lacksUnit = host.areUnitsKnown && !self[me].units.allSatisfy(host.units.contains)
+            return (rank(host), host.isRecovering ? 0 : 1, lacksUnit ? 1 : 0)
+        }
+        return order(host) < order(other)
     }
 
     /// Whether this successor is unready, and would at once hand over to one of the candidates.

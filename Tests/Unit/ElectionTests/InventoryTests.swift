@@ -119,7 +119,7 @@ import Testing
     }
 
     @Test(
-        "a missing unit breaks a tie between successors, and a priority outranks it",
+        "a missing unit breaks a tie between successors, and a priority outranks it only after a failure",
         arguments: ["crash n1", "stop n1", "unready n1", "ask n1 transfer", "ask n1 drain n1"],
         [false, true]
     )
@@ -128,7 +128,10 @@ import Testing
         install("a.service", "b.service", on: "n1", "n3")
         install("a.service", on: "n2")
         stage.run(event, "advance 2s")
-        #expect(stage.leader == (hasPriority ? "n2" : "n3") && stage.newest?.epoch == 2)
+        let isFailure = ["crash n1", "unready n1"].contains(event)
+        #expect(
+            stage.leader == (hasPriority && isFailure ? "n2" : "n3") && stage.newest?.epoch == 2
+        )
     }
 
     @Test("installing a service beside an address, host by host, moves nothing")

@@ -66,7 +66,7 @@ struct ChangeRules {
         guard let best = placement.best(among: nodes.filter(canTakeOver)) else { return nil }
         let better = nodes.map(health).first {
             $0.isReportFresh && !$0.isUpToDate
-                && placement.rank(placement[$0.id]) < placement.rank(placement[best])
+                && placement.isBetterSuccessor(placement[$0.id], than: placement[best])
         }
         if let better, mayWait { throw Refused("\(better.id) lags", isTemporary: true) }
         return best

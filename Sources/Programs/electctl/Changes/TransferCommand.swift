@@ -19,7 +19,7 @@ struct TransferCommand: ParsableCommand {
     @OptionGroup var socket: SocketOption
     @Option(
         help: ArgumentHelp(
-            "The next leader. Default: the first ready host in the order of succession.",
+            "The next leader. Default: a ready host, if possible one with all the units.",
             valueName: "name"
         ),
         completion: memberCompletion()
@@ -38,13 +38,19 @@ struct TransferCommand: ParsableCommand {
 
     func run() throws {
         let began = Instant.now()
-        let reply = try transfer()
+        let (reply, lostUnits) = try transfer()
         // The leadership may have moved on already. The reply names the newest leader, and a
         // stalled daemon may learn of several changes at once.
         if let to, reply.to != to {
             throw Failure(
                 .failure,
                 "the leadership was transferred, but has since moved to \(reply.to); see 'electctl history'"
+            )
+        }
+        if !lostUnits.isEmpty, !quiet {
+            standardError(
+                "electctl: warning: \(reply.to) lacks \(lostUnits.joined(separator: ", ")), so the job "
+                    + "is incomplete there; 'electctl doctor' says how to add a unit"
             )
         }
         if wait { try waitFor(reply, taken: .now() - began) }
@@ -60,12 +66,18 @@ struct TransferCommand: ParsableCommand {
         }
     }
 
-    private func transfer() throws -> TransferReply {
+    /// Returns the reply, and the units of the former leader that its successor lacks.
+    private func transfer() throws -> (reply: TransferReply, lostUnits: [String]) {
         var electd = try socket.connect()
         let path = socket.path
         electd.prepareForChange(at: path)
         do {
-            return try electd.transfer(to: to, timeout: timeoutOption.limit(at: path))
+            let reply = try electd.transfer(to: to, timeout: timeoutOption.limit(at: path))
+            // The transfer has succeeded even if the status cannot be read.
+            let lost = (try? electd.status())?.missingUnits.filter {
+                $0.hosts.contains(reply.to) && !$0.hosts.contains(reply.from)
+            }
+            return (reply, lost?.map(\.unit) ?? [])
         } catch {
             throw Failure(changing: error)
         }

@@ -1,0 +1,26 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The successor that `electctl transfer` chooses. The cases play the part of electd-switch."""
+
+import pytest
+
+from harness.switch_files import all_say, attended, install
+from harness.waiting import eventually
+
+
+@pytest.mark.case
+def whole_job_goes_before_priority():
+    """a transfer prefers the host with all units, and otherwise says what the successor lacks"""
+    with attended() as (cluster, leader):
+        partial, complete = cluster.others(leader)
+        for host in leader, complete:
+            install(host, "app.service", "report.timer")
+        install(partial, "report.timer")
+        all_say(cluster.hosts, "missing_units", [{"unit": "app.service", "hosts": [partial.name]}])
+        assert leader.electctl("set", partial.name, "priority=200")[0] == 0
+
+        code, said = leader.electctl("transfer", "--wait")
+        assert code == 0 and f"{complete.name} leads now" in said and "lacks" not in said, said
+
+        eventually("the former leader is drained", lambda: leader.electctl("drain", leader.name)[0] == 0)
+        code, said = leader.electctl("transfer", "--wait")
+        assert code == 0 and f"{partial.name} lacks app.service" in said, said
