@@ -21,7 +21,8 @@ public struct Inventory: Hashable, Sendable {
     /// A unit, a timer or a failing check.
     public struct Item: Hashable, Sendable {
         public var name: String
-        /// For a timer, a wall-clock time in microseconds; otherwise 0.
+        /// For a timer, a wall-clock time in microseconds. For a check, 1 if its failure has ended.
+        /// Otherwise 0.
         public var time: UInt64
 
         public init(_ name: String, time: UInt64 = 0) {
@@ -41,7 +42,8 @@ public struct Inventory: Hashable, Sendable {
     package init(_ job: LocalJob) {
         self[.units] = job.units
         self[.timers] = job.timers
-        self[.failedChecks] = job.failures.preventsJob ? [] : job.failures.checks.map { Item($0) }
+        let checks = job.failures.preventsJob ? [] : job.failures.checks
+        self[.failedChecks] = checks.map { Item($0, time: job.failures.ended.contains($0) ? 1 : 0) }
     }
 
     /// The list for a topic. A list that exceeds a limit is stored as empty, because a truncated

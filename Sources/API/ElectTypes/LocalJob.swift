@@ -9,10 +9,12 @@ public struct LocalJob: Hashable, Sendable {
     /// Why this host cannot do the leader's work; nil if it is ready.
     public var unreadyReason: String?
     public var failures = Failures()
-    /// Whether all checks pass, and only the delay after an earlier failure keeps this host unready.
+    /// Whether all checks pass, and only the wait after an earlier failure keeps this host unready.
     public var isRecovering = false
-    /// Whether this host leads, and is known to run no part of the job.
+    /// Whether this host leads, and is known to run no service or program of the job.
     public var isIdle = false
+    /// Why this leader cannot run the job properly; nil if it can, or if an operator has stopped a unit.
+    package var fault: JobFault?
     /// Whether units for the leader are installed. With nil, the replica says nothing about the job,
     /// like one of release 0.2.0.
     public var hasJob: Bool?
@@ -25,6 +27,15 @@ public struct LocalJob: Hashable, Sendable {
     public init() {}
 }
 
+/// A failure of the job or of its host that electd itself has found. Unlike a failing health check,
+/// it cannot be a false alarm.
+package enum JobFault: Hashable, Sendable {
+    /// A leader unit has kept failing for this time, which is `MoveAfter=`.
+    case unit(moveAfter: Span)
+    /// The host cannot do its part, for example because the virtual IP has no carrier.
+    case host
+}
+
 /// What makes a host unready. Hosts compare this, so that a check that fails everywhere does not
 /// prevent a failover for another reason.
 public struct Failures: Hashable, Sendable {
@@ -33,10 +44,16 @@ public struct Failures: Hashable, Sendable {
     /// Whether the job cannot run here at all, because `Strict=yes` forbids it or one of electd's
     /// own programs reports a failure. Failing checks alone do not prevent it.
     public var preventsJob: Bool
+    /// Those of `checks` that no longer fail, but still count until a back-off has passed.
+    package var ended: [String] = []
 
     public init(checks: [String] = [], preventsJob: Bool = false) {
         self.checks = checks
         self.preventsJob = preventsJob
+    }
+
+    package var withoutEnded: Failures {
+        Failures(checks: checks.filter { !ended.contains($0) }, preventsJob: preventsJob)
     }
 
     package var areOnlyChecks: Bool { !checks.isEmpty && !preventsJob }

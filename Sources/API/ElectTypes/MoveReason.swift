@@ -9,6 +9,9 @@ package enum MoveReason: String {
     case unready = "unready"
     case steppedDown = "abdicated"
 
+    /// The detail of `unready` with which a host hands over before a reboot. Its job has not failed.
+    package static let shutdown = "this host is shutting down"
+
     /// Returns nil for a reason that only a newer release knows.
     package init?(text: String) {
         self.init(rawValue: String(text.prefix { $0 != ":" }))

@@ -38,15 +38,18 @@ package struct JobFacts: Equatable {
     package var block: String?
     /// Whether the job may be a program that only asks who leads, whose work electd cannot see.
     package var mayWorkUnseen = true
+    /// Whether a unit has kept failing for `MoveAfter=`, even if it is starting again just now.
+    package var hasFailedForLong = false
 
     package init() {}
 
-    /// Whether this leader is known to run no part of the job, although nobody has stopped it.
+    /// Whether this leader is known to run no service or program of the job, although nobody has
+    /// stopped it.
     func isIdle(in state: JobState) -> Bool {
         guard epoch != nil, !hasHolder, !mayWorkUnseen || block != nil else { return false }
         guard hasJob else { return [JobState.Kind.none, .absent, .failed].contains(state.kind) }
-        return state.kind == .failed && report.stoppedUnit == nil
-            && report.all(.running, .starting, .stuck, .undemoted).isEmpty
+        return (state.kind == .failed || hasFailedForLong) && report.stoppedUnit == nil
+            && report.all(.stuck, .undemoted).isEmpty && !report.hasWorkingService
     }
 }
 

@@ -40,6 +40,7 @@ package struct HostReport: Hashable, Sendable {
     package mutating func read(_ inventory: Inventory) {
         units = inventory[.units]
         failures = Failures(checks: inventory[.failedChecks].map(\.name))
+        failures.ended = inventory[.failedChecks].filter { $0.time > 0 }.map(\.name)
     }
 
     var areUnitsKnown: Bool { !units.isEmpty || hasJob == false }

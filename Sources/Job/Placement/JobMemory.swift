@@ -44,6 +44,7 @@ package struct JobMemory: Hashable, Sendable {
     /// When the job last moved to regain a lost unit. Any later change of leader clears this,
     /// except for a hand-over by an unready leader.
     package private(set) var returnedAt: Instant?
+    private(set) var record = TrackRecord()
 
     package init() {}
 
@@ -75,6 +76,10 @@ package struct JobMemory: Hashable, Sendable {
             knowsFormerJob = true
         }
         if origin != .unreadyLeader { returnedAt = origin == .lostUnit ? now : nil }
+        // A host that has missed an epoch does not know how the job has fared in the meantime.
+        if epoch != self.epoch + 1 { record = TrackRecord() }
+        record.changeLeader(from: self.leader, to: leader, wasUnready: origin == .unreadyLeader)
+        record.provenHosts.removeAll { node in !placement.hosts.contains { $0.id == node } }
         self.epoch = epoch
         self.leader = leader
         self.origin = origin
@@ -106,6 +111,11 @@ package struct JobMemory: Hashable, Sendable {
         }
     }
 
+    /// Call this with the state of the job in each heartbeat that this host sends or follows.
+    package mutating func observe(_ state: JobState?, on host: NodeID, at now: Instant) {
+        if let state, host == leader { record.observe(state, at: now) }
+    }
+
     private mutating func addLost(_ units: [Inventory.Item], of owner: NodeID) {
         let known = lostUnits
         lost += units.filter { !known.contains($0) }.map { LostUnit(unit: $0, owner: owner) }
@@ -126,6 +136,9 @@ extension JobMemory {
         lines += leaderUnits.map { "unit \($0.name)" }
         lines += lost.map { "lost \($0.unit.name) \($0.owner.name)" }
         lines += unheard.map { "unheard \($0.name)" }
+        lines += record.provenHosts.map { "proven \($0.name)" }
+        if let outcome = record.outcome { lines.append("outcome \(outcome.rawValue)") }
+        if record.failedLeaders > 0 { lines.append("failed-leaders \(record.failedLeaders)") }
         if let returnedAt { lines.append("returned \(returnedAt.nanoseconds)") }
         if wasElectedWithoutJob { lines.append("elected-without-job") }
         if hadUnits { lines.append("had-units") }
@@ -149,6 +162,9 @@ extension JobMemory {
             case ("unit", 2): leaderUnits.append(Inventory.Item(words[1]))
             case ("lost", 3): addLost([Inventory.Item(words[1])], of: member(words[2]))
             case ("unheard", 2): unheard.append(member(words[1]))
+            case ("proven", 2): record.provenHosts.append(member(words[1]))
+            case ("outcome", 2): record.outcome = TrackRecord.Outcome(rawValue: words[1])
+            case ("failed-leaders", 2): record.failedLeaders = Int(UInt32(words[1]) ?? 0)
             case ("returned", 2): returnedAt = Int64(words[1]).map { Instant(nanoseconds: $0) }
             case ("elected-without-job", 1): wasElectedWithoutJob = true
             case ("had-units", 1): hadUnits = true
@@ -167,6 +183,8 @@ extension JobMemory.Origin {
     package init(reason: String?) {
         switch MoveReason(text: reason ?? MoveReason.priority.text()) {
         case .priority: self = .priority
+        case .unready where reason == MoveReason.unready.text(detail: MoveReason.shutdown):
+            self = .failover
         case .unready: self = .unreadyLeader
         case .lostUnit: self = .lostUnit
         case .noJob, .steppedDown, nil: self = .failover

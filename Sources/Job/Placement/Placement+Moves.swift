@@ -37,9 +37,11 @@ package struct LeaderReport: Sendable {
 extension Placement {
     /// An unready leader prefers a successor that has not led within this time.
     private static var rotationMemory: Span { .seconds(600) }
-    /// How long a leader that took over from an unready host waits before it hands over to a host
-    /// that is still recovering. This limits the rate of moves if the job fails everywhere.
-    private static var recoveringSuccessorDelay: Span { .seconds(15) }
+    /// How long a leader that took over from an unready host waits before it tries a host that has
+    /// failed before. This limits the rate of moves if `MoveAfter=` does not.
+    private static var retryInterval: Span { .seconds(15) }
+    /// The longest such wait for a job of which one service fails while another one runs.
+    private static var longestRetryInterval: Span { .seconds(3_600) }
     /// How long a leader without units waits for an installation or removal to reach all hosts.
     package static var installationGrace: Span { .seconds(10) }
     /// How long a host must have been ready before the job moves there for a unit that the leader
@@ -51,7 +53,8 @@ extension Placement {
 
     /// Returns nil if this leader should stay. The rules are the rows of the table in electd(7).
     ///
-    /// - Parameter candidates: The hosts that could take over now, in the order of succession.
+    /// - Parameter candidates: The hosts that could take over now, in the order of succession. The
+    ///   last ones may be on probation: they answer again, but the decree still marks them as down.
     package func move(from leader: LeaderReport, among candidates: [NodeID]) -> Move? {
         let heard = candidates.map { self[$0] }.filter { $0.readyFor != nil }
         if let host = hostWithJob(among: heard, leader) {
@@ -66,7 +69,7 @@ extension Placement {
         // After an aborted move, a lost unit or a priority does not justify interrupting the job
         // again in this epoch.
         guard !leader.hasAborted else { return nil }
-        let ready = preferringJob(heard.filter(\.isReady))
+        let ready = preferringJob(heard.filter { $0.isReady && $0.isUp })
         if let host = hostWithLostUnit(among: ready, leader) {
             return Move(successor: host.id, reason: MoveReason.lostUnit.text())
         }
@@ -92,19 +95,17 @@ extension Placement {
 
     private func healthierHost(among hosts: [HostReport], _ leader: LeaderReport) -> HostReport? {
         var better = preferringJob(hosts.filter(\.isReady))
-        // If no part of the job runs here, even a host that is still recovering is better, as long
-        // as such moves are not too frequent.
-        let isTooSoon =
-            leader.memory.origin == .unreadyLeader && leader.ledFor < Self.recoveringSuccessorDelay
-        if better.isEmpty, leader.job.isIdle, !isTooSoon {
-            better = preferringJob(hosts.filter(\.isRecovering))
+        if better.isEmpty {
+            let heldBack = mayRetryFailedHosts(leader) ? hosts.filter(isHeldBack) : []
+            better = preferringJob(heldBack) + hosts.filter { isLessBroken($0, than: self[me]) }
         }
-        if better.isEmpty { better = hosts.filter { isLessBroken($0, than: self[me]) } }
-        // Prefer the host that led longest ago. Some failures show only on a leader, and two hosts
-        // with such a failure must not take turns forever.
-        return better.filter { isRetryDue($0, leader) }.min {
-            timeSinceLeading(of: $0) > timeSinceLeading(of: $1)
+        // Some failures show only on a leader. So unless the job is known to work on a host, prefer
+        // the one that led longest ago, which gives each host its turn.
+        func merit(_ host: HostReport) -> (Int, Int, Span) {
+            let isProven = leader.memory.record.provenHosts.contains(host.id)
+            return (host.isUp ? 1 : 0, isProven ? 1 : 0, timeSinceLeading(of: host, leader))
         }
+        return better.filter { isRetryDue($0, leader) }.min { merit($0) > merit($1) }
     }
 
     private func hostWithLostUnit(among hosts: [HostReport], _ leader: LeaderReport) -> HostReport?
@@ -148,8 +149,34 @@ extension Placement {
             || !hosts.contains { $0.mayLead && $0.priority > host.priority && lacksJob($0) }
     }
 
-    private func timeSinceLeading(of host: HostReport) -> Span {
-        min(host.ledAgo ?? Self.rotationMemory, Self.rotationMemory)
+    private func timeSinceLeading(of host: HostReport, _ leader: LeaderReport) -> Span {
+        var memory = Self.rotationMemory
+        // Each turn lasts for `MoveAfter=`, and must not be forgotten before the round is over.
+        if case .unit(let moveAfter) = leader.job.fault {
+            memory = memory + moveAfter * hosts.count
+        }
+        return min(host.ledAgo ?? memory, memory)
+    }
+
+    // A host that has failed stays unready for a while, to protect a job that runs. For a job that
+    // is down, such a host is worth another try.
+
+    /// Whether only its earlier failures keep the host from being a better leader than this one.
+    private func isHeldBack(_ host: HostReport) -> Bool {
+        host.isRecovering || host.failures.withoutEnded.areMilder(than: self[me].failures)
+    }
+
+    private func mayRetryFailedHosts(_ leader: LeaderReport) -> Bool {
+        guard leader.job.isIdle || leader.job.fault != nil else { return false }
+        guard leader.memory.origin == .unreadyLeader else { return true }
+        guard case .unit(let moveAfter) = leader.job.fault else {
+            return leader.ledFor >= Self.retryInterval
+        }
+        // The job has had `MoveAfter=` to start here. However, a move also restarts the services
+        // that still run, so such moves must become rare.
+        let backoff = Backoff(from: moveAfter, to: Self.longestRetryInterval)
+        let wait = backoff.delay(doublings: leader.memory.record.failedLeaders - 1)
+        return leader.job.isIdle || leader.ledFor >= wait
     }
 
     // If a chosen successor never became the leader, the other voters may be unable to reach it.

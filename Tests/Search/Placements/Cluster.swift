@@ -28,8 +28,8 @@ struct Cluster {
         for _ in 0..<12 {
             leaders.append(leader)
             origins.append(origin)
-            // A leader skips its recovery delay.
-            if hosts[leader].health == .recovering { hosts[leader].health = .ready }
+            // A leader does not wait after an earlier failure.
+            if hosts[leader].isWaiting { hosts[leader].health = .ready }
             guard let move = move(of: leader), let next = Self.nodes.firstIndex(of: move.successor)
             else { return true }
             origin = .init(reason: hosts[leader].release == .v020 ? nil : move.reason)
@@ -67,6 +67,7 @@ struct Cluster {
         }
         report.job.unreadyReason = hosts[leader].health == .ready ? nil : ""
         report.job.isIdle = hosts[leader].health == .cannotRun
+        if hosts[leader].health == .unitFails { report.job.fault = .unit(moveAfter: .seconds(30)) }
         report.job.state = JobState(view.lacksJob(view[Self.nodes[leader]]) ? .absent : .running)
         report.ledFor = .seconds(3600)
         report.stateAge = report.ledFor
@@ -93,9 +94,10 @@ struct Cluster {
     /// Whether the last leader cannot run the job, although another host could.
     var missesAbleHost: Bool {
         if hasJob(leader), leader.health == .ready { return false }
-        let skipsDelay = leader.release == .current && leader.health == .cannotRun
+        let skipsDelay =
+            leader.release >= .v050 && [.cannotRun, .unitFails].contains(leader.health)
         return hosts.contains { host in
-            hasJob(host) && (host.health == .ready || (skipsDelay && host.health == .recovering))
+            hasJob(host) && (host.health == .ready || (skipsDelay && host.isWaiting))
         }
     }
 

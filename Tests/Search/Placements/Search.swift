@@ -38,7 +38,7 @@ import Glibc
             if cluster.missesAbleHost {
                 fail("the job stays down", unless: .unknownUnits, oldest < .v040)
             } else if cluster.missesLostUnit {
-                fail("a unit stays lost", unless: .lostUnit, oldest < .current)
+                fail("a unit stays lost", unless: .lostUnit, oldest < .v050)
             }
         }
         print("placements: \(clusters) clusters, with up to \(mostMoves) moves; the exceptions:")

@@ -211,7 +211,7 @@ import Testing
         stage.step(stage[host], .asked(.command(ask, retriesIfPostponed: true)))
         stage.run("advance 250ms")
         stage.step(stage[host], .asked(.abandon(ask.id)))
-        #expect(stage.tells("refused: n3 has just recovered"))
+        #expect(stage.tells("refused: n3 is waiting after a failure"))
         stage.run("ready n3", "advance 1s")
         #expect(stage.leader == "n1")
     }
@@ -219,6 +219,31 @@ import Testing
     @Test("a transfer that cannot wait says why")
     func refused() {
         stage.run("ask n1 transfer n3", "advance 1s")
-        #expect(stage.tells("n3 has just recovered from a failure; try again in a minute"))
+        #expect(stage.tells("n3 is waiting after a failure; 'electctl status' there shows"))
+    }
+}
+
+@Suite("an unready leader whose standbys have a history") struct FailedStandbyTests {
+    @Test("a standby takes over although it is on probation after its third outage")
+    func probation() {
+        let stage = Stage("founded n1 n2 n3:witness")
+        for rest in ["5s", "5s", "500ms"] {
+            stage.run("partition n1 n3 | n2", "advance 3s", "heal", "advance \(rest)")
+        }
+        #expect(stage.newest?.members.map(\.isUp) == [true, false, true])
+        stage.run("unready n1", "advance 200ms")
+        #expect(stage.leader == "n2" && stage.newest?.members.allSatisfy(\.isUp) == true)
+    }
+
+    @Test(
+        "the job returns to the host on which it ran, before a standby is tried",
+        arguments: ["n1", "n2"]
+    )
+    func provenHost(restarted: String) {
+        let stage = Stage("founded n1 n2 n3")
+        stage.updateJob(stage["n1"]) { $0.state = JobState(.running) }
+        stage.run("advance 200ms", "ask n1 transfer n2", "advance 500ms")
+        stage.run("restart \(restarted)", "advance 1s", "unready n2", "advance 200ms")
+        #expect(stage.leader == "n1")
     }
 }

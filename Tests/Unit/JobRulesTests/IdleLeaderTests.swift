@@ -45,17 +45,25 @@ import Testing
     }
 
     @Test(
-        "beside a failed unit, no other may run or have been stopped on purpose",
-        arguments: [UnitReport.Statement.idle, .running, .starting, .stoppedByHand]
+        "beside a failed unit, no other service may run, and nothing may have been stopped on purpose",
+        arguments: [
+            ("b.service", UnitReport.Statement.idle, true), ("b.service", .running, false),
+            ("b.service", .stoppedByHand, false), ("b.timer", .stoppedByHand, false),
+            ("electd-address@a.service", .running, true), ("b.mount", .running, true),
+            ("b.timer", .running, true), ("b.socket", .running, true), ("b.path", .running, true),
+        ]
     )
-    func units(other: UnitReport.Statement) {
+    func units(other: String, statement: UnitReport.Statement, isIdle: Bool) {
         host.facts.election.jobExists = true
         host.facts.files.report = UnitReport([
             .init("t", is: .target(.open(epoch: 1))),
-            .init("a", is: .failed(state: "failed", reason: "exit-code")), .init("b", is: other),
+            .init("a.service", is: .failed(state: "failed", reason: "exit-code")),
+            .init("group.service", is: .running),
+            .init(UnitName(other), is: statement),
+            .init(UnitName(other), is: .member(lastRun: nil)),
         ])
         host.report()
-        #expect(host.jobs.local.isIdle == (other == .idle))
+        #expect(host.jobs.local.isIdle == isIdle)
         host.pass(5000)
         #expect(host.jobs.local.state?.kind == .unknown && !host.jobs.local.isIdle)
     }

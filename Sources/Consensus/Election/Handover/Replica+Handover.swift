@@ -131,6 +131,7 @@ extension Replica {
             return false
         }
         withPeer(move.successor) { $0.nominated() }
+        if let index = state.index(of: move.successor) { state.members[index].isUp = true }
         state.leader = move.successor
         state.epoch += 1
         state.cause = .transfer

@@ -68,8 +68,8 @@ extension Replica {
         // While the leader is unready or is stopping its job to hand over, the service is down. So
         // check for a hand-over now instead of at the next heartbeat.
         let isDown = !isReady || handover.waiters.contains(.leader)
-        let before = (old.isHeld, old.unreadyReason == nil, old.isIdle)
-        if isDown, before != (local.isHeld, isReady, local.isIdle) {
+        let before = (old.isHeld, old.unreadyReason == nil, old.isIdle, old.fault)
+        if isDown, before != (local.isHeld, isReady, local.isIdle, local.fault) {
             maintenance.scheduleCheck(at: now)
         }
     }

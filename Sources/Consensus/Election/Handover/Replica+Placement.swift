@@ -88,7 +88,11 @@ extension Replica {
         report.preemptAfter = settings.preemptAfter
         guard report.mayMove else { return nil }
         let placement = placement()
-        let candidates = Succession.successors(of: decided, placement.handicap).filter { node in
+        let onProbation = decided.state.members.filter {
+            $0.mayLead && !$0.isUp && !shouldMarkUp($0.id, at: now)
+        }
+        let successors = Succession.successors(of: decided, placement.handicap)
+        let candidates = (successors + onProbation.map(\.id)).filter { node in
             peer(node).map { health(of: $0, by: decided, at: now).canTakeOver(settings) } ?? false
         }
         return placement.move(from: report, among: candidates)

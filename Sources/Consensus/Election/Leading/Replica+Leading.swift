@@ -212,6 +212,7 @@ extension Replica {
             send(to: joiner.member.id, .heartbeat(heartbeat))
         }
         for node in future { sendHeartbeat(to: node, at: now) }
+        job.memory.observe(heartbeat.job, on: me, at: now)
         maintenance.recordHeartbeat(at: now, wait: settings.livenessWindow)
         leader.renewal.begin(timeout: renewalTimeout(at: now), at: now)
         leader.scheduleHeartbeat(at: now + own.clocks.shortened(settings.heartbeat))

@@ -153,7 +153,7 @@ extension Replica {
             && now - maintenance.since >= settings.lease
     }
 
-    private func shouldMarkUp(_ node: NodeID, at now: Instant) -> Bool {
+    func shouldMarkUp(_ node: NodeID, at now: Instant) -> Bool {
         guard let heartbeatHistory = peer(node)?.heartbeatHistory,
             let answeredAt = heartbeatHistory.answeredAt,
             now - answeredAt <= settings.livenessWindow

@@ -154,7 +154,7 @@ struct ChangeRules {
         if !force, placement.wouldHandOverAgain(successor, toOneOf: rivals) {
             if placement[successor].isRecovering {
                 throw Refused(
-                    "\(successor) has just recovered from a failure; try again in a minute",
+                    "\(successor) is waiting after a failure; 'electctl status' there shows for how long",
                     isTemporary: true,
                     takesLong: true
                 )

@@ -174,6 +174,7 @@ extension Replica {
             leader.demand.end()
             endRelease(at: now)
             withPeer(node) { $0.leads(at: now) }
+            job.memory.observe(heardLeader?.job?.state, on: node, at: now)
         }
         let members = decided.state.members
         guard let table = heardTable.merge(heartbeat, of: members) else {

@@ -12,7 +12,8 @@ package import ElectTypes
 /// duration, up to a limit, so that a job that fails on every host moves less and less often.
 ///
 /// The verdict stands in for what a follower cannot see. A leader sees its units, so it is unready
-/// for as long as they fail, and ready as soon as they run again.
+/// for as long as they fail, and ready as soon as they run again. Once the host has stopped
+/// leading, the verdict is only a back-off, which does not count if the host leads again.
 package struct UnitFailures {
     private let moveAfter: Span
     private var gate: OpenGate?
@@ -20,8 +21,12 @@ package struct UnitFailures {
     /// The current series of failures: the unit that failed last, when the series began, and when
     /// it is forgotten unless another failure follows.
     private var series: (unit: UnitName, since: Instant, until: Instant)?
-    /// Why this host is unready, and until when. It is kept after it expires, to detect a relapse.
-    private var verdict: (reason: String, length: Span, until: Instant)?
+    /// Why this host is unready, until when, and under which epoch its units failed. It is kept
+    /// after it expires, to detect a relapse.
+    private var verdict: (reason: String, length: Span, until: Instant, epoch: UInt64?)?
+    /// The time left, if the last step has returned a verdict from an earlier leadership. It is
+    /// rounded up to seconds, so that the report to the daemon does not change with every step.
+    package private(set) var backoffLeft: Span?
     /// When the failing unit last came back up, and how many short runs it has had in a row.
     private var runs: (since: Instant?, short: Int) = (nil, 0)
     /// How often systemd has restarted that unit since it was last active.
@@ -73,8 +78,14 @@ package struct UnitFailures {
         // the hand-over.
         if gate == nil, seen.files.listed == nil { blamedAttempt = nil }
         if gate != nil, seen.isCurrent { count(seen, at: now) }
+        backoffLeft = nil
         guard let verdict, !runsAgain else { return nil }
-        return blamedAttempt != nil || now < verdict.until ? verdict.reason : nil
+        guard blamedAttempt == nil else { return verdict.reason }
+        guard now < verdict.until else { return nil }
+        if verdict.epoch != seen.lease?.epoch {
+            backoffLeft = .seconds(((verdict.until - now).millisecondsUp + 999) / 1000)
+        }
+        return verdict.reason
     }
 
     private mutating func count(_ seen: Observation, at now: Instant) {
@@ -112,7 +123,7 @@ package struct UnitFailures {
             blamedAttempt = attempt
             let reason = "\(unit) kept failing \(UnreadyPhrase.moveAfter)"
             let length = lengthOfVerdict(failingSince: since, at: now)
-            verdict = (reason, length, now + length)
+            verdict = (reason, length, now + length, gate?.epoch)
         } else if let (unit, _, until) = series {
             let isStopped = seen.states.contains { $0.unit == unit && $0.kind == .missing }
             if isStopped || until <= now {

@@ -146,6 +146,16 @@ package struct UnitReport: Equatable, Sendable {
         firstFailure != nil || stoppedUnit != nil || first(.notListening) != nil
     }
 
+    /// Whether a service of the job runs, apart from one that is between two failures. Addresses,
+    /// mounts, timers, sockets and paths do no work of their own.
+    var hasWorkingService: Bool {
+        let members = all(.member).map(\.unit)
+        let failing = all(.failing).map(\.unit)
+        return all(.running).contains {
+            $0.unit.role == .service && members.contains($0.unit) && !failing.contains($0.unit)
+        }
+    }
+
     static let dependencyFailure = "dependency"
 
     /// The unit to blame if the job does not run. Units whose dependency has failed, or that were

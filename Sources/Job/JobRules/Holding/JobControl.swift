@@ -355,10 +355,13 @@ package struct JobControl {
         job.block = readiness.isBlocked ? readiness.reasons.first : nil
         hasSeenHolder = hasSeenHolder || job.hasHolder
         job.mayWorkUnseen = readiness.mayProgramsWork ?? !(hasSeenHolder || job.jobExists)
+        if case .unit = readiness.fault { job.hasFailedForLong = true }
         var state = JobState(job, at: now)
-        // Keep the old value during a hand-over. It stops the job, which must not change the facts
+        // Keep the old values during a hand-over. It stops the job, which must not change the facts
         // on which the hand-over was decided.
         let isIdle = job.handsOver ? local.isIdle : job.isIdle(in: state)
+        let isMeantToRun = facts.lease != nil && job.report.stoppedUnit == nil
+        let fault = job.handsOver ? local.fault : isMeantToRun ? readiness.fault : nil
         // Add the missing part only after computing `isIdle`, because it must not make the job
         // move.
         if let part = facts.missingPart {
@@ -368,6 +371,7 @@ package struct JobControl {
         return update {
             $0.state = state
             $0.isIdle = isIdle
+            $0.fault = fault
         }
     }
 

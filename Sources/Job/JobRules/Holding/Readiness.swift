@@ -28,6 +28,9 @@ package struct Readiness {
         /// leads.
         var isLate = false
 
+        /// Whether the report says that units failed when this host last led, rather than now.
+        var isBackoff: Bool { name == Readiness.unitsName && until != .never }
+
         /// Whether this report comes from a connected program, and not from a health check. The
         /// names of checks contain `=`, and only an administrator may use them.
         var isOfConnectedProgram: Bool {
@@ -70,12 +73,19 @@ package struct Readiness {
     package private(set) var cause: String?
     /// Whether `Strict=yes` forbids the leader's jobs.
     private(set) var isBlocked = false
+    /// The present failure that one of electd's own programs reports, if any.
+    private(set) var fault: JobFault?
+    /// The back-off after `MoveAfter=`. It is nil on a leader, which gets a new chance instead.
+    private var backoff: Report?
     private var recent = RecentFailures()
     /// The present and the recent failures, which hosts compare when none of them is ready.
     private(set) var failures = Failures()
 
     /// The name under which electd-address reports the state of a virtual IP's interface.
     package static let addressName = ReadySettings.ownPrefix + "address"
+    /// The name under which electd-switch reports that units have failed for `MoveAfter=`. Once the
+    /// host has stopped leading, the duration of the report is the rest of its back-off.
+    package static let unitsName = ReadySettings.ownPrefix + "switch"
     /// The longest loss of carrier that a leader tolerates. It does not grow with the lease,
     /// because clients cannot reach the virtual IP in the meantime.
     package static let carrierLimit = Span.seconds(2)
@@ -86,8 +96,16 @@ package struct Readiness {
     /// A failure within this time after the last one is a relapse.
     static let relapseWindow = Span.seconds(600)
 
-    /// Whether only the wait after a recovery keeps this host unready.
-    var isRecovering: Bool { phase != .ready && phase != .failing && failing.isEmpty }
+    /// Whether only the wait after an earlier failure keeps this host unready.
+    var isRecovering: Bool { !reasons.isEmpty && failing.isEmpty && fault == nil }
+
+    /// When that wait ends, and the services that must be restarted to end it at once.
+    package var remainingWait: (until: Instant, services: [String])? {
+        guard isRecovering else { return nil }
+        var waits = backoff.map { [(until: $0.until, service: "electd-switch")] } ?? []
+        if case .recovering(let until) = phase { waits.append((until, "electd")) }
+        return waits.map(\.until).max().map { ($0, waits.map(\.service)) }
+    }
 
     /// Whether the programs of `Program=` may be working without a hold: true if one of them is
     /// ready, false if none of them reports at all, and otherwise nil.
@@ -172,7 +190,8 @@ package struct Readiness {
         reports.removeAll { $0.name == name && ($0.connection ?? connection) == connection }
         var report = Report(name: name, connection: connection, failure: failure)
         if let time {
-            report.connection = nil
+            // The back-off of units ends with electd-switch, which keeps it.
+            if name != Self.unitsName { report.connection = nil }
             report.until = now + time
         }
         if affectsReadiness(name) { return reports.append(report) }
@@ -205,19 +224,12 @@ package struct Readiness {
         disconnected = []
         reasons = failing.compactMap(failure)
         isBlocked = settings.isStrict && !reasons.isEmpty
-        let tolerance = staysLeader ? min(facts.survivableOutage, Self.carrierLimit) : .zero
-        let spared = toleratesCarrier(for: tolerance, at: now) ? Self.addressName : nil
-        reasons += reports.filter { $0.name.hasPrefix(ReadySettings.ownPrefix) }
-            .compactMap { $0.name == spared ? nil : $0.failure }.sorted()
-        if let reason = switchLiveness.update(facts, staysLeader: staysLeader, at: now) {
-            reasons.append(reason)
-        }
-        let hasOwnFailure = reasons.count > failing.count
+        reasons += updateOwnFailures(facts, staysLeader: staysLeader, at: now)
         let counted = failing.filter { !restarting.contains($0) }
-        recent.update(to: describe(counted, hasOwnFailure), staysLeader: staysLeader, at: now)
-        failures = recent.failures.union(describe(failing, hasOwnFailure))
+        recent.update(to: describe(counted), staysLeader: staysLeader, at: now)
+        failures = recent.adding(to: describe(failing), hasBackoff: backoff != nil)
         cause = reasons.dropFirst(failing.count).first ?? reasons.first ?? cause
-        guard counted.isEmpty, !hasOwnFailure else { return fail(at: now) }
+        guard counted.isEmpty, fault == nil else { return fail(at: now) }
         if phase == .failing { phase = .recovering(until: now + wait) }
         if case .recovering(let until) = phase, until <= now || staysLeader { phase = .ready }
         guard reasons.isEmpty else { return }
@@ -226,6 +238,31 @@ package struct Readiness {
         } else {
             reasons = ["\(UnreadyPhrase.recovering), and must stay well for \(wait.wholeSeconds) s"]
         }
+    }
+
+    /// Updates `fault` and `backoff`, and returns their reasons.
+    private mutating func updateOwnFailures(
+        _ facts: JobControl.Facts,
+        staysLeader: Bool,
+        at now: Instant
+    ) -> [String] {
+        let tolerance = staysLeader ? min(facts.survivableOutage, Self.carrierLimit) : .zero
+        let spared = toleratesCarrier(for: tolerance, at: now) ? Self.addressName : nil
+        let own = reports.filter {
+            $0.name.hasPrefix(ReadySettings.ownPrefix) && $0.name != spared && $0.failure != nil
+        }
+        let present = own.filter { !$0.isBackoff }
+        var found = present.compactMap(\.failure).sorted()
+        if let reason = switchLiveness.update(facts, staysLeader: staysLeader, at: now) {
+            found.append(reason)
+        }
+        fault = found.isEmpty ? nil : .host
+        if present.contains(where: { $0.name == Self.unitsName }) {
+            fault = .unit(moveAfter: switchLiveness.moveAfter ?? facts.moveAfter)
+        }
+        backoff = facts.lease == nil ? own.first(where: \.isBackoff) : nil
+        if let reason = backoff?.failure { found.append(reason) }
+        return found
     }
 
     /// Updates `failing` and `restarting`. Whether a failure is a harmless restart is decided once,
@@ -272,14 +309,14 @@ package struct Readiness {
 
     /// The form in which hosts compare their failures. The arguments of a command may be secret or
     /// differ between hosts, so checks with the same program are numbered instead.
-    private func describe(_ failed: [ReadySettings.Condition], _ hasOwnFailure: Bool) -> Failures {
-        guard !failed.isEmpty else { return Failures(preventsJob: hasOwnFailure) }
+    private func describe(_ failed: [ReadySettings.Condition]) -> Failures {
+        guard !failed.isEmpty else { return Failures(preventsJob: fault != nil) }
         let names = settings.conditions.map(\.description)
         let checks = names.indices.filter { failed.contains(settings.conditions[$0]) }.map {
             index in
             "\(names[index]) \(names[...index].count { $0 == names[index] })"
         }
-        return Failures(checks: checks, preventsJob: hasOwnFailure || settings.isStrict)
+        return Failures(checks: checks, preventsJob: fault != nil || settings.isStrict)
     }
 
     /// Why the condition fails; nil if it passes. If several processes report under the same name,

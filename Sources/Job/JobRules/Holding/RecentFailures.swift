@@ -9,12 +9,27 @@ import ElectTypes
 /// second one that flaps could therefore move the leadership back and forth. To prevent that, a
 /// failure stays in this set for a similar back-off after it has ended.
 struct RecentFailures {
-    private(set) var failures = Failures()
+    private var failures = Failures()
     /// When the failures that have ended are dropped.
     private(set) var deadline = Instant.never
     private var present: Failures?
     private var wait = Span.zero
     private var grewAt: Instant?
+
+    /// Stands in the list of checks for a failure that has prevented the job. It keeps the host from
+    /// looking less broken than a leader on which the job runs.
+    private static let endedFault = "earlier failure"
+
+    /// The present failures together with those that have ended, but still count.
+    func adding(to present: Failures, hasBackoff: Bool) -> Failures {
+        var all = failures.union(present)
+        if hasBackoff || (all.preventsJob && !present.preventsJob) {
+            all.checks.append(Self.endedFault)
+        }
+        all.preventsJob = present.preventsJob
+        all.ended = all.checks.filter { !present.checks.contains($0) }
+        return all
+    }
 
     /// - Parameter staysLeader: Whether this host leads, and no hand-over has begun. Such a host
     ///   forgets a failure as soon as it ends, to avoid a needless hand-over.

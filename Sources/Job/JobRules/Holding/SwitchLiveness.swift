@@ -25,7 +25,7 @@ package struct SwitchLiveness {
     private var missingSince: Instant?
     /// `MoveAfter=` from the last report. It overrides the daemon's own value, because
     /// electd-switch may have read a newer configuration.
-    private var moveAfter: Span?
+    private(set) var moveAfter: Span?
     /// The problem that electd-switch has reported, for example that it cannot reach systemd.
     package private(set) var failure: String?
     /// Whether electd-switch has disconnected, and has not reported again since.

@@ -38,11 +38,12 @@ struct HostReadiness: ~Copyable {
         let own = systemd.failure(isSilent: isSystemdSilent, at: now)
         let parts = [
             (SwitchLiveness.name, own), (Readiness.addressName, link),
-            (ReadySettings.ownPrefix + "switch", unit),
+            (Readiness.unitsName, unit),
             (ReadySettings.ownPrefix + "start", obstacles.step(seen, at: now)),
         ]
         var statements = parts.map { SetReady(name: $0, isReady: $1 == nil, reason: $1) }
         if moveAfter > .zero { statements[0].milliseconds = UInt64(moveAfter.millisecondsUp) }
+        statements[2].milliseconds = failures.backoffLeft.map { UInt64($0.millisecondsUp) }
         reporter.state(statements)
     }
 

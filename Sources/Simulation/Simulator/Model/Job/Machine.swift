@@ -76,7 +76,7 @@ final class Machine {
     var stopTracker = StopTracker()
     var systemdWatch = SystemdWatch()
     /// electd-switch's last report to the daemon, and when it is repeated.
-    var report: (failures: [String?], due: Instant) = ([], .zero)
+    var report: (failures: [String?], backoff: Span?, due: Instant) = ([], nil, .zero)
     var seen = Observation()
     var pendingSwitchActions: [Supervisor.Action] = []
     var guardRules = GuardRules()

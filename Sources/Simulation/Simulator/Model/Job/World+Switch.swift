@@ -28,7 +28,7 @@ extension World {
             machine.failures = UnitFailures(moveAfter: setup.moveAfter)
             machine.seen = .init()
             machine.systemdWatch = SystemdWatch()
-            machine.report = ([], .zero)
+            machine.report = ([], nil, .zero)
             machine.obstacles = StartObstacles()
             machine.resetStopTracker()
             machine.seen.receivesEventsSince = UInt64(now)
@@ -79,13 +79,17 @@ extension World {
         let clock = local(host)
         let own = machine.systemdWatch.failure(isSilent: !systemdAnswers(host), at: clock)
         let failures = [own, unitFailure, machine.obstacles.step(machine.seen, at: clock)]
-        guard failures != machine.report.failures || machine.report.due <= clock else { return }
-        machine.report = (failures, clock + .seconds(1))
-        let names =
-            [SwitchLiveness.name] + ["switch", "start"].map { ReadySettings.ownPrefix + $0 }
+        let backoff = machine.failures.backoffLeft
+        let last = machine.report
+        guard failures != last.failures || backoff != last.backoff || last.due <= clock else {
+            return
+        }
+        machine.report = (failures, backoff, clock + .seconds(1))
+        let names = [SwitchLiveness.name, Readiness.unitsName, ReadySettings.ownPrefix + "start"]
         for (name, failure) in zip(names, failures) {
+            let time = name == Readiness.unitsName ? backoff : nil
             hosts[host].process?.jobs.readiness
-                .record(name, failure: failure, from: Self.reportConnection, at: clock)
+                .record(name, failure: failure, for: time, from: Self.reportConnection, at: clock)
         }
         schedule(.daemon, on: host)
     }

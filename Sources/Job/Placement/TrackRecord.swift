@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Paxos
+
+/// How the job has fared on the present leader and on earlier ones.
+///
+/// A standby has never started the job, so its readiness says little about whether the job works
+/// there. Every host therefore watches the state that the leader reports in its heartbeats.
+struct TrackRecord: Hashable, Sendable {
+    enum Outcome: String, Hashable, Sendable { case runs, fails }
+
+    /// How the job is doing on the present leader; nil until it has started or failed there.
+    var outcome: Outcome?
+    /// The hosts on which the job ran well until they stopped leading for some other reason.
+    var provenHosts: [NodeID] = []
+    /// How many leaders in a row have given the job up after it had failed.
+    var failedLeaders = 0
+
+    /// A job that has run for this long is no longer blamed for its earlier failures.
+    private static var steadyRun: Span { .seconds(60) }
+
+    mutating func observe(_ state: JobState, at now: Instant) {
+        if state.kind == .failed { outcome = .fails }
+        guard state.kind == .running else { return }
+        let isSteady = now - state.since >= Self.steadyRun
+        if outcome == nil || isSteady { outcome = .runs }
+        if isSteady { failedLeaders = 0 }
+    }
+
+    /// - Parameter wasUnready: Whether the former leader has handed over because it was not ready.
+    mutating func changeLeader(from former: NodeID, to next: NodeID, wasUnready: Bool) {
+        if !wasUnready {
+            failedLeaders = 0
+            if outcome == .runs { provenHosts.append(former) }
+        } else if outcome == .fails {
+            failedLeaders += 1
+        }
+        provenHosts.removeAll { $0 == next }
+        outcome = nil
+    }
+}
