@@ -55,6 +55,11 @@ public struct Status: Hashable, Sendable, Decodable {
     public var unready: [String] = []
     /// Why this host is not ready; empty if it is ready.
     public var unreadyReasons: [String] = []
+    /// If only the wait after an earlier failure keeps this host unready, when that wait ends, on
+    /// `CLOCK_BOOTTIME` in nanoseconds.
+    public var readyAt: UInt64?
+    /// The command that ends that wait at once.
+    public var readyCommand: String?
     /// Whether the job runs; nil before release 0.3.0.
     public var job: JobStatus?
     /// The members that may lead, and have no units for the leader although another member has, or only
@@ -126,6 +131,8 @@ public struct Status: Hashable, Sendable, Decodable {
         prerequisite = try object.decodeIfPresent(String.self, forKey: .prerequisite)
         unready = try object.decodeIfPresent([String].self, forKey: .unready) ?? []
         unreadyReasons = try object.decodeIfPresent([String].self, forKey: .unreadyReasons) ?? []
+        readyAt = try object.decodeIfPresent(UInt64.self, forKey: .readyAt)
+        readyCommand = try object.decodeIfPresent(String.self, forKey: .readyCommand)
         job = try object.decodeIfPresent(JobStatus.self, forKey: .job)
         withoutJob = try object.decodeIfPresent([String].self, forKey: .withoutJob) ?? []
         missingUnits = try object.decodeIfPresent([MissingUnit].self, forKey: .missingUnits) ?? []
@@ -151,6 +158,8 @@ public struct Status: Hashable, Sendable, Decodable {
         case prerequisite
         case withoutNewKey = "without_new_key"
         case unreadyReasons = "unready_reasons"
+        case readyAt = "ready_at_boottime_ns"
+        case readyCommand = "ready_command"
         case job, applicants, diagnosis
         case withoutJob = "without_job"
         case missingUnits = "missing_units"
@@ -206,6 +215,8 @@ extension Status: JSONWritable {
             if let prerequisite { writer.field("prerequisite", prerequisite) }
             if !unready.isEmpty { writer.field("unready", unready) }
             if !unreadyReasons.isEmpty { writer.field("unready_reasons", unreadyReasons) }
+            if let readyAt { writer.field("ready_at_boottime_ns", readyAt) }
+            if let readyCommand { writer.field("ready_command", readyCommand) }
             if let job { writer.field("job", job.write) }
             if !withoutJob.isEmpty { writer.field("without_job", withoutJob) }
             if !missingUnits.isEmpty { writer.field("missing_units", missingUnits) }

@@ -62,6 +62,8 @@ struct StatusTests {
         status.prerequisite = "a check"
         status.unready = ["db3"]
         status.unreadyReasons = ["a check"]
+        status.readyAt = 1
+        status.readyCommand = "systemctl restart electd.service"
         status.job = job
         status.withoutJob = ["db3"]
         status.missingUnits = [MissingUnit(unit: "app.service", hosts: ["db3"])]

@@ -111,6 +111,21 @@ struct JobTests {
         #expect(problems(status).contains { $0.kind == .voterDown })
     }
 
+    @Test("a host that is held back shows the time left, and the command that ends the wait")
+    func wait() {
+        var status = status(nil)
+        func lines() -> [String] { status.page(at: UInt64(now), TerminalColours(isOn: false)) }
+        #expect(!lines().contains { $0.hasPrefix("Wait") })
+        for index in status.members.indices { status.members[index].up = false }
+        status.answer.role = .follower
+        #expect(lines().contains { $0.hasPrefix("Wait     this host counts as down") })
+        status.readyAt = UInt64(now + .seconds(252))
+        status.readyCommand = "reboot"
+        #expect(
+            lines().contains { $0.hasPrefix("Wait     4min 12s more") && $0.contains("'reboot'") }
+        )
+    }
+
     @Test("the JSON keeps every field, and a time before the boot")
     func json() throws {
         var job = JobState(.failed, unit: "a", reason: "b", movesAt: now)
@@ -125,6 +140,8 @@ struct JobTests {
             text: "d"
         )
         status.applicants = ["db4"]
+        status.readyAt = 3
+        status.readyCommand = "e"
         status.diagnosis = Diagnosis(of: status, at: now)
         #expect(try JSONDecoder().decode(Status.self, from: Data(status.json)) == status)
     }

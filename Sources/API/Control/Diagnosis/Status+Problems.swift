@@ -142,10 +142,12 @@ extension Status {
     private var notReady: Problem? {
         let names = members.filter { $0.mayLead && unready.contains($0.name) }.map(\.name)
         guard !names.isEmpty else { return nil }
+        let others = names.filter { $0 != selfName }
+        let place = others.isEmpty || others == names ? "there" : "on \(others.listed)"
         return Problem(
             .notReady,
             "\(names.subject("is", "are")) not ready to run the job",
-            remedy: "'electctl status' there names the health check or program that fails"
+            remedy: "'electctl status' \(place) says why"
         )
     }
 

@@ -100,10 +100,11 @@ package struct Readiness {
     var isRecovering: Bool { !reasons.isEmpty && failing.isEmpty && fault == nil }
 
     /// When that wait ends, and the services that must be restarted to end it at once.
-    package var remainingWait: (until: Instant, services: [String])? {
+    package var remainingWait: (until: Instant, services: [Instance.Service])? {
         guard isRecovering else { return nil }
-        var waits = backoff.map { [(until: $0.until, service: "electd-switch")] } ?? []
-        if case .recovering(let until) = phase { waits.append((until, "electd")) }
+        var waits =
+            backoff.map { [(until: $0.until, service: Instance.Service.electdSwitch)] } ?? []
+        if case .recovering(let until) = phase { waits.append((until, .daemon)) }
         return waits.map(\.until).max().map { ($0, waits.map(\.service)) }
     }
 

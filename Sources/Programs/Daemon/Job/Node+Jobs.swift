@@ -11,6 +11,8 @@ internal import Paxos
 struct ReportedReadiness: Equatable {
     var reasons: [String] = []
     var unready: [NodeID] = []
+    /// The services that hold this host back after a failure.
+    var waitsFor: [Instance.Service]?
 }
 
 extension Node {
@@ -106,7 +108,11 @@ extension Node {
     func reportReadiness() {
         let old = reporter.readiness
         let reasons = jobs.readiness.reasons
-        let new = ReportedReadiness(reasons: reasons, unready: replica.unreadyMembers)
+        let new = ReportedReadiness(
+            reasons: reasons,
+            unready: replica.unreadyMembers,
+            waitsFor: jobs.readiness.remainingWait?.services
+        )
         guard new != old else { return }
         reporter.readiness = new
         if reasons != old.reasons {
@@ -115,6 +121,8 @@ extension Node {
                 why.isEmpty ? "this host is ready" : "this host is not ready: \(why)",
                 isGood: why.isEmpty
             )
+        } else if new.waitsFor != old.waitsFor {
+            writeFiles(at: .now())
         }
         let others = new.unready.filter { $0 != me }
         if others != old.unready.filter({ $0 != me }) {

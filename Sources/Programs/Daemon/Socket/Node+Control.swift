@@ -36,6 +36,11 @@ extension Node: ControlHost {
         }
         status.unready = replica.unreadyMembers.map(\.name)
         status.unreadyReasons = reporter.readiness.reasons
+        if let (until, services) = jobs.readiness.remainingWait {
+            let units = services.map(Instance.current.unit)
+            status.readyAt = UInt64(until)
+            status.readyCommand = "systemctl restart " + units.joined(separator: " ")
+        }
         status.text += reporter.history.leaderChange?.leaderReasonClause(to: status.answer) ?? ""
         status.withoutJob = replica.membersWithoutJob.map(\.name)
         status.missingUnits = missingUnits

@@ -52,8 +52,8 @@ enum ReadyFinding: Finding, Equatable {
         case .host(let reason) where reason.hasPrefix("Program="):
             "start or repair that program on this host"
         case .host(let reason) where reason.hasSuffix(UnreadyPhrase.moveAfter):
-            "repair the unit; this host then becomes ready after a back-off of at least ten times "
-                + "MoveAfter=, or at once with 'systemctl restart electd-switch'"
+            "repair the unit; this host then becomes ready after the wait that 'electctl status' "
+                + "shows, or at once with 'systemctl restart electd-switch'"
         case .host:
             "repair what has failed; 'journalctl -u electd -u electd-check' shows when it began"
         case .recovering:

@@ -63,8 +63,8 @@ extension Status {
         ]
         let parts: [[String]] = [
             headline, head, epochAge(at: now), outage(diagnosis, at: now), pause(at: now, paint),
-            keyChange(paint), readiness(paint), advice(diagnosis), units.page(paint), [""],
-            memberTable(at: now, paint),
+            keyChange(paint), readiness(paint), wait(at: now), advice(diagnosis), units.page(paint),
+            [""], memberTable(at: now, paint),
         ]
         return Array(parts.joined())
     }
@@ -137,6 +137,22 @@ extension Status {
 
     private func readiness(_ paint: TerminalColours) -> [String] {
         unreadyReasons.map { "Ready    \(paint.bad("no")): \($0.printable)" }
+    }
+
+    /// The line about a wait that keeps this host from taking over a job that runs.
+    private func wait(at now: UInt64) -> [String] {
+        if let readyAt, let readyCommand {
+            let left = brief(max(readyAt, now), minus: now)
+            return [
+                "Wait     \(left) more; if the cause is repaired, '\(readyCommand)' ends the wait"
+            ]
+        }
+        let isMarkedDown = members.contains { $0.name == selfName && !$0.up }
+        guard isMarkedDown, answer.role(at: now) == .follower else { return [] }
+        return [
+            "Wait     this host counts as down until it has answered steadily, for up to 32 times "
+                + "down-after; 'systemctl restart electd' ends the wait"
+        ]
     }
 
     /// The lines for the problems and warnings that the headline does not mention.
