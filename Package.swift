@@ -301,6 +301,7 @@ let tests: [Target] = [
     ),
 
     unitTests("PaxosTests", dependencies: ["Paxos"]),
+    unitTests("PlacementTests", dependencies: ["ElectTypes", "Paxos", "Placement"]),
     unitTests(
         "ElectionTests",
         dependencies: ["ElectTypes", "Paxos", "Placement", "Election", "Scenarios", "GoldenFile"],

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Testing
+
+@testable import Placement
+
+private let service = HostReport.service
+private let address = HostReport.address
+
+@Suite("a leader that lacks the job") struct NoJobTests {
+    private let elected = ThreeHosts {
+        $0.a.install()
+        $0.leader.job.state = JobState(.absent)
+    }
+
+    @Test("it hands over to the best host with the job, unless an operator has chosen it")
+    func successor() {
+        #expect(elected.move == "b no job")
+        #expect(elected.with { $0.b.fail() }.move == "c no job")
+        #expect(
+            elected.with { $0.b.failedHandovers = 1 }.with { $0.leader.ledFor = .zero }.move
+                == "c no job"
+        )
+        #expect(elected.with { $0.elect(\.a, by: .transfer) }.move == nil)
+    }
+
+    @Test("a host that is not known to have the service does not get the job")
+    func unknownUnits() {
+        var hosts = elected.with { $0.c.fail() }
+        #expect(hosts.with { $0.b.install(address) }.move == "c no job")
+        #expect(hosts.with { $0.b.downgrade(hasJob: nil) }.move == "c no job")
+        #expect(hosts.with { $0.b.downgrade(hasJob: true) }.move == "b no job")
+        hosts.a.install(address)
+        hosts.b.units = []
+        #expect(hosts.move == "c no job")
+    }
+
+    @Test("the hand-over goes on while an address stops, but a program that works keeps the job")
+    func state() {
+        #expect(elected.with { $0.leader.job.state = JobState(.running) }.move == nil)
+        var hosts = elected.with { $0.leader.job.state = JobState(.stopping) }
+        #expect(hosts.move == nil)
+        hosts.a.install(address)
+        #expect(hosts.move == "b no job")
+        #expect(hosts.with { $0.leader.job.state = JobState(.running) }.move == nil)
+    }
+
+    @Test("it hands over although the leader before it lacked the service too")
+    func nothingLost() {
+        var hosts = ThreeHosts {
+            $0.a.install(address)
+            $0.c.install(address)
+            $0.elect(\.c, by: .transfer)
+            $0.elect(\.a)
+        }
+        hosts.leader.job.state = JobState(.stopping)
+        #expect(hosts.move == "b no job")
+        #expect(hosts.with { $0.c.downgrade(hasJob: true) }.move == nil)
+    }
+
+    @Test("after its units were removed, it hands over once nothing has run for 10 s")
+    func removed() {
+        var hosts = ThreeHosts()
+        hosts.a.install()
+        hosts.update()
+        hosts.leader.job.state = JobState(.absent)
+        hosts.leader.job.isIdle = true
+        hosts.leader.stateAge = .seconds(10)
+        #expect(hosts.move == "b no job")
+        #expect(hosts.with { $0.leader.stateAge = .seconds(9) }.move == nil)
+        #expect(hosts.with { $0.leader.job.isIdle = false }.move == nil)
+        #expect(hosts.with { $0.a.install(address) }.move == nil)
+    }
+}
+
+@Suite("a leader that has lost a unit") struct LostUnitMoveTests {
+    /// `b` had the whole job until `a` was elected.
+    private static func hosts(lost: String = "report.timer", own: String = service) -> ThreeHosts {
+        ThreeHosts {
+            $0.a.install(own)
+            $0.b.install(own, lost)
+            $0.c.install(own)
+            $0.elect(\.b)
+            $0.elect(\.a)
+        }
+    }
+
+    @Test("the job returns to a complete host that has been ready for 2 s")
+    func returns() {
+        let hosts = Self.hosts()
+        #expect(hosts.move == "b lost unit")
+        #expect(hosts.with { $0.b.fail() }.move == nil)
+        #expect(hosts.with { $0.b.readyFor = .seconds(1) }.move == nil)
+        #expect(hosts.with { $0.leader.hasAborted = true }.move == nil)
+        #expect(hosts.with { $0.a.install(service, "own.service") }.move == nil)
+        #expect(hosts.with { $0.a.units = [] }.move == nil)
+        #expect(hosts.with { $0.a.install(service, "report.timer") }.move == nil)
+    }
+
+    @Test(
+        "a job that is or may be stopped on purpose stays",
+        arguments: [JobState.Kind.stopped, .unknown]
+    )
+    func stopped(kind: JobState.Kind) {
+        #expect(Self.hosts().with { $0.leader.job.state = JobState(kind) }.move == nil)
+    }
+
+    @Test("after a failed return, only a job without clients returns within ten minutes")
+    func failedReturn() {
+        func move(
+            _ start: ThreeHosts,
+            after seconds: Int = 599,
+            by origin: JobMemory.Origin = .unreadyLeader
+        ) -> String? {
+            var hosts = start
+            hosts.elect(\.a, by: origin)
+            hosts.leader.returnedAgo = .seconds(seconds)
+            return hosts.move
+        }
+        #expect(move(Self.hosts()) == nil)
+        #expect(move(Self.hosts(), after: 600) == "b lost unit")
+        #expect(move(Self.hosts(), by: .failover) == "b lost unit")
+        #expect(move(Self.hosts(lost: address)) == "b lost unit")
+        #expect(move(Self.hosts(lost: service, own: "data.mount")) == "b lost unit")
+        var withAddress = Self.hosts()
+        withAddress.a.install(service, address)
+        withAddress.b.install(service, address, "report.timer")
+        #expect(move(withAddress) == nil)
+    }
+}
+
+@Suite("a leader with a lower priority") struct PriorityTests {
+    private let hosts = ThreeHosts {
+        $0.b.priority = 1
+        $0.leader.preemptAfter = .seconds(10)
+    }
+
+    @Test("it hands over to a host that has the job, and has been ready for PreemptAfter=")
+    func steady() {
+        #expect(hosts.move == "b priority")
+        #expect(hosts.with { $0.b.priority = 0 }.move == nil)
+        #expect(hosts.with { $0.b.readyFor = .seconds(9) }.move == nil)
+        #expect(hosts.with { $0.b.install() }.move == nil)
+    }
+
+    @Test("it stays if the job would have to move on to a host with the lost unit")
+    func lostUnit() {
+        var hosts = hosts
+        hosts.a.install(service, address)
+        #expect(hosts.move == nil)
+        #expect(hosts.with { $0.a.isDrained = true }.move == "b priority")
+    }
+
+    @Test("a host of release 0.2.0 is avoided if it would pass the job on to a host without it")
+    func oldRelease() {
+        var hosts = hosts
+        hosts.c.priority = 2
+        hosts.c.install()
+        #expect(hosts.move == "b priority")
+        hosts.b.downgrade(hasJob: nil)
+        #expect(hosts.move == nil)
+        #expect(hosts.with { $0.c.isDrained = true }.move == "b priority")
+        #expect(hosts.with { $0.c.priority = 1 }.move == "b priority")
+        #expect(hosts.with { $0.c.install(service) }.move == "b priority")
+    }
+}
