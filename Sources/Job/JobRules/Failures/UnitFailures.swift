@@ -9,7 +9,7 @@ package import ElectTypes
 ///
 /// The decision that the host is unready is called the verdict. It has to expire, because a host
 /// that no longer leads cannot find out whether its units would work. Each relapse doubles its
-/// duration, up to a limit, so that a job that fails on every host moves less and less often.
+/// duration, up to a limit, which keeps a job that runs elsewhere away from this host.
 ///
 /// The verdict stands in for what a follower cannot see. A leader sees its units, so it is unready
 /// for as long as they fail, and ready as soon as they run again. Once the host has stopped
