@@ -87,10 +87,13 @@ import Testing
         #expect(!host.isReady && host.jobs.local.fault == .unit(moveAfter: .seconds(30)))
     }
 
-    @Test("a service that has failed for that long is down even between its crashes")
-    func crashLoop() {
+    @Test(
+        "a service that has failed for that long is down even between its crashes",
+        arguments: [UnitReport.Statement.running, .starting]
+    )
+    func crashLoop(statement: UnitReport.Statement) {
         host.facts.files.report = UnitReport([
-            .init("t", is: .target(.open(epoch: 1))), .init("a.service", is: .running),
+            .init("t", is: .target(.open(epoch: 1))), .init("a.service", is: statement),
             .init("a.service", is: .member(lastRun: nil)),
             .init("a.service", is: .failing(since: .zero, movesAt: nil)),
         ])

@@ -48,6 +48,7 @@ import Testing
         "beside a failed unit, no other service may run, and nothing may have been stopped on purpose",
         arguments: [
             ("b.service", UnitReport.Statement.idle, true), ("b.service", .running, false),
+            ("b.service", .starting, false), ("b.mount", .starting, true),
             ("b.service", .stoppedByHand, false), ("b.timer", .stoppedByHand, false),
             ("electd-address@a.service", .running, true), ("b.mount", .running, true),
             ("b.timer", .running, true), ("b.socket", .running, true), ("b.path", .running, true),

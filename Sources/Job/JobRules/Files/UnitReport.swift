@@ -146,12 +146,13 @@ package struct UnitReport: Equatable, Sendable {
         firstFailure != nil || stoppedUnit != nil || first(.notListening) != nil
     }
 
-    /// Whether a service of the job runs, apart from one that is between two failures. Addresses,
-    /// mounts, timers, sockets and paths do no work of their own.
+    /// Whether a service of the job runs or is starting, apart from one that is between two failures.
+    /// A slow start counts, because it would never finish if the job moved after each `MoveAfter=`.
+    /// Addresses, mounts, timers, sockets and paths do no work of their own.
     var hasWorkingService: Bool {
         let members = all(.member).map(\.unit)
         let failing = all(.failing).map(\.unit)
-        return all(.running).contains {
+        return all(.running, .starting).contains {
             $0.unit.role == .service && members.contains($0.unit) && !failing.contains($0.unit)
         }
     }
