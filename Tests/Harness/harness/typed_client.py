@@ -117,6 +117,7 @@ class Status:
     job: Job | None = None
     last_outage: Outage | None = None
     diagnosis: Diagnosis | None = None
+    epoch_since: str | None = None
 
 
 class Answer(typing.TypedDict):

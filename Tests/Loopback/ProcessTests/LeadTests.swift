@@ -12,16 +12,20 @@ private final class Application: Sendable {
     @TaskLocal static var trace = "none"
 
     private let log = Mutex<[String]>([])
+    private let logged = Mutex<[String]>([])
 
     var events: [String] { log.withLock { $0 } }
+    /// What the library has logged. It does that in the background, so these have no order with `events`.
+    var messages: [String] { logged.withLock { $0 } }
 
     func record(_ event: String) { log.withLock { $0.append(event) } }
 
-    /// Unlike `eventually`, this leaves its thread to the work.
+    /// Waits for events or messages that begin with this text. Unlike `eventually`, this leaves its
+    /// thread to the work.
     func wait(for text: String, count: Int = 1) async throws {
         let deadline = Instant.now() + .milliseconds(Program.patience)
-        while events.count(where: { $0.hasPrefix(text) }) < count {
-            try #require(.now() < deadline, "'\(text)' is missing from \(events)")
+        while (events + messages).count(where: { $0.hasPrefix(text) }) < count {
+            try #require(.now() < deadline, "'\(text)' is missing from \(events + messages)")
             try await Task.sleep(for: .milliseconds(10))
         }
     }
@@ -33,9 +37,9 @@ private final class Application: Sendable {
                 program: "app",
                 socket: socket,
                 onOverrun: { self.record("overrun \($0)") },
-                log: record
+                log: { message in self.logged.withLock { $0.append(message) } }
             ) { epoch in
-                self.record("start \(epoch)")
+                self.record("work \(epoch)")
                 try? await Task.sleep(for: .seconds(3600))
                 self.record("cancelled")
                 try await Task { try await self.wait(for: "may end") }.value
@@ -55,15 +59,17 @@ extension ProcessTests {
         private let application = Application()
         private let listed = "[Ready]\nProgram=app"
 
-        @Test("the call reports an absent daemon and a missing Program= line, once each")
+        @Test("the call logs its steps, an absent daemon and a missing Program= line, once each")
         func warnings() async throws {
             let cluster = try Cluster(["n1"])
             let call = application.start(at: cluster.hosts[0].socket)
             try await application.wait(for: "waiting for electd at \(cluster.hosts[0].socket)")
             _ = try cluster.startAll()
-            try await application.wait(for: "start")
+            try await application.wait(for: "work")
             try await application.wait(for: "electd.conf does not list the program 'app'")
-            #expect(application.events.count == 3)
+            try await application.wait(for: "'app' is waiting until this host leads")
+            try await application.wait(for: "starting the work of 'app' under epoch 1")
+            #expect(application.messages.count == 4)
             application.record("may end")
             call.cancel()
             await #expect(throws: CancellationError.self) { try await call.value }
@@ -109,14 +115,14 @@ extension ProcessTests {
             let host = cluster.hosts[0]
             application.record("may end")
             let call = application.start(at: host.socket, failsWhileStopping: fails)
-            try await application.wait(for: "start")
+            try await application.wait(for: "work")
             #expect(try host.run("electctl", ["set", "jobs=off"]).status == 0)
             try await application.wait(for: "end")
             #expect(try host.run("electctl", ["set", "jobs=on"]).status == 0)
             if fails {
                 await #expect(throws: WorkError.self) { try await call.value }
             } else {
-                try await application.wait(for: "start", count: 2)
+                try await application.wait(for: "work", count: 2)
                 call.cancel()
                 await #expect(throws: CancellationError.self) { try await call.value }
             }
@@ -128,7 +134,7 @@ extension ProcessTests {
             let epoch = try cluster.startAll().epoch
             let host = cluster.hosts[0]
             let call = application.start(at: host.socket)
-            try await application.wait(for: "start")
+            try await application.wait(for: "work")
             try host.crash()
             let page = try host.pageFields()
             let end = JobEnd(
