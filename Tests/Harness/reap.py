@@ -14,6 +14,7 @@ import subprocess
 import sys
 
 PR_SET_CHILD_SUBREAPER = 36
+AWAITED = {signal.SIGCHLD, signal.SIGINT, signal.SIGTERM, signal.SIGHUP}
 
 
 def children():
@@ -23,24 +24,26 @@ def children():
                 yield int(stat.parent.name)
 
 
+def wait_for(pid):
+    """Passes signals on until the child `pid` has ended, and returns its status."""
+    while True:
+        # Orphans are collected at once, because tests wait until their process ids are gone.
+        ended, status = os.waitpid(-1, os.WNOHANG)
+        if ended == pid:
+            return os.waitstatus_to_exitcode(status)
+        if ended == 0 and signal.sigwait(AWAITED) != signal.SIGCHLD:
+            os.kill(pid, signal.SIGTERM)
+
+
 def main():
     # Orphans become children of this process, not of init.
     ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, *map(ctypes.c_ulong, (1, 0, 0, 0)))
-    # A signal must wait until it can be passed on. Otherwise it would end this process alone.
-    endings = {signal.SIGINT, signal.SIGTERM, signal.SIGHUP}
-    signal.pthread_sigmask(signal.SIG_BLOCK, endings)
-
-    def unblock():
-        signal.pthread_sigmask(signal.SIG_UNBLOCK, endings)
-
-    command = subprocess.Popen(sys.argv[1:], preexec_fn=unblock)
-    for number in endings:
-        signal.signal(number, lambda *_: command.returncode is None and os.kill(command.pid, signal.SIGTERM))
-    unblock()
-    # Orphans are collected at once, because tests wait until their process ids are gone.
-    while (ended := os.wait())[0] != command.pid:
-        pass
-    command.returncode = status = os.waitstatus_to_exitcode(ended[1])
+    # Python would not run a handler for a signal that arrives just before it blocks in wait(2). A blocked signal stays
+    # pending until sigwait takes it.
+    signal.pthread_sigmask(signal.SIG_BLOCK, AWAITED)
+    command = subprocess.Popen(sys.argv[1:], preexec_fn=lambda: signal.pthread_sigmask(signal.SIG_UNBLOCK, AWAITED))
+    status = wait_for(command.pid)
+    command.returncode = status
     while left := list(children()):
         for child in left:
             os.kill(child, signal.SIGKILL)
