@@ -80,10 +80,10 @@ def begins_a_job():
 
 
 @pytest.mark.case
-@pytest.mark.example("README.md", "demo: ")
-def readme_shows_the_demo():
-    """the demo prints the lines that README.md quotes"""
-    expect_fit(text("README.md", "demo: "), hosts[0].does(f"ELECTD_BIN='{PROGRAMS}' '{ROOT}/Demo/demo.sh'"))
+def demo_shows_a_failover():
+    """the demo starts the job elsewhere after it has killed the leader"""
+    lines = "demo: kill -KILL the daemon of db2\n    job: ends on db2\n    job: starts on db1, epoch 3\n"
+    expect_fit(lines, hosts[0].does(f"ELECTD_BIN='{PROGRAMS}' '{ROOT}/Demo/demo.sh'"))
 
 
 @pytest.mark.case
@@ -104,6 +104,8 @@ def asks_electd():
     sessions = pages.take(pages.named("README.md", "$ "))
     for step in re.split(r"(?m)^\$ ", "".join(sessions))[1:]:
         command, shown = step.split("\n", 1)
+        if "--watch" in command:
+            command += f" | head -n {len(shown.splitlines())}"
         eventually(f"'{command}' prints its lines", lambda: pages.fits(shown, hosts[0].run(command)[1]))
         hosts[0].does(command)
     questions = text("electctl.1", "electctl leader  ")
@@ -175,13 +177,13 @@ def three_answers():
 
 
 @pytest.mark.case
-@pytest.mark.example("electctl.1", "electctl leader --watch")
+@pytest.mark.example("electd.7", "electctl leader --watch")
 def each_change_of_leader():
     """a loop over leader --watch prints each change of the leader once"""
-    script = text("electctl.1", "electctl leader --watch")
+    script = text("electd.7", "electctl leader --watch")
     process = world.begin(hosts[2].words("timeout", "60", "sh", "-c", script), stdout=subprocess.PIPE)
     try:
-        known = (line for line in process.stdout if "no leader" not in line)
+        known = (line for line in process.stdout if "no known" not in line)
         first = next(known)
         hosts[1].leads()
         second = next(known)
@@ -189,9 +191,22 @@ def each_change_of_leader():
         third = next(known)
     finally:
         world.end(process)
-    found = [re.fullmatch(r"epoch (\d+): (db\d)\n", line) for line in (first, second, third)]
-    assert all(found), f"it says {first}{second}{third}"
-    assert [f[2] for f in found] == ["db1", "db2", "db1"], f"it says {first}{second}{third}"
+    assert [first, second, third] == [f"the leader is at 10.0.0.{number}\n" for number in (1, 2, 1)]
+
+
+@pytest.mark.case
+@pytest.mark.example("electd.7", "electctl members --watch")
+def each_change_of_members():
+    """a loop over members --watch prints the list at once, and again when a member changes"""
+    script = text("electd.7", "electctl members --watch")
+    process = world.begin(hosts[2].words("timeout", "60", "sh", "-c", script), stdout=subprocess.PIPE)
+    try:
+        assert any(line.endswith("these are up: db1 db2 db3\n") for line in process.stdout)
+        hosts[0].does("electctl set db2 label=port=80")
+        assert any(re.match("after (update db2|current )", line) for line in process.stdout)
+    finally:
+        world.end(process)
+    hosts[0].does("electctl set db2 label=")
 
 
 # The status file and the lease page.
