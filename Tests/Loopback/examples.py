@@ -240,6 +240,24 @@ def lease_page_in_c():
 
 
 @pytest.mark.case
+@pytest.mark.example("electd-socket.7", "from electd import follow")
+def follows_the_members_in_python():
+    """the loop of electd-socket(7) prints who has come and who has gone"""
+    script = text("electd-socket.7", "from electd import follow")
+    words = ("timeout", "60", "env", f"PYTHONPATH={ROOT}/Clients/Python", "python3", "-Buc", script)
+    process = world.begin(hosts[0].words(*words), stdout=subprocess.PIPE)
+    try:
+        assert "came: ['db1', 'db2', 'db3'] went: []\n" in process.stdout
+        hosts[2].process.terminate()
+        hosts[2].process.wait()
+        assert "came: [] went: ['db3']\n" in process.stdout
+        hosts[2].start()
+        assert "came: ['db3'] went: []\n" in process.stdout
+    finally:
+        world.end(process)
+
+
+@pytest.mark.case
 @pytest.mark.example("applications", "import sys, electd")
 def batch_job_in_python():
     """the batch job in Python writes nothing more after another host has led, although its own host leads again"""
