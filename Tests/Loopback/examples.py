@@ -203,7 +203,7 @@ def each_change_of_members():
     try:
         assert any(line.endswith("these are up: db1 db2 db3\n") for line in process.stdout)
         hosts[0].does("electctl set db2 label=port=80")
-        assert any(re.match("after (update db2|current )", line) for line in process.stdout)
+        assert any(re.match("after (update db2|current),", line) for line in process.stdout)
     finally:
         world.end(process)
     hosts[0].does("electctl set db2 label=")

@@ -51,7 +51,7 @@ extension Placement {
     /// serves clients is not interrupted for another attempt within this time.
     private static var lostUnitRetryInterval: Span { .seconds(600) }
 
-    /// Returns nil if this leader should stay. The rules are the rows of the table in electd(7).
+    /// Returns nil if this leader should stay. electd(7) lists the four rules.
     ///
     /// - Parameter candidates: The hosts that could take over now, in the order of succession. The
     ///   last ones may be on probation: they answer again, but the decree still marks them as down.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Before this host hands over leadership, the local programs that act as the leader must stop; see
-// HOLDING LEADERSHIP in electd(7). Only then does the daemon withdraw its answer `leader` and
+// WORKING ON THE LEADER in electd(7). Only then does the daemon withdraw its answer `leader` and
 // release the voters from their grants:
 //
 //      transfer ──▶ let_go ──▶ they stop, and close ──▶ withdrawn ──▶ released ──▶ next host leads
