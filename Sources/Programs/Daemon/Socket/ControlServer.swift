@@ -7,7 +7,7 @@ internal import Linux
 internal import Paxos
 
 /// Serves the Varlink calls of local programs on the control socket. Limits keep any program from
-/// delaying the event loop; docs/socket-api.adoc lists them.
+/// delaying the event loop; "Bounds" in docs/wire-format.adoc lists them.
 final class ControlServer {
     let listener: UnixListener
     let mayChange: (borrowing UnixStream) -> Bool
