@@ -120,7 +120,7 @@ extension JobStatus {
         [summary(at: now), nextStep(at: now)].compactMap(\.self).joined(separator: "; ")
     }
 
-    func summary(at now: Instant?) -> String {
+    package func summary(at now: Instant?) -> String {
         if let missingPart, let host { return missingPart.message(on: host) }
         let place = host.map { " on \($0)" } ?? ""
         let subject = unit ?? "the job"
@@ -173,6 +173,15 @@ extension MissingPart {
             // `systemctl enable` would always choose the default cluster.
             "run 'systemctl add-wants electd-leader.target \(unit)' there, or disable it on every "
                 + "host, even one that is down"
+        }
+    }
+}
+
+extension ScheduledRun: JSONWritable {
+    package func write(to writer: inout JSONWriter) {
+        writer.object { writer in
+            writer.field("name", name)
+            writer.field("id", id)
         }
     }
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+package import ElectTypes
+
 /// The call SetReady. It is not a case of `Request` and `Method`, because a new case would break
 /// each `switch` over them in an application.
 package struct SetReady: Hashable, Sendable {
@@ -37,6 +39,23 @@ package struct SetReady: Hashable, Sendable {
                 writer.field("for_ms", milliseconds)
             }
         }
+    }
+}
+
+extension SetReady {
+    private static let runName = "Hold=run"
+
+    /// Names the run of a one-off hold. The daemon cannot look this up, because `electctl run` holds
+    /// the leadership with two processes, which may be in a container.
+    package init(run: ScheduledRun) {
+        self.init(name: Self.runName, isReady: true, reason: "\(run.id) \(run.name)")
+    }
+
+    package var run: ScheduledRun? {
+        guard name == Self.runName, let words = reason?.split(separator: " ", maxSplits: 1),
+            words.count == 2, let id = UInt32(words[0])
+        else { return nil }
+        return ScheduledRun(name: String(words[1]).printable, id: UInt64(id))
     }
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+package import ElectTypes
 import FoundationEssentials
 
 /// Everything that a host knows: the reply of GetStatus and the contents of `status.json`.
@@ -67,6 +68,10 @@ public struct Status: Hashable, Sendable, Decodable {
     public var withoutJob: [String] = []
     /// The leader units that only some of the members that may lead have.
     public var missingUnits: [MissingUnit] = []
+    /// The scheduled runs under way on the leader.
+    package var runs: [ScheduledRun] = []
+    /// The runs that were interrupted and have not been repeated, such as "backup.service on db1".
+    package var interruptedRuns: [String] = []
     /// The last outage since the daemon's start.
     public var lastOutage: Outage?
     /// The hosts that wait for an operator to admit them.
@@ -136,6 +141,8 @@ public struct Status: Hashable, Sendable, Decodable {
         job = try object.decodeIfPresent(JobStatus.self, forKey: .job)
         withoutJob = try object.decodeIfPresent([String].self, forKey: .withoutJob) ?? []
         missingUnits = try object.decodeIfPresent([MissingUnit].self, forKey: .missingUnits) ?? []
+        runs = try object.decodeIfPresent([ScheduledRun].self, forKey: .runs) ?? []
+        interruptedRuns = try object.decodeIfPresent([String].self, forKey: .interruptedRuns) ?? []
         lastOutage = try object.decodeIfPresent(Outage.self, forKey: .lastOutage)
         applicants = try object.decodeIfPresent([String].self, forKey: .applicants) ?? []
         // A later release may report kinds of problems that this one does not know.
@@ -160,7 +167,8 @@ public struct Status: Hashable, Sendable, Decodable {
         case unreadyReasons = "unready_reasons"
         case readyAt = "ready_at_boottime_ns"
         case readyCommand = "ready_command"
-        case job, applicants, diagnosis
+        case job, runs, applicants, diagnosis
+        case interruptedRuns = "interrupted_runs"
         case withoutJob = "without_job"
         case missingUnits = "missing_units"
         case lastOutage = "last_outage"
@@ -220,6 +228,8 @@ extension Status: JSONWritable {
             if let job { writer.field("job", job.write) }
             if !withoutJob.isEmpty { writer.field("without_job", withoutJob) }
             if !missingUnits.isEmpty { writer.field("missing_units", missingUnits) }
+            if !runs.isEmpty { writer.field("runs", runs) }
+            if !interruptedRuns.isEmpty { writer.field("interrupted_runs", interruptedRuns) }
             if let lastOutage { writer.field("last_outage", lastOutage.write) }
             if !applicants.isEmpty { writer.field("applicants", applicants) }
             if let diagnosis { writer.field("diagnosis", diagnosis.write) }
@@ -381,7 +391,7 @@ private func variableName(_ key: String) -> String {
     return String(decoding: bytes, as: UTF8.self)
 }
 
-private func isPlain(_ text: Span<UInt8>) -> Bool {
+private func isPlain(_ text: Swift.Span<UInt8>) -> Bool {
     for index in text.indices {
         if !isPlain(text[index]) { return false }
     }

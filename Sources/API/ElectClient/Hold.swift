@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 public import Control
-import Linux
+package import Linux
 package import SystemPackage
 
 /// A message to a program that holds leadership.
@@ -96,9 +96,10 @@ public struct Hold: ~Copyable {
         socket: String?,
         timeout: Duration = .seconds(5),
         loss: Loss,
-        isOneOff: Bool = false
+        run: ScheduledRun? = nil
     ) throws(ClientError) {
-        let preamble = isOneOff ? SetReady.oneOffHold.bytes(oneway: true) : []
+        let statements: [SetReady] = run.map { [.oneOffHold, SetReady(run: $0)] } ?? []
+        let preamble = statements.flatMap { $0.bytes(oneway: true) }
         words = HoldSubscription(
             try Subscription(.hold, socket: socket, timeout: timeout, preamble: preamble)
         )

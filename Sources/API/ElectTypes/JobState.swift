@@ -42,16 +42,21 @@ public struct JobState: Hashable, Sendable {
     public var movesAt: Instant?
     /// When this kind began, or the leadership if that is later.
     public var since = Instant.zero
+    /// The runs under way. A hand-over keeps them listed, so that all hosts see what it interrupts.
+    package var runs: [ScheduledRun] = []
 
     public init(_ kind: Kind, unit: String = "", reason: String = "", movesAt: Instant? = nil) {
-        func shortened(_ text: String) -> String {
-            var text = text
-            while text.utf8.count > Self.textLimit { text.unicodeScalars.removeLast() }
-            return text
-        }
         self.kind = kind
         self.movesAt = movesAt
-        self.unit = shortened(unit)
-        self.reason = shortened(reason)
+        self.unit = unit.shortened(toBytes: Self.textLimit)
+        self.reason = reason.shortened(toBytes: Self.textLimit)
+    }
+}
+
+extension String {
+    func shortened(toBytes limit: Int) -> String {
+        var text = self
+        while text.utf8.count > limit { text.unicodeScalars.removeLast() }
+        return text
     }
 }

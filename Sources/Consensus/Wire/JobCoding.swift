@@ -26,16 +26,22 @@ extension FieldCursor {
 
 private enum JobTag {
     static let state: UInt8 = 1, since: UInt8 = 2, unit: UInt8 = 3, reason: UInt8 = 4
-    static let movesAt: UInt8 = 5
+    static let movesAt: UInt8 = 5, run: UInt8 = 6
 }
 
 extension JobState {
+    /// How many runs a heartbeat names.
+    private static let runLimit = 8
+
     func encode(into row: inout FieldWriter) {
         row.put(JobTag.state, kind.rawValue)
         row.put(JobTag.since, since)
         if !unit.isEmpty { row.put(JobTag.unit, unit) }
         if !reason.isEmpty { row.put(JobTag.reason, reason) }
         if let movesAt { row.put(JobTag.movesAt, movesAt) }
+        for run in runs.prefix(Self.runLimit) {
+            row.put(JobTag.run, Inventory.Item(run.name, time: run.id).encode)
+        }
     }
 
     /// Decodes a job state. A state added by a newer release becomes `unknown` instead of an error,
@@ -54,6 +60,10 @@ extension JobState {
             }
         )
         self.since = since
+        for field in try row.list(JobTag.run, atMost: Self.runLimit, { $0 }) {
+            let item = try Inventory.Item(field)
+            runs.append(ScheduledRun(name: item.name, id: item.time))
+        }
         try row.finish()
     }
 }

@@ -67,6 +67,8 @@ struct StatusTests {
         status.job = job
         status.withoutJob = ["db3"]
         status.missingUnits = [MissingUnit(unit: "app.service", hosts: ["db3"])]
+        status.runs = [ScheduledRun(name: "backup.service", id: 1)]
+        status.interruptedRuns = ["backup.service on db1"]
         status.lastOutage = outage
         status.applicants = ["db4"]
         status.diagnosis = Diagnosis(of: status, at: .zero)

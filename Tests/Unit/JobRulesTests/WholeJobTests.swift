@@ -92,11 +92,11 @@ struct WholeJobTests {
 
     @Test("a one-off run beside a permanent program leaves the job permanent")
     func oneOffRun() {
-        host.jobs.markOneOff(1)
+        host.jobs.markOneOff(1, as: ScheduledRun(name: "backup", id: 7))
         host.change { $0.jobs.hold(1) }
-        #expect(host.jobs.local.state == JobState(.running, reason: JobState.oneOffRun))
+        #expect(host.jobs.local.state?.reason == JobState.oneOffRun)
         host.change { $0.jobs.hold(2) }
-        #expect(host.jobs.local.state == JobState(.running))
+        #expect(host.jobs.local.state?.kind == .running && host.jobs.local.state?.reason == "")
     }
 
     @Test("a job whose program is stopping its work does not count as running")

@@ -23,6 +23,7 @@ package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
         case jobNotInstalled = "job-not-installed"
         case noFailover = "cluster-no-failover"
         case unitMissing = "job-unit-missing"
+        case runInterrupted = "job-run-interrupted"
         case applicant = "cluster-applicant"
 
         package var impact: Impact {
@@ -31,7 +32,7 @@ package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
                 .jobStopped, .jobAbsent, .jobUnknown, .jobStarting, .jobStopping, .jobOff:
                 .service
             case .voterDown, .paused, .notReady, .jobNotInstalled, .noFailover: .failover
-            case .unitMissing, .applicant: .information
+            case .unitMissing, .runInterrupted, .applicant: .information
             }
         }
     }

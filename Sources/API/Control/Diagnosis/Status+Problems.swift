@@ -31,7 +31,7 @@ extension Status {
         let failover = [pause(at: now), notReady, jobNotInstalled, noFailover]
         let groups: [[Problem]] = [
             service.compactMap(\.self), downVoters, failover.compactMap(\.self),
-            missingUnits.map(\.problem), newApplicants,
+            missingUnits.map(\.problem), interruptions, newApplicants,
         ]
         return Array(groups.joined())
     }
@@ -180,6 +180,16 @@ extension Status {
             remedy: "let another voter lead, with 'electctl undrain NAME' or 'electctl set NAME "
                 + "priority=100'"
         )
+    }
+
+    private var interruptions: [Problem] {
+        interruptedRuns.map {
+            Problem(
+                .runInterrupted,
+                "the last run of \($0) was interrupted",
+                remedy: "repeat it on the leader, unless it can wait for its next turn"
+            )
+        }
     }
 
     /// The applicants that `downVoters` does not cover.

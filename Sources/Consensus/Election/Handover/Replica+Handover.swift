@@ -125,7 +125,11 @@ extension Replica {
     ) -> Bool {
         handover.withdraw(.leader)
         if job.memory.awaitsReports { updateJobMemory() }
-        guard let move = dueMove(by: decided, at: now) else { return false }
+        let move = dueMove(by: decided, at: now)
+        let runs = job.local.state?.runs ?? []
+        guard !maintenance.priorityWait.delays(move, for: runs, at: now), let move else {
+            return false
+        }
         guard !leader.isHeld else {
             handover.endJob(for: .leader)
             return false

@@ -22,14 +22,15 @@ struct HeardJob: Hashable, Sendable {
     /// `sent`, with its times converted to this host's clock.
     private(set) var state: JobState
 
-    /// Returns nil if the heartbeat has no job state. The times are converted only when the state
-    /// changes, so that they do not jitter with the delay of each heartbeat.
+    /// Returns nil if the heartbeat has no job state. The times are converted only when they
+    /// change, so that they do not jitter with the delay of each heartbeat.
     init?(_ heartbeat: Heartbeat, after last: HeardJob?, at now: Instant) {
         guard let job = heartbeat.job else { return nil }
         sent = job
         state = job
-        if let last, last.sent == job {
-            state = last.state
+        if let last, last.sent.since == job.since, last.sent.movesAt == job.movesAt {
+            state.since = last.state.since
+            state.movesAt = last.state.movesAt
         } else {
             state.since = now - (heartbeat.sentAt - job.since)
             state.movesAt = job.movesAt.map { now + ($0 - heartbeat.sentAt) }

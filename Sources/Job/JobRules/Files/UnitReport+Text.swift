@@ -51,6 +51,7 @@ extension UnitReport.Statement {
         case .member(let lastRun): (.member, lastRun.map(String.init) ?? "")
         case .running: (.running, "")
         case .runningWithoutProcess: (.running, "no-process")
+        case .scheduledRun(let startedAt): (.running, "run \(startedAt)")
         case .starting: (.starting, "")
         case .idle: (.idle, "")
         case .masked: (.idle, JobState.masked)
@@ -86,6 +87,7 @@ extension UnitReport.Statement {
         switch kind {
         case .target: self = .target(UInt64(detail).map { .open(epoch: $0) } ?? .closed)
         case .member: self = .member(lastRun: UInt64(first))
+        case .running where first == "run": self = .scheduledRun(startedAt: UInt64(rest) ?? 0)
         case .missing where rest == "not-started": self = .notStarted(state: ActiveState(first))
         case .missing where rest.hasPrefix("stopped "):
             self = .stoppedWith(UnitName(rest.words.last ?? ""))

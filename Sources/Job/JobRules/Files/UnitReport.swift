@@ -24,6 +24,8 @@ package struct UnitReport: Equatable, Sendable {
         case running
         /// An init script has succeeded without ever leaving a process, as a firewall script does.
         case runningWithoutProcess
+        /// A timer's service is at work. It started at this time, in microseconds of `CLOCK_MONOTONIC`.
+        case scheduledRun(startedAt: UInt64)
         case starting
         /// The unit need not run now.
         case idle
@@ -140,6 +142,13 @@ package struct UnitReport: Equatable, Sendable {
     var unitBlockedByOtherCluster: UnitName? {
         let down = lines.filter { $0.kind == .missing || $0.statement == .skipped }.map(\.unit)
         return all(.twoClusters).map(\.unit).first(where: down.contains)
+    }
+
+    var runs: [ScheduledRun] {
+        lines.compactMap { line in
+            guard case .scheduledRun(let startedAt) = line.statement else { return nil }
+            return ScheduledRun(name: line.unit.text, id: startedAt)
+        }
     }
 
     var hasUnitDown: Bool {

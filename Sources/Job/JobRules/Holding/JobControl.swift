@@ -40,7 +40,7 @@ package struct JobControl {
     private var shutdown: Shutdown?
     private var claims: [Claim] = []
     /// The connections whose holds are expected to end by themselves.
-    private var oneOff: Set<UInt64> = []
+    private var oneOff: [UInt64: ScheduledRun] = [:]
     /// The connections on which programs have reported that their work is stopping.
     private var stoppingWork: Set<UInt64> = []
     /// Whether any program has held the leadership since the daemon started.
@@ -123,7 +123,9 @@ package struct JobControl {
         claims.append(Claim(connection, .hold))
     }
 
-    package mutating func markOneOff(_ connection: UInt64) { oneOff.insert(connection) }
+    package mutating func markOneOff(_ connection: UInt64, as run: ScheduledRun) {
+        oneOff[connection] = run
+    }
 
     package mutating func markStopping(_ connection: UInt64) { stoppingWork.insert(connection) }
 
@@ -148,7 +150,7 @@ package struct JobControl {
         if let index = index(of: connection, .holdAddress) { claims[index].isAbandoned = true }
         claims.removeAll { $0.connection == connection && !$0.isAbandoned }
         readiness.close(connection)
-        oneOff.remove(connection)
+        oneOff[connection] = nil
         stoppingWork.remove(connection)
     }
 
@@ -347,8 +349,8 @@ package struct JobControl {
         job.abortedHandover = abortedHandover
         let holders = claims.filter { $0.delaysHandover && $0.connection != facts.switchConnection }
         job.hasHolder = !holders.isEmpty
-        job.areHoldersOneOff =
-            job.hasHolder && holders.allSatisfy { oneOff.contains($0.connection) }
+        let commands = holders.compactMap { oneOff[$0.connection] }
+        job.areHoldersOneOff = job.hasHolder && commands.count == holders.count
         job.isHolderStopping = job.hasHolder && !stoppingWork.isEmpty
         job.awaitsHolders = former.reconnectBy != nil
         job.silence = readiness.switchLiveness.unavailableReason
@@ -368,6 +370,9 @@ package struct JobControl {
             job.missingPart = part
             state = JobState(job, at: now)
         }
+        // `electctl run` and its guard both hold the leadership for the same run.
+        let runs = Set(job.report.runs + commands).sorted { ($0.id, $0.name) < ($1.id, $1.name) }
+        state.runs = job.handsOver ? local.state?.runs ?? [] : runs
         return update {
             $0.state = state
             $0.isIdle = isIdle

@@ -82,7 +82,7 @@ extension Observation {
             if hasFailedRun(unit, side) {
                 return .finding(.failedRun, detail: state.result.description)
             }
-            return state.isDown ? .idle : .running
+            return state.isDown ? .idle : statement(atWork: unit)
         }
         if state.job == .stop {
             let cause = files.gates[side].flatMap { note(on: unit, side, $0).cause }
@@ -108,7 +108,7 @@ extension Observation {
         guard let downReason = downReason(of: unit, side) else {
             if isScriptWithoutProcess(unit) { return .runningWithoutProcess }
             let isAtWork = !state.isDown && (state.active != .activating || facts.isTask)
-            return isAtWork ? .running : .starting
+            return isAtWork ? statement(atWork: unit) : .starting
         }
         return switch downReason {
         case _ where facts.load != .loaded: failed(facts.load.description)
@@ -136,6 +136,12 @@ extension Observation {
             return .starting
         }
         return .failed(state: self[unit].active.description, reason: UnitReport.dependencyFailure)
+    }
+
+    private func statement(atWork unit: UnitName) -> UnitReport.Statement {
+        let state = self[unit]
+        let isRun = set.isScheduled(unit) && state.sub != .exited && !state.awaitsRestart
+        return isRun ? .scheduledRun(startedAt: state.startAttemptedAt) : .running
     }
 
     /// Whether the unit waits for `RestartSec=` after a failure. Once its start is queued, it only

@@ -82,6 +82,16 @@ package struct UnitSet {
         facts[unit] ?? facts[unit.template] ?? UnitFacts()
     }
 
+    /// Whether a timer of the leader starts this service for work that ends. A daemon that the
+    /// target wants, or that restarts after each exit, does not count even if it has a timer.
+    package func isScheduled(_ unit: UnitName) -> Bool {
+        let facts = self[unit]
+        let isDaemon =
+            leader.expected.contains(unit) || (facts.hasOwnRestart && facts.restartsAfterSuccess)
+        return unit.isService && (facts.isTask || !isDaemon)
+            && facts.triggeredBy.contains { $0.isTimer && leader.units.contains($0) }
+    }
+
     func role(of unit: UnitName) -> UnitRole { self[unit].isPlaceholder ? .group : unit.role }
 
     /// The units whose facts are still needed to complete the set.

@@ -15,7 +15,11 @@ extension ControlServer {
         guard host.jobs.readiness.allowsUnprivilegedReport(call.name) || allows(connection) else {
             return
         }
-        if call == .oneOffHold { host.jobs.markOneOff(connection.token) }
+        if call == .oneOffHold {
+            let id = UInt64(clamping: process(of: connection.token))
+            host.jobs.markOneOff(connection.token, as: ScheduledRun(name: "a program", id: id))
+        }
+        if let run = call.run { host.jobs.markOneOff(connection.token, as: run) }
         if call == .stoppingHold { host.jobs.markStopping(connection.token) }
         let reason = (call.reason ?? "not ready").utf8.prefix(Self.reasonLimit)
         host.jobs.readiness.record(

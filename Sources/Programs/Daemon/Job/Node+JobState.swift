@@ -21,6 +21,7 @@ struct JobReporter {
     )
     fileprivate var downtime = Downtime()
     fileprivate(set) var lastOutage: Outage?
+    fileprivate(set) var interruptedRuns = InterruptedRuns()
 }
 
 extension Node {
@@ -44,6 +45,9 @@ extension Node {
         }
         let ended = jobReporter.downtime.update(leadership, at: now)
         for period in ended { report(period, at: now) }
+        if let state, let leader {
+            jobReporter.interruptedRuns.update(state, on: leader.name, at: now)
+        }
         let old = jobReporter.shown
         let new = (state, leader, replica.membersWithoutJob)
         guard new != old || !ended.isEmpty else { return }
@@ -51,8 +55,10 @@ extension Node {
         writeFiles(at: now)
 
         // Emit no event merely because there is no job, or no leader. The former is normal, and the
-        // election has its own events for the latter.
-        guard let state, state != old.state,
+        // election has its own events for the latter. A scheduled run is routine too.
+        guard var state else { return }
+        state.runs = old.state?.runs ?? []
+        guard state != old.state,
             state.isWorthAnEvent || old.state?.isWorthAnEvent == true,
             let text = status(at: now).job?.text
         else { return }

@@ -44,7 +44,10 @@ extension Node: ControlHost {
         status.text += reporter.history.leaderChange?.leaderReasonClause(to: status.answer) ?? ""
         status.withoutJob = replica.membersWithoutJob.map(\.name)
         status.missingUnits = missingUnits
-        status.job = JobStatus(replica.jobState(at: now), in: status)
+        let job = replica.jobState(at: now)
+        status.runs = job?.runs ?? []
+        status.interruptedRuns = jobReporter.interruptedRuns.descriptions
+        status.job = JobStatus(job, in: status)
         status.job?.qualify(for: .current)
         status.lastOutage = jobReporter.lastOutage
         if now < reporter.leaderKnownUntil, !jobs.isStopping,

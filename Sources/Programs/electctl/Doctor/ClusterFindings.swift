@@ -22,7 +22,7 @@ struct DiagnosedProblem: Finding {
         case .notReady: "ready"
         case .notAdmitted, .noLeader, .split, .voterDown, .paused, .noFailover, .applicant: "leader"
         case .jobCannotMove, .jobFailed, .jobStopped, .jobAbsent, .jobUnknown, .jobStarting,
-            .jobStopping, .jobOff, .jobNotInstalled, .unitMissing:
+            .jobStopping, .jobOff, .jobNotInstalled, .unitMissing, .runInterrupted:
             "job"
         }
     }

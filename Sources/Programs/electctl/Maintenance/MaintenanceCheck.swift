@@ -97,6 +97,7 @@ struct MaintenanceCheck {
 
     private var runsUndeclaredProgram: Bool {
         status.answer.role == .leader && status.job?.kind == .running && !isJobDeclared
+            && (status.job?.reason != JobState.oneOffRun || status.runs.isEmpty)
     }
 
     private static let undeclaredProgram = """

@@ -13,8 +13,8 @@ struct OkToStopCommand: ParsableCommand {
         abstract: "Check whether this host may be stopped now: exit 0 yes, 3 no, 4 unknown.",
         discussion: """
             The answer is yes if the other voters form a quorum, and another host runs the job or is \
-            ready to take it. This is not a lock: two hosts that ask at the same time can both get a \
-            yes, so hosts must take turns.
+            ready to take it, and no scheduled run is at work here. This is not a lock: two hosts that \
+            ask at the same time can both get a yes, so hosts must take turns.
             """
     )
 
@@ -48,16 +48,20 @@ struct OkToStopCommand: ParsableCommand {
     }
 
     private func verdict() throws(Failure) -> Verdict {
+        var runs = RunWait()
         if wait {
             return try waitUntil("this host may be stopped", timeout: timeout) {
-                _ throws(ClientError) in try ask()
+                _ throws(ClientError) in try ask(&runs)
             }
         }
-        do { return try ask() } catch { throw Failure(error) }
+        do { return try ask(&runs) } catch { throw Failure(error) }
     }
 
-    private func ask() throws(ClientError) -> Verdict {
+    private func ask(_ runs: inout RunWait) throws(ClientError) -> Verdict {
         let survey = try MaintenanceCheck(socket: socket.path)
+        if let run = runs.obstacle(in: survey.status), survey.status.answer.role == .leader {
+            return .no(run)
+        }
         return survey.mayStop(survey.status.selfName)
     }
 

@@ -29,8 +29,8 @@ struct JobWatch: ~Copyable {
     /// Whether electd has granted the hold on the present connection, and so will announce its end.
     private var isHoldGranted = true
     var readiness: ReadyReporter?
-    /// Whether the command is expected to end by itself, as with `--no-wait`.
-    var isOneOff = false
+    /// Set if the command is expected to end by itself, as with `--no-wait`.
+    var scheduledRun: ScheduledRun?
     /// Signals that are not only forwarded, but also end electctl once the command has ended.
     var exitSignals: [Int32] = []
     /// When to claim leadership again after electd refused it.
@@ -313,7 +313,7 @@ struct JobWatch: ~Copyable {
         if hold == nil, now >= claimAt {
             claimAt = now + .seconds(1)
             isHoldGranted = false
-            hold = try? Hold(socket: socket, timeout: .zero, loss: .atExpiry, isOneOff: isOneOff)
+            hold = try? Hold(socket: socket, timeout: .zero, loss: .atExpiry, run: scheduledRun)
         }
         do throws(ClientError) {
             while let notice = try hold?.next(timeout: .zero) {

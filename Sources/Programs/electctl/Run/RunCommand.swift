@@ -69,6 +69,12 @@ struct RunCommand: ParsableCommand {
         Glibc.exit(try runAsLeader())
     }
 
+    /// How other commands refer to this one. It leaves out the arguments, which may be secret.
+    private var scheduledRun: ScheduledRun? {
+        guard noWait, let name = command.first?.fileName else { return nil }
+        return ScheduledRun(name: name, id: UInt64(CurrentProcess.id))
+    }
+
     /// Ignores the usual reload signals. Operators send them to the job on all hosts, and they must
     /// not kill an electctl that is waiting on a standby.
     private func ignoreReloads() {
@@ -130,7 +136,7 @@ struct RunCommand: ParsableCommand {
             var hold: Hold?
             var epoch: UInt64?
             do {
-                hold = try Hold(socket: socket.path, loss: .atExpiry, isOneOff: noWait)
+                hold = try Hold(socket: socket.path, loss: .atExpiry, run: scheduledRun)
                 // Limit the wait, because electd grants no hold during a hand-over.
                 if case .held(let reply)? = try hold?.next(timeout: .seconds(1)) {
                     epoch = reply.epoch
@@ -211,7 +217,7 @@ struct RunCommand: ParsableCommand {
             throw Failure(.failure, error.description)
         }
         watch.readiness = readiness
-        watch.isOneOff = noWait
+        watch.scheduledRun = scheduledRun
         if forever { watch.exitSignals = [SIGINT, SIGTERM].filter { !isIgnored(signal: $0) } }
         return try watch.run()
     }

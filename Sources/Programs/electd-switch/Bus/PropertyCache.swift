@@ -91,6 +91,8 @@ struct PropertyCache {
         var properties: [PropertyQuery.Property] = unit.isService ? [.restarts] : []
         if set.facts.values.contains(where: { $0.boundTo.contains(unit) }) {
             properties += [.startAttemptedAt, .leftAt]
+        } else if set.isScheduled(unit) {
+            properties.append(.startAttemptedAt)
         }
         if unit.isSocket, state.active == .active, definitions.watched.contains(unit) {
             // Read the start time first. Otherwise a restart between the two calls would pair the

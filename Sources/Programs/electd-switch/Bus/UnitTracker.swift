@@ -217,6 +217,7 @@ struct UnitTracker {
         files.gates.keys.reduce(into: []) { units, side in
             units.formUnion(self.set[side].observed)
             units.formUnion(self.set[side].units.filter { states[$0]?.active == .failed })
+            units.formUnion(states.filter { !$1.isDown && self.set.isScheduled($0) }.keys)
         }
     }
 

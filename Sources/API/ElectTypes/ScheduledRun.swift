@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// Work on the leader that ends by itself, and that maintenance should not interrupt: the service
+/// of a timer, or the command of `electctl run --no-wait`.
+package struct ScheduledRun: Hashable, Sendable, Decodable, CustomStringConvertible {
+    /// The service or the program.
+    package let name: String
+    /// Tells this run from the next one: the time at which systemd started the service, or the
+    /// process ID of `electctl run`.
+    package let id: UInt64
+
+    package init(name: String, id: UInt64) {
+        self.name = name.shortened(toBytes: JobState.textLimit)
+        self.id = id
+    }
+
+    package var isService: Bool { UnitName(name).isService }
+
+    package var description: String { isService ? name : "\(name) (process \(id))" }
+}
+
+/// A wait for the runs that were under way when it began. Later runs are ignored, because
+/// overlapping ones could otherwise prolong the wait forever.
+package struct RunWait: Hashable, Sendable {
+    private var awaited: [ScheduledRun]?
+
+    package init() {}
+
+    /// The runs that the caller must still wait for. The first call begins the wait.
+    package mutating func remaining(of current: [ScheduledRun]) -> [ScheduledRun] {
+        let first = awaited ?? current
+        awaited = first
+        return current.filter(first.contains)
+    }
+}

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import ElectTypes
+
+/// Delays a move for a priority until the scheduled runs under way have finished. The other moves
+/// repair a job that is down or incomplete, so they never wait.
+package struct PriorityWait: Hashable, Sendable {
+    /// A run that hangs must not keep the job from the preferred host forever.
+    private static var limit: Span { .seconds(3_600) }
+
+    private var runs = RunWait()
+    private var began: Instant?
+
+    package init() {}
+
+    /// Whether the leader must put off the move. Call this with nil too, which ends the wait.
+    package mutating func delays(_ move: Move?, for current: [ScheduledRun], at now: Instant)
+        -> Bool
+    {
+        guard move?.reason == MoveReason.priority.text() else {
+            self = PriorityWait()
+            return false
+        }
+        let since = began ?? now
+        began = since
+        return !runs.remaining(of: current).isEmpty && now - since < Self.limit
+    }
+}

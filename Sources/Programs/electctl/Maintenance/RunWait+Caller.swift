@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import ElectTypes
+import Linux
+
+extension RunWait {
+    /// Why maintenance must still wait; nil if no run is in its way. A run that has started this
+    /// process does not count, because it would wait for itself.
+    mutating func obstacle(in status: Status) -> String? {
+        guard let leader = status.answer.leader else { return nil }
+        let isLocal = leader == status.selfName
+        let runs = remaining(of: status.runs).filter { !(isLocal && $0.containsThisProcess) }
+        guard !runs.isEmpty else { return nil }
+        return "\(runs.map(\.description).subject("is", "are")) at work on \(leader)"
+    }
+}
+
+extension ScheduledRun {
+    fileprivate var containsThisProcess: Bool {
+        if isService {
+            let groups = HostProbe.file("/proc/self/cgroup") ?? ""
+            return groups.split { $0 == "/" || $0 == "\n" }.contains { $0 == name }
+        }
+        return sequence(first: CurrentProcess.parent) { ProcessStatus.ancestry(of: $0)?.parent }
+            .contains { $0 > 0 && UInt64($0) == id }
+    }
+}
