@@ -28,6 +28,8 @@ struct TransferCommand: ParsableCommand {
     @Argument(help: "The same as --to.", completion: memberCompletion()) var name: String?
     @OptionGroup var timeoutOption: TimeoutOption
     @Flag(help: "Wait until the next leader has its lease.") var wait = false
+    @Flag(help: "Check that the job runs there for 10s, and otherwise transfer it back.")
+    var verify = false
     @Flag(name: .shortAndLong, help: "Print nothing.") var quiet = false
     @Flag(help: "Print the reply as JSON.") var json = false
 
@@ -37,6 +39,7 @@ struct TransferCommand: ParsableCommand {
     }
 
     func run() throws {
+        var trial = verify ? try VerifiedTransfer(to: to, timeoutOption, socket) : nil
         let began = Instant.now()
         let (reply, lostUnits) = try transfer()
         // The leadership may have moved on already. The reply names the newest leader, and a
@@ -53,9 +56,12 @@ struct TransferCommand: ParsableCommand {
                     + "is incomplete there; 'electctl doctor' says how to add a unit"
             )
         }
-        if wait { try waitFor(reply, taken: .now() - began) }
+        let proof = try trial?.verify(reply)
+        if wait, !verify { try waitFor(reply, taken: .now() - began) }
         if json {
             standardOutput(reply.json)
+        } else if let proof, !quiet {
+            standardOutput("\(reply.to) leads, and \(proof)")
         } else if !quiet {
             standardOutput(
                 reply.from == reply.to

@@ -132,7 +132,11 @@ struct TimeoutOption: ParsableArguments {
 
     func limit(at socket: String) -> Duration? {
         if let timeout { return timeout == .zero ? nil : Duration(timeout) }
-        // A hand-over waits for the job of the leader for up to HoldLimit=.
+        return Self.standardLimit(at: socket)
+    }
+
+    /// Allows for a hand-over, which waits for the job of the leader for up to `HoldLimit=`.
+    static func standardLimit(at socket: String) -> Duration {
         let own = (try? Configuration(readingFrom: nil)).flatMap {
             $0.isForeign(socket: socket) ? nil : $0
         }

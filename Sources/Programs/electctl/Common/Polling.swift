@@ -25,10 +25,11 @@ func waitUntil(
     _ goal: String,
     timeout: Span?,
     interval: Span = .milliseconds(250),
+    noticeAfter: Span = progressDelay,
     _ question: (Instant) throws(ClientError) -> Verdict
 ) throws(Failure) -> Verdict {
     let deadline = timeout.flatMap { $0 == .zero ? nil : Instant.now() + $0 } ?? .never
-    var noticeAt = Instant.now() + progressDelay
+    var noticeAt = Instant.now() + noticeAfter
     while true {
         let verdict: Verdict
         do throws(ClientError) {

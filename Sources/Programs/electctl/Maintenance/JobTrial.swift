@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import ElectTypes
+import JobRules
+
+/// Judges for `transfer --verify` whether the job works on a new leader.
+struct JobTrial {
+    private let host: String
+    /// Whether the former leader had a job. If so, a leader without one has lost it.
+    private let expectsJob: Bool
+    /// Whether the former leader was ready. A check that fails everywhere says nothing about a patch.
+    private let expectsReady: Bool
+    private var runningSince: Instant?
+
+    /// How long a new leader may wait for a program to take the job.
+    private static let programStart = Span.seconds(5)
+    /// A restart of the local daemon shifts the job's start time by the delay of a heartbeat.
+    private static let startTolerance = Span.milliseconds(100)
+
+    /// - Parameter before: The status before the transfer.
+    init(on host: String, before: Status) {
+        self.host = host
+        expectsJob = before.job.map { !$0.isEmpty && $0.kind != .unknown } ?? false
+        expectsReady = !before.unready.contains { $0 == before.answer.leader }
+    }
+
+    /// Yes if the job has proved itself, no if it has failed, and otherwise unknown.
+    mutating func judge(_ status: Status, at now: Instant) -> Verdict {
+        guard let leader = status.answer.leader, let job = status.job else {
+            return .unknown(status.text)
+        }
+        guard leader == host else {
+            return .no("the leadership has moved on to \(leader); 'electctl history' says why")
+        }
+        if job.kind == .off || (job.isEmpty && !expectsJob) { return .yes("no job should run") }
+        let since = Instant(nanoseconds: job.since)
+        switch job.kind {
+        case .failed, .stopped: return .no(job.summary(at: nil))
+        case .unknown: return .unknown(job.text)
+        case .running where !job.isEmpty:
+            let first = runningSince ?? since
+            runningSince = first
+            if since - first > Self.startTolerance { return .no("the job has restarted") }
+            if expectsReady, status.unready.contains(host) { return .no("\(host) is not ready") }
+            guard now - since >= JobTimeout.steadyRun else { return .unknown(job.text) }
+            return .yes("the job has run there for \(JobTimeout.steadyRun.exactText)")
+        case _ where runningSince != nil: return .no("the job has not kept running")
+        case .starting, .stopping: return .unknown(job.text)
+        case .none, .absent, .running, .off:
+            return now - since < Self.programStart ? .unknown(job.text) : .no("no job has started")
+        }
+    }
+}
+
+extension JobStatus {
+    /// Whether the leader has no permanent work.
+    fileprivate var isEmpty: Bool { kind == .none || kind == .off || reason == JobState.oneOffRun }
+}

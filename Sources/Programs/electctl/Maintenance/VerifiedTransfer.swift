@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import ElectClient
+import ElectTypes
+import JobRules
+import Linux
+
+/// The steps that `transfer --verify` adds around the transfer. A standby never starts the job, so
+/// only moving the job there shows whether it still works after a patch.
+struct VerifiedTransfer {
+    private let options: TimeoutOption
+    private let socket: SocketOption
+    private let before: Status
+    /// Whether this command has paused the automatic moves, and so must end the pause.
+    private var hasPaused = false
+
+    /// The pause also turns failover off, so it is short, and renewed for as long as it is needed.
+    /// It therefore also ends by itself if this command is killed.
+    private static let pause = Span.seconds(6)
+
+    /// Waits for the scheduled runs that the transfer would interrupt.
+    init(to successor: String?, _ options: TimeoutOption, _ socket: SocketOption) throws(Failure) {
+        self.options = options
+        self.socket = socket
+        var runs = RunWait()
+        var status: Status
+        do { status = try Electd.status(at: socket.path) } catch { throw Failure(error) }
+        _ = try waitUntil("the job may move", timeout: Self.limit(options, socket)) {
+            _ throws(ClientError) in
+            status = try Electd.status(at: socket.path)
+            guard let leader = status.answer.leader else { return .unknown(status.text) }
+            guard leader != successor, let run = runs.obstacle(in: status) else { return .yes("") }
+            return .no(run)
+        }
+        before = status
+    }
+
+    private static func limit(_ options: TimeoutOption, _ socket: SocketOption) -> Span? {
+        options.timeout ?? options.limit(at: socket.path).map { Span($0) + JobTimeout.steadyRun }
+    }
+
+    /// Watches the job on the new leader, and says what it has seen. If the job fails there, this
+    /// transfers it back and throws.
+    mutating func verify(_ reply: TransferReply) throws(Failure) -> String {
+        var trial = JobTrial(on: reply.to, before: before)
+        var verdict = Verdict.unknown("")
+        let path = socket.path
+        // `PreemptAfter=` counts from the start of the leadership.
+        let preemptAt = preemptAfter.map { reply.from == reply.to ? .zero : Instant.now() + $0 }
+        defer { if hasPaused { try? make(.resume) } }
+        do throws(Failure) {
+            _ = try waitUntil(
+                "the job has run on \(reply.to) for \(JobTimeout.steadyRun.exactText)",
+                timeout: Self.limit(options, socket),
+                interval: .milliseconds(50),
+                noticeAfter: JobTimeout.steadyRun + progressDelay
+            ) { _ throws(ClientError) in
+                let status = try Electd.status(at: path)
+                verdict = trial.judge(status, at: .now())
+                guard case .unknown = verdict else { return .yes("") }
+                if let preemptAt { holdOffPreemption(at: preemptAt, from: reply.to, status) }
+                return verdict
+            }
+        } catch {
+            throw Failure(error.status, "\(error.message); \(undo(reply))")
+        }
+        if case .yes = verdict { return verdict.reason }
+        throw Failure(
+            .failure,
+            "the job does not work on \(reply.to): \(verdict.reason); \(undo(reply))"
+        )
+    }
+
+    /// Pauses the automatic moves if `PreemptAfter=` is about to take the job from `host`.
+    private mutating func holdOffPreemption(at time: Instant, from host: String, _ status: Status) {
+        guard max(time, Instant(status.pausedUntil)) < .now() + Self.pause / 2,
+            status.answer.leader == host,
+            status.members.contains(where: { $0.mayLead && $0.priority > priority(of: host) })
+        else { return }
+        hasPaused = true
+        try? make(.pause(milliseconds: UInt64(Self.pause.wholeMilliseconds)))
+    }
+
+    /// Transfers the job back, and says how that went.
+    private func undo(_ reply: TransferReply) -> String {
+        let former = reply.from == reply.to ? nil : reply.from
+        let leader: String
+        do throws(ClientError) {
+            var electd = try Electd(socket: socket.path)
+            let limit = TimeoutOption.standardLimit(at: socket.path)
+            leader = try electd.transfer(to: former, timeout: limit).to
+        } catch {
+            return "it could not be transferred back: \(error.explanation)"
+        }
+        let result = "the job was transferred back to \(leader)"
+        let old = priority(of: reply.to)
+        guard preemptAfter != nil, old > priority(of: leader) else { return result }
+        // Otherwise `PreemptAfter=` would return the job to the host on which it has just failed.
+        var settings = MemberSettings()
+        settings.priority = UInt16(clamping: priority(of: leader))
+        do { try make(.setMember(name: reply.to, settings)) } catch {
+            return "\(result), but preempt-after will undo that unless you stop \(reply.to)"
+        }
+        return "\(result), and the priority of \(reply.to) was lowered so that the job stays away; "
+            + "after the repair, run 'electctl set \(reply.to) priority=\(old)'"
+    }
+
+    private var preemptAfter: Span? {
+        before.settings?.preemptAfter.flatMap { $0 == 0 ? nil : .milliseconds(UInt64($0)) }
+    }
+
+    private func priority(of host: String) -> Int {
+        before.members.first { $0.name == host }.map { Int($0.priority) } ?? 0
+    }
+
+    private func make(_ change: Change) throws(ClientError) {
+        var electd = try Electd(socket: socket.path)
+        _ = try electd.make(change, timeout: Duration(Self.pause))
+    }
+}

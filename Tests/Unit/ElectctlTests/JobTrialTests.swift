@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import ElectTypes
+import FakeElectd
+import Testing
+
+@testable import electctl
+
+@Suite("whether the job has proved itself on a new leader")
+struct JobTrialTests {
+    private typealias Step = (kind: JobState.Kind, since: Int, now: Int)
+
+    private func status(_ kind: JobState.Kind, since: Int = 0) -> Status {
+        var status = Samples.status()
+        var job = JobState(kind)
+        job.since = .zero + .seconds(since)
+        status.job = JobStatus(job, in: status)
+        return status
+    }
+
+    /// The verdict after these states of the job on db2, with their times in seconds.
+    private func verdict(before: JobState.Kind = .running, _ steps: Step...) -> String {
+        var trial = JobTrial(on: "db2", before: status(before))
+        let verdicts = steps.map {
+            trial.judge(status($0.kind, since: $0.since), at: .zero + .seconds($0.now))
+        }
+        return switch verdicts.last {
+        case .yes: "yes"
+        case .no: "no"
+        case .unknown, nil: "wait"
+        }
+    }
+
+    @Test("ten seconds count from the end of a slow start")
+    func success() {
+        #expect(verdict((.starting, 0, 60)) == "wait")
+        #expect(verdict((.starting, 0, 60), (.running, 61, 70)) == "wait")
+        #expect(verdict((.starting, 0, 60), (.running, 61, 71)) == "yes")
+    }
+
+    @Test("a restart is a failure, even if it happens between two polls")
+    func failure() {
+        #expect(verdict((.failed, 0, 0)) == "no")
+        #expect(verdict((.stopped, 0, 0)) == "no")
+        #expect(verdict((.running, 0, 1), (.starting, 2, 2)) == "no")
+        #expect(verdict((.running, 0, 1), (.running, 2, 20)) == "no")
+    }
+
+    @Test("having no job is a success only if none should run")
+    func noJob() {
+        #expect(verdict(before: .none, (.none, 0, 0)) == "yes")
+        #expect(verdict((.off, 0, 0)) == "yes")
+        #expect(verdict(before: .none, (.starting, 0, 1)) == "wait")
+        #expect(verdict((.none, 0, 4)) == "wait")
+        #expect(verdict((.none, 0, 5)) == "no")
+    }
+
+    @Test("the host must keep the leadership, and be ready if its predecessor was")
+    func host() {
+        let late = Instant.zero + .seconds(10)
+        let healthy = status(.running)
+        var unready = healthy
+        unready.unready = ["db2"]
+        var trial = JobTrial(on: "db2", before: healthy)
+        #expect(trial.judge(unready, at: late) == .no("db2 is not ready"))
+        trial = JobTrial(on: "db2", before: unready)
+        #expect(trial.judge(unready, at: late) == .yes("the job has run there for 10s"))
+        trial = JobTrial(on: "db1", before: healthy)
+        #expect(trial.judge(healthy, at: late).reason.hasPrefix("the leadership has moved on"))
+    }
+}
