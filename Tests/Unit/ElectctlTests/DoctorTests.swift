@@ -330,13 +330,16 @@ struct DoctorTests {
     @Test("an active firewall manager is named only for the ports that it does not open")
     func firewallManagers() {
         func closed(_ outputs: [String: String]) -> [ClosedPort] {
-            ClosedPort.all(among: [7377, 7378]) { outputs[$0.last ?? ""] }
+            ClosedPort.all(among: [7377, 7378], on: ["eth1"]) { outputs[$0.last ?? ""] }
         }
         #expect(closed([:]).isEmpty && closed(["status": "Status: inactive\n"]).isEmpty)
         let ufw = "Status: active\n\n7377/udp  ALLOW  Anywhere\n7378/tcp  ALLOW  Anywhere\n"
         #expect(closed(["status": ufw]) == [ClosedPort(manager: .ufw, port: 7378)])
-        let firewalld = ["firewalld.service": "active", "--query-port=7378/udp": "yes"]
-        #expect(closed(firewalld) == [ClosedPort(manager: .firewalld, port: 7377)])
+        var firewalld = ["firewalld.service": "active", "--query-port=7378/udp": "yes"]
+        firewalld["--get-default-zone"] = "public\n"
+        #expect(closed(firewalld) == [ClosedPort(manager: .firewalld(zone: "public"), port: 7377)])
+        firewalld["--get-zone-of-interface=eth1"] = "work\n"
+        #expect(closed(firewalld) == [ClosedPort(manager: .firewalld(zone: "work"), port: 7377)])
     }
 
     @Test("a host that does not receive its own datagrams does not blame the others")

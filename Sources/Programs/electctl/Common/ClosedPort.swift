@@ -7,8 +7,10 @@ import Linux
 /// default, so this is the most common reason why a host cannot join.
 struct ClosedPort: Finding, Equatable {
     /// The firewall manager that is active on this host.
-    enum Manager: String {
-        case firewalld, ufw
+    enum Manager: Equatable {
+        /// firewalld opens a port only in one zone, which must be that of the cluster's interface.
+        case firewalld(zone: String)
+        case ufw
     }
 
     let manager: Manager
@@ -20,31 +22,52 @@ struct ClosedPort: Finding, Equatable {
     var isFault: Bool { false }
 
     var message: String {
-        "\(manager.rawValue) is active, and may keep other hosts from reaching UDP port \(port)"
+        let name = manager == .ufw ? "ufw" : "firewalld"
+        return "\(name) is active, and may keep other hosts from reaching UDP port \(port)"
     }
 
     var remedy: String {
-        let command =
-            switch manager {
-            case .firewalld:
-                "firewall-cmd --add-port=\(port)/udp && firewall-cmd --permanent --add-port=\(port)/udp"
-            case .ufw: "ufw allow \(port)/udp"
-            }
-        return "to open it, run '\(command)'"
+        switch manager {
+        case .firewalld(let zone):
+            let command = "firewall-cmd --zone=\(zone) --add-port=\(port)/udp"
+            return "to open it, run '\(command) && \(command) --permanent'"
+        case .ufw: return "to open it, run 'ufw allow \(port)/udp'"
+        }
     }
 
     /// Asks the firewall managers. They answer only root, so the result is empty for other users.
-    static func all(listeningOn endpoints: [Endpoint]) -> [ClosedPort] {
+    ///
+    /// - Parameter addresses: where the other members reach this host.
+    static func all(listeningOn endpoints: [Endpoint], reachedAt addresses: [Endpoint])
+        -> [ClosedPort]
+    {
         let exposed = endpoints.filter { !$0.host.hasPrefix("127.") && $0.host != "::1" }
         guard !exposed.isEmpty, effectiveUser() == 0 else { return [] }
-        return all(among: Set(exposed.map(\.port)).sorted(), run: HostProbe.program)
+        let own = (addresses + exposed).compactMap { SocketAddress(numericHost: $0.host, port: 0) }
+        let present = ((try? InterfaceAddress.all()) ?? []).filter { $0.interface != "lo" }
+        let used = present.filter { own.contains(where: $0.has) }
+        return all(
+            among: Set(exposed.map(\.port)).sorted(),
+            // A DNS name or an address behind NAT may lead to any interface.
+            on: Set((used.isEmpty ? present : used).map(\.interface)),
+            run: HostProbe.program
+        )
     }
 
     /// - Parameter run: Returns the output of a command; nil if it fails.
-    static func all(among ports: [UInt16], run: ([String]) -> String?) -> [ClosedPort] {
+    static func all(among ports: [UInt16], on interfaces: Set<String>, run: ([String]) -> String?)
+        -> [ClosedPort]
+    {
         if run(["systemctl", "is-active", "firewalld.service"]) != nil {
-            return ports.filter { run(["firewall-cmd", "--query-port=\($0)/udp"]) == nil }
-                .map { ClosedPort(manager: .firewalld, port: $0) }
+            let zones = interfaces.compactMap {
+                run(["firewall-cmd", "--get-zone-of-interface=\($0)"])
+                    ?? run(["firewall-cmd", "--get-default-zone"])
+            }
+            return Set(zones.map { $0.filter { !$0.isNewline } }).sorted().flatMap { zone in
+                ports.filter {
+                    run(["firewall-cmd", "--zone=\(zone)", "--query-port=\($0)/udp"]) == nil
+                }.map { ClosedPort(manager: .firewalld(zone: zone), port: $0) }
+            }
         }
         guard let status = run(["env", "LC_ALL=C", "ufw", "status"]),
             status.hasPrefix("Status: active")

@@ -178,7 +178,9 @@ extension DoctorReport {
         }
         var examination = snapshot.examined()
         let listen = setup?.listen.compactMap { try? Endpoint($0) } ?? configuration?.listen ?? []
-        examination.findings += ClosedPort.all(listeningOn: listen) as [any Finding]
+        let stored = status.members.first { $0.name == status.selfName }?.addresses ?? []
+        let own = (configuration?.addresses ?? []) + stored.compactMap { try? Endpoint($0) }
+        examination.findings += ClosedPort.all(listeningOn: listen, reachedAt: own) as [any Finding]
         return examination
     }
 

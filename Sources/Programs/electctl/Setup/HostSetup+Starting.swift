@@ -13,9 +13,11 @@ extension HostSetup {
     ///
     /// - Parameter members: the addresses at which this host asks to join.
     func startAndWait(asking members: [Endpoint] = []) throws(Failure) -> String {
-        // Read the files again, because this command may have added Listen=.
-        let listen = ((try? options.file.read()) ?? configuration).listen
-        for port in ClosedPort.all(listeningOn: listen) {
+        // Read the files again, because this command may have added Listen= and Address=.
+        let written = (try? options.file.read()) ?? configuration
+        let stored = (try? written.hostState())?.member?.allAddresses ?? []
+        let addresses = written.addresses + stored.compactMap { try? Endpoint("\($0)") }
+        for port in ClosedPort.all(listeningOn: written.listen, reachedAt: addresses) {
             standardError("warning: \(port.message); \(port.remedy)")
         }
         if let service = Service(reading: options.file) {
