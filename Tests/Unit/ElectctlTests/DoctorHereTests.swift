@@ -198,6 +198,33 @@ struct DoctorHereTests {
         #expect(snapshot.examined().findings.isEmpty)
     }
 
+    @Test(
+        "a virtual IP without a service is reported beside an instance's service without one",
+        arguments: [
+            (["electd-address@10.0.0.1-24.service"], ["web.service"], true),
+            (["electd-address@10.0.0.1-24.service", "db.service"], ["web.service"], false),
+            (["electd-address@10.0.0.1-24.service"], ["backup.timer"], false),
+            (
+                ["electd-address@10.0.0.1-24.service"],
+                ["electd-address@10.0.0.2-24.service", "web.service"], false
+            ),
+            ([], ["web.service"], false),
+        ]
+    )
+    func addressApart(own: [String], other: [String], isReported: Bool) {
+        func report(_ units: [String]) -> UnitReport {
+            UnitReport(text: units.map { "member \($0)\n" }.joined())
+        }
+        let snapshot = UnitSnapshot(
+            units: own,
+            report: report(own),
+            switchState: .active,
+            stopGuard: .milliseconds(200),
+            neighbours: [(Instance(name: "web"), report(other))]
+        )
+        #expect(codes(snapshot.examined()) == (isReported ? ["unit-address-apart"] : []))
+    }
+
     @Test("without electd-guard, a unit that may stop too slowly is found")
     func slowUnits() {
         var snapshot = UnitSnapshot(

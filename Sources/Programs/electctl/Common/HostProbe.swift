@@ -24,6 +24,12 @@ enum HostProbe {
         return launch.captureOutput().map { String(decoding: $0, as: UTF8.self) }
     }
 
+    /// The words of a unit's property; nil if systemctl(1) fails.
+    static func property(_ name: String, of unit: String) -> [String]? {
+        program("systemctl", "show", "-P", name, unit)?
+            .split(whereSeparator: \.isWhitespace).map(String.init)
+    }
+
     static func mainProcess(of unit: String) -> Int32? {
         let text = program("systemctl", "show", "-P", "MainPID", unit) ?? ""
         return Int32(text.filter(\.isNumber)).flatMap { $0 > 0 ? $0 : nil }

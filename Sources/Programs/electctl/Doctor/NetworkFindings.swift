@@ -149,7 +149,7 @@ struct AddressSnapshot {
             .filter(InterfaceAddress.isAbsent)
     }
 
-    /// Looks for the addresses of the enabled units `electd-address@ADDRESS-PREFIX.service`.
+    /// Looks for the addresses of the leader units `electd-address@ADDRESS-PREFIX.service`.
     mutating func findVirtualIPs(runtime: String?) {
         // If another daemon uses the standard directory, the units belong to that daemon's cluster.
         let standard = Instance.current.runtimeDirectory
@@ -158,14 +158,14 @@ struct AddressSnapshot {
         {
             return
         }
-        let wants = "systemd/system/\(Instance.current.target(.leader)).wants"
-        let names = ["/etc", "/run"].compactMap { HostProbe.program("ls", "\($0)/\(wants)") }
-        let enabled = names.joined().split(separator: "\n").compactMap { name -> SocketAddress? in
-            let start = "electd-address@"
-            guard name.hasPrefix(start) else { return nil }
-            let host = name.dropFirst(start.count).prefix { $0 != "-" }
-            return SocketAddress(numericHost: String(host), port: 0)
+        let target = Instance.current.target(.leader)
+        // The links can be read without systemd, but only systemd knows the target's own Wants=.
+        let links = ["/etc", "/run"].flatMap {
+            (try? FileSystem.entries(of: "\($0)/systemd/system/\(target).wants")) ?? []
         }
+        let wanted = links + (HostProbe.property("Wants", of: target.text) ?? [])
+        let enabled = wanted.compactMap { UnitName($0).virtualIP }
+            .compactMap { SocketAddress(numericHost: $0, port: 0) }
         // Servers behind a load balancer keep its address on `lo`, where it is not announced.
         virtualIPs = ((try? InterfaceAddress.all()) ?? []).filter {
             $0.interface != "lo" && enabled.contains(where: $0.has)

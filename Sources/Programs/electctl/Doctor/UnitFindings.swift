@@ -212,6 +212,10 @@ extension UnitReport {
         self.init(runtime: String(socket[..<(socket.lastIndex(of: "/") ?? socket.endIndex)]))
     }
 
+    fileprivate func members(_ role: UnitRole) -> [UnitName] {
+        all(.member).map(\.unit).filter { $0.role == role }
+    }
+
     /// The lines about units that `electctl status` prints.
     func page(_ paint: TerminalColours) -> [String] {
         let running = all(.running).map(\.unit).joined(separator: " ")
@@ -234,22 +238,27 @@ extension UnitReport {
     }
 }
 
-/// A stopped or missing service of electd that the leader units depend on.
+/// A problem of the leader units that the report of electd-switch does not show by itself.
 enum UnitFinding: Finding, Equatable {
     case switchInactive(state: ActiveState)
     /// The guard does not run. Only the guard kills a unit in time if electd-switch hangs.
     case slowToStop(unit: String, timeout: String, stopGuard: Span)
     case noInstance(Instance)
+    /// This cluster has a virtual IP and no service, while an instance has a service and no virtual
+    /// IP. `systemctl enable` causes this, since it attaches every address to the default cluster.
+    case addressApart(UnitName, from: UnitName, in: Instance)
 
     var code: String {
         switch self {
         case .switchInactive: "unit-companion"
         case .slowToStop: "unit-slow-to-stop"
         case .noInstance: "unit-no-instance"
+        case .addressApart: "unit-address-apart"
         }
     }
 
-    var isFault: Bool { true }
+    /// An address may rightly be alone, for example in front of a proxy that runs on every host.
+    var isFault: Bool { if case .addressApart = self { false } else { true } }
 
     var message: String {
         switch self {
@@ -260,6 +269,9 @@ enum UnitFinding: Finding, Equatable {
                 + "take \(timeout) to stop, but the lease ends \(stopGuard.exactText) after that begins"
         case .noInstance(let instance):
             "the units of \(instance.target(.leader)) cannot start, because this host has no instance \(instance)"
+        case .addressApart(let address, let service, let instance):
+            "\(address) belongs to a cluster without a service, while \(service) of the cluster "
+                + "\(instance) has no virtual IP, so the two can be on different hosts"
         }
     }
 
@@ -268,8 +280,11 @@ enum UnitFinding: Finding, Equatable {
         case .switchInactive: "run 'systemctl enable --now electd-switch'"
         case .slowToStop: "run 'systemctl start electd-guard'"
         case .noInstance(let instance):
-            "run 'electctl --instance \(instance) join', or disable the units that 'systemctl "
-                + "list-dependencies \(instance.target(.leader))' shows and correct their WantedBy="
+            "run 'electctl --instance \(instance) join', or detach the units that 'systemctl "
+                + "list-dependencies \(instance.target(.leader))' shows"
+        case .addressApart(let address, _, let instance):
+            "if they belong together, run 'systemctl disable --now \(address)' on each host, and "
+                + "list that unit only in Wants= of \(instance.target(.leader))"
         }
     }
 }
@@ -283,9 +298,22 @@ struct UnitSnapshot {
     var unguarded = ""
     var stopGuard: Span
     var missingInstances: [Instance] = []
+    /// The reports of the other clusters of this host.
+    var neighbours: [(instance: Instance, report: UnitReport)] = []
+
+    private var addressesApart: [UnitFinding] {
+        guard report.members(.service).isEmpty, let address = report.members(.virtualIP).first
+        else { return [] }
+        return neighbours.compactMap { instance, other in
+            guard other.members(.virtualIP).isEmpty else { return nil }
+            return other.members(.service).first.map {
+                .addressApart(address, from: $0, in: instance)
+            }
+        }
+    }
 
     func examined() -> Examination {
-        var findings = missingInstances.map(UnitFinding.noInstance)
+        var findings = missingInstances.map(UnitFinding.noInstance) + addressesApart
         if switchState != .active, !units.isEmpty {
             findings.append(.switchInactive(state: switchState))
         }
@@ -304,12 +332,14 @@ struct UnitSnapshot {
     }
 
     private static func state(of service: Instance.Service) -> ActiveState? {
-        show("ActiveState", of: Instance.current.unit(service))?.first.map { ActiveState($0) }
+        HostProbe.property("ActiveState", of: Instance.current.unit(service))?.first
+            .map { ActiveState($0) }
     }
 
     /// Reads this host's units; nil if there is no systemctl(1) or no leader target.
     static func here(runtime: String, stopGuard: Span) -> UnitSnapshot? {
-        guard let members = show("ConsistsOf", of: Instance.current.target(.leader).text),
+        let target = Instance.current.target(.leader)
+        guard let members = HostProbe.property("ConsistsOf", of: target.text),
             let switchState = state(of: .electdSwitch)
         else { return nil }
         let report = UnitReport(runtime: runtime)
@@ -324,6 +354,9 @@ struct UnitSnapshot {
         )
         // Missing instances concern the whole host, so report them only with the first cluster.
         if Instance.current == Instance.local.first { snapshot.missingInstances = Instance.missing }
+        snapshot.neighbours = Instance.local.filter { $0 != .current }.map {
+            ($0, UnitReport(runtime: $0.runtimeDirectory))
+        }
         if switchState == .active, !units.isEmpty,
             state(of: .guard) != .active
         {
@@ -333,10 +366,5 @@ struct UnitSnapshot {
             snapshot.unguarded = HostProbe.program(question + units) ?? ""
         }
         return snapshot
-    }
-
-    private static func show(_ property: String, of unit: String) -> [String]? {
-        HostProbe.program("systemctl", "show", "-P", property, unit)?
-            .split(whereSeparator: \.isWhitespace).map(String.init)
     }
 }
