@@ -57,7 +57,8 @@ struct Electctl: ParsableCommand {
         } catch {
             let message = fullMessage(for: error)
             if exitCode(for: error) == .success {
-                standardOutput(message == helpMessage() ? overview : message)
+                let footer = message.hasPrefix("OVERVIEW: ") ? "\n\(selectionHelp)" : ""
+                standardOutput(message == helpMessage() ? overview : message + footer)
             } else {
                 var lines = message.trimming(prefix: "Error: ").split(
                     separator: "\n",

@@ -25,7 +25,11 @@ extension Electctl {
         Maintenance:  ok-to-stop, wait-ready, drain, undrain, pause, resume
         Membership:   token, add, remove, replace
         Advanced:     init, key, recover, hold-address, sandbox, completion
-
+        \(selectionHelp)
         See also 'electctl help COMMAND', 'electctl --version' and 'man 7 electd'.
         """
+
+    /// The parser's help lacks these two options, because `Selection` removes them beforehand.
+    static let selectionHelp =
+        "If the host has several clusters, --instance NAME selects one, and --all each."
 }

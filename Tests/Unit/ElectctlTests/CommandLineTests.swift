@@ -27,6 +27,11 @@ struct OverviewTests {
         #expect(lines.allSatisfy { $0.count < 80 })
     }
 
+    @Test("it explains how to select a cluster", arguments: ["--help", "help set", "job -h"])
+    func selection(arguments: String) throws {
+        #expect(try electctl(arguments).contains("--instance NAME selects one, and --all each"))
+    }
+
     @Test("it names each command once, and the everyday ones first")
     func commands() throws {
         let listed = try commandsInHelp()

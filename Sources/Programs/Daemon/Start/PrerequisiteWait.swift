@@ -139,7 +139,7 @@ extension PrerequisiteWait: ControlHost {
     func beginMeasuring(at now: Instant) -> Instant { now }
     func measured(at now: Instant) -> MeasureReply { MeasureReply(hosts: []) }
     func rotateKey(_ asked: RotateKey) throws(ControlError) -> RotateKeyReply {
-        throw .unsure("this host is in no cluster yet: \(missing.message)")
+        throw .unsure("this electd is in no cluster yet: \(missing.message)")
     }
 
     func warn(_ text: String) {}

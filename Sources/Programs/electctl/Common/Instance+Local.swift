@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Config
+import Control
 import ElectTypes
 import Linux
 
@@ -29,6 +30,14 @@ extension Instance {
             return FileSystem.exists($0.keyFile) || !FileSystem.exists("\($0.keyFile).left.1")
                 || FileSystem.exists($0.socket)
         }
+    }
+
+    /// Says that this host is not in the current cluster, without denying its other clusters.
+    static var absence: String {
+        let others = local.filter { $0 != current }.map(\.description)
+        if others.isEmpty { return "this host is in no cluster" }
+        let cluster = current.name.map { "the cluster \($0)" } ?? "the default cluster"
+        return "this host is not in \(cluster), only in \(others.listed)"
     }
 
     /// The instances for which units are enabled, although this host is not in their cluster.

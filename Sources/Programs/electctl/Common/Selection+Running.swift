@@ -6,46 +6,47 @@ import Control
 import ElectTypes
 
 extension Selection {
-    private static let repeatable = [
-        "status", "job", "doctor", "drain", "undrain", "ok-to-stop", "wait-ready", "remove",
-        "replace",
-    ]
-
-    /// Runs the command once, or for each cluster if it is about the whole host.
+    /// Runs the command once or for each cluster, as its `Scope` says.
     func run(_ command: inout any ParsableCommand) throws {
+        let scope = Scope(of: command)
         let isJSON = arguments.contains("--json")
-        if wantsAll, isJSON || !Self.repeatable.contains(arguments.first ?? "") {
-            let names = Self.repeatable.joined(separator: ", ")
-            throw Failure(.usage, "--all works without --json, and only for \(names)")
+        if wantsAll, isJSON || !scope.isRepeatable {
+            throw Failure(
+                .usage,
+                "\(isJSON ? "--json" : "this command") works for one cluster at a time: use "
+                    + "--instance instead of --all"
+            )
         }
-        let drainsHost = (command as? DrainCommand).map { $0.name == nil } ?? false
-        let coversHost =
-            wantsAll || drainsHost || command is DoctorCommand || command is OkToStopCommand
-            || command is WaitReadyCommand
-        let undrainsHost = (command as? UndrainCommand).map { $0.name == nil } ?? false
-        guard instance == nil, !isJSON, coversHost || undrainsHost || command is StatusCommand,
-            case let local = Instance.local, case let names = local.compactMap(\.name),
-            !names.isEmpty
-        else { return try command.run() }
+        guard instance == nil, !isJSON, wantsAll || scope.isForPeople else {
+            return try command.run()
+        }
+        // The doctor has a finding of its own for a missing instance.
+        for missing in Instance.missing where !isQuiet && !(command is DoctorCommand) {
+            let finding = UnitFinding.noInstance(missing)
+            standardError("electctl: warning: \(finding.message); \(finding.remedy)")
+        }
+        let local = Instance.local
+        let names = local.compactMap(\.name)
+        if names.isEmpty { return try command.run() }
+        if wantsAll || scope.isHost { return try run(&command, inEachOf: local, scope) }
+        // This comes last, where a person looks for the result.
         defer {
-            Instance.current = .default
-            if drainsHost { report("after the maintenance, run 'electctl --all undrain'") }
-            if undrainsHost, !coversHost {
-                report(
-                    "this does not cover \(names.listed); for that, run 'electctl --all undrain'"
-                )
-            } else if !coversHost {
-                report(
-                    "\nother instances: \(names.joined(separator: ", ")); see 'electctl --all status'"
-                )
+            let options = "--instance \(names[0])\(scope.isRepeatable ? " or --all" : "")"
+            if !isQuiet {
+                standardError("electctl: this does not cover \(names.listed); add \(options)")
             }
         }
-        try coversHost ? run(&command, inEachOf: local) : command.run()
+        try command.run()
     }
 
     /// Runs the command for every cluster, even after a failure, and exits with the first failure.
-    private func run(_ command: inout any ParsableCommand, inEachOf instances: [Instance]) throws {
+    private func run(
+        _ command: inout any ParsableCommand,
+        inEachOf instances: [Instance],
+        _ scope: Scope
+    ) throws {
         var status: Control.ExitCode?
+        var failed: [String] = []
         for instance in instances {
             Instance.current = instance
             report("\(instance == instances.first ? "" : "\n")== \(instance) ==")
@@ -54,12 +55,17 @@ extension Selection {
                     standardError("electctl: \(instance): \(failure.message)")
                 }
                 status = status ?? failure.status
+                failed.append(instance.description)
             }
         }
-        if let status { throw Failure(status) }
+        guard let status else { return report("\nVERDICT: \(scope.verdicts.yes)") }
+        report("\nVERDICT: \(scope.verdicts.no) (see \(failed.listed))")
+        throw Failure(status)
     }
 
+    private var isQuiet: Bool { arguments.contains(where: ["-q", "--quiet"].contains) }
+
     private func report(_ line: String) {
-        if !arguments.contains(where: ["-q", "--quiet"].contains) { standardOutput(line) }
+        if !isQuiet { standardOutput(line) }
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ArgumentParser
+import Config
 import Control
 import ElectClient
 import ElectTypes
@@ -66,7 +67,9 @@ struct OkToStopCommand: ParsableCommand {
     }
 
     private func report(_ answer: String) {
-        if !quiet { standardOutput(answer.printable) }
+        // One cluster's yes must not read like the answer for the whole host.
+        let limit = Instance.local.count > 1 ? "for the cluster \(Instance.current) alone, " : ""
+        if !quiet { standardOutput(limit + answer.printable) }
     }
 }
 

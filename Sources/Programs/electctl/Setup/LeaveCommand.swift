@@ -71,8 +71,7 @@ struct LeaveCommand: ParsableCommand {
         let hasChanged = try files.setAside()
         standardError(
             hasChanged
-                ? "this host is in no cluster now\(advice)"
-                : "this host is in no cluster; no file was changed"
+                ? "now \(Instance.absence)\(advice)" : "\(Instance.absence); no file was changed"
         )
     }
 

@@ -87,7 +87,10 @@ struct SetupFiles {
         else {
             return nil
         }
-        return "this host is in no cluster: run 'electctl create' or 'electctl join'"
+        let hasOthers = Instance.local.contains { $0 != .current }
+        let remedy =
+            hasOthers ? "select one with --instance" : "run 'electctl create' or 'electctl join'"
+        return "\(Instance.absence): \(remedy)"
     }
 
     /// Stops the service, and throws if an electd that was started in another way is still running.
