@@ -8,6 +8,7 @@ import pytest
 from harness import pages
 from harness.pages import example
 from harness.systemd.fleet import fleet
+from harness.systemd.units import INSTALL, edit
 from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(130)
@@ -83,13 +84,12 @@ def drop_ins_of_the_pages():
 
 
 @pytest.mark.case
-@pytest.mark.example("electd-switch.8", "[Service]")
 @pytest.mark.example("supervision", "[Unit]\nCondition")
 def unit_of_the_leader():
-    """the unit in electd-switch(8) runs only on the leader, also after a reboot of the leader"""
+    """a unit with WantedBy= runs only on the leader, also after a reboot of the leader"""
     leader = fleet.ready()
     for machine in fleet.machines:
-        install(machine, "the-one-job", example("electd-switch.8", "[Service]"))
+        install(machine, "the-one-job", "[Service]\nExecStart=/usr/bin/the-one-job\n" + INSTALL)
     shown = leader.run("systemctl", "cat", "the-one-job").stdout
     for line in example("supervision", "[Unit]\nCondition").split():
         assert line in shown.split(), f"the unit has no {line}: {shown}"
@@ -125,7 +125,7 @@ def units_that_need_a_leader():
 
 
 @pytest.mark.case
-@pytest.mark.example("electd-address.8", "INTERFACE=", "systemctl enable ", "ip address show ")
+@pytest.mark.example("electd-address.8", "INTERFACE=", "[Unit]\nWants=", "ip address show ")
 def address_of_the_page():
     """the leader has the addresses in electd-address(8), on the interface that the example file names"""
     leader = fleet.ready()
@@ -138,14 +138,15 @@ def address_of_the_page():
             for address in (f"10.0.0.{number}/24", f"fd00::{number}/64"):
                 machine.run("ip", "address", "add", address, "dev", "eth0", check=True)
             machine.write(file, example("electd-address.8", "INTERFACE="))
-            does(machine, example("electd-address.8", "systemctl enable "))
+            edit(machine, "electd-leader.target", example("electd-address.8", "[Unit]\nWants="))
         does(leader, example("electd-address.8", "ip address show "))
         has = lambda: leader.run("ip", "address", "show", "dev", "eth1", "to", "10.0.0.100").stdout
         eventually("the leader has the address", has, within=20)
     finally:
         for number, machine in enumerate(fleet.machines, 1):
             units = ("electd-address@10.0.0.100-24", "electd-address@fd00::100-64")
-            machine.run("systemctl", "disable", "--now", *units)
+            machine.run("systemctl", "revert", "electd-leader.target")
+            machine.run("systemctl", "stop", *units)
             machine.run("rm", file)
             machine.run("ip", "link", "delete", "eth1")
             for address in (f"10.0.0.{number}/24", f"fd00::{number}/64"):

@@ -14,7 +14,7 @@ from harness.systemd.addresses import there_alone
 from harness.systemd.fleet import DIST, everywhere, fleet, next_release, package
 from harness.systemd.jobs import runs_on
 from harness.systemd.network_watch import Holders
-from harness.systemd.units import UNITS, prints
+from harness.systemd.units import UNITS, edit, prints
 from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(190)
@@ -34,7 +34,7 @@ def electctl(machine, words, code=0, given=None):
 
 def recipe():
     """The listings of the manual, with the addresses of the lab."""
-    beginnings = ("h1# electctl --instance web create ", "systemctl add-wants electd-leader@web.target ")
+    beginnings = ("h1# electctl --instance web create ", "[Unit]\nWants=web.service ")
     return [pages.example("electd-recipes.7", one).replace("10.0.0.", "10.88.0.") for one in beginnings]
 
 
@@ -81,31 +81,29 @@ def invocations(machine, *units):
 
 @pytest.mark.case
 @pytest.mark.ci
-@pytest.mark.example(
-    "electd-recipes.7",
-    "h1# electctl --instance web create ",
-    "systemctl add-wants electd-leader@web.target ",
-)
+@pytest.mark.example("electd-recipes.7", "h1# electctl --instance web create ", "[Unit]\nWants=web.service ")
 def independent_job():
     """the job and address of the manual's instance move without the default job, and a drain covers both clusters"""
     session, attach = recipe()
-    with instances({"web.service": SLEEPS + INSTALL}):
+    with instances({"web.service": SLEEPS}):
         leader = fleet.agreed()
         lines = fleet.job_lines(leader)
-        everywhere("systemctl enable --now web")
+        for machine in fleet.machines:
+            edit(machine, "electd-leader@web.target", attach)
+        everywhere("systemctl start web")
         assert not any(m.is_active("web") for m in fleet.machines), "the unit of an unknown instance runs"
         prints(leader, "electctl doctor", "this host has no instance web")
+        assert "has no instance web" in electctl(leader, "wait-ready --timeout 1min"), "the host counts as complete"
         token = ""
         for machine, command in zip(fleet.machines, re.findall(r"(?m)^h\d# (.*)", session), strict=True):
             token += machine.run("sh", "-c", command, given=token, check=True).stdout
-        everywhere(attach)
         for machine in (leader, fleet.others(leader)[0]):
             move("web", machine)
             runs_on(machine, "web")
             there_alone(machine, address=ADDRESS)
         try:
             said = electctl(machine, "drain")
-            assert said.count("is drained") == 2 and "'electctl --all undrain'" in said, said
+            assert said.count("is drained, by") == 2 and "'electctl --all undrain'" in said, said
             assert not machine.is_active("web"), "the job stays on a drained host"
             assert "does not cover web" in electctl(machine, "undrain"), "an instance stays drained in silence"
         finally:
@@ -259,19 +257,25 @@ def commands_select_instances():
             ("--instance web create --port 7379", 5, "the instance api uses"),
             ("--instance web join", 5, "--instance api"),
             ("join", 5, "--instance api"),
-            ("--all leave", 2, "--all"),
-            ("status", 0, "'electctl --all status'"),
+            ("--all key rotate", 2, "--instance"),
             ("--all status", 0, "Cluster  api"),
             ("--instance api create --port 7379", 0, "'electctl --instance api join'"),
         ):
             said = electctl(first, words, code, given=token)
             assert text in said, f"electctl {words} says: {said}"
         assert not (first.root / "etc/electd@web").exists(), "a refused command has left files"
-        eventually(
-            "both clusters agree",
-            lambda: first.run("electctl", "ok-to-stop").stdout.count("may be stopped:") == 2,
-            within=15,
-        )
+        note = "electctl: this does not cover api; add --instance api or --all\n"
+        for words in ("status", "job", "members", "settings", "history", "token", "resume", "set jobs=on"):
+            done = first.run("electctl", *words.split())
+            assert done.stderr.endswith(note) and "api" not in done.stdout.split(), done
+        for words in ("leader", "is-leader", "members --up", "job --quiet", "status --json", "--instance default job"):
+            assert first.run("electctl", *words.split()).stderr == "", words
+        prints(first, "electctl ok-to-stop | tail -n 1", "VERDICT: this host may be stopped")
+        everywhere("systemctl stop electd@api", [fleet.machines[1]])
+        said = first.run("electctl", "ok-to-stop").stdout
+        assert said.endswith("\nVERDICT: do not stop this host (see api)\n"), said
+        assert "\nthis host may be stopped" not in said, said
+        everywhere("systemctl start electd@api; electctl wait-ready --timeout 30s", [fleet.machines[1]])
         for words in ("drain h1", "drain --json", "--instance default drain", "drain --socket /run/electd/electd.sock"):
             electctl(first, words)
             assert "drained" not in electctl(first, "--instance api members"), f"{words} has drained another cluster"
@@ -283,7 +287,7 @@ def commands_select_instances():
         assert "is drained" in electctl(first, "drain", code=69), "an error ends the work"
         everywhere("systemctl start electd; electctl --all wait-ready; electctl --all undrain", [first])
         prints(first, "cd /etc/electd@api; electctl doctor --config electd.conf", "/etc/electd@api/cluster.key")
-        electctl(first, "--instance api leave --force --yes")
+        assert "not in the cluster api, only in default" in electctl(first, "--instance api leave --force --yes")
         assert "instance" not in electctl(first, "status"), "the instance is still listed"
         left = first.run("systemctl", "list-units", "--state=running", "--no-legend", "*@api*").stdout
         assert not left, f"these units still run: {left}"
@@ -303,7 +307,8 @@ def witness_of_two_clusters():
         stack.callback(leader.run, "electctl", "--all", "remove", witness.name)
         said = electctl(witness, "--all status")
         assert re.findall(r"Cluster +(\w+)", said) == ["lab", "web"], said
-        assert "--all status" in electctl(witness, "status", code=69), "the instances are not mentioned"
+        for words in ("status", "job", "is-leader", "set jobs=off"):
+            assert "not in the default cluster, only in lab, web" in electctl(witness, words, code=69), words
 
         witness.write(f"{UNITS}/web.service", SLEEPS + INSTALL)
         stack.callback(witness.run, "rm", f"{UNITS}/web.service")
@@ -417,7 +422,7 @@ def cost_of_an_instance():
 
 @pytest.mark.case
 def advice_for_a_missing_address():
-    """the command that electd suggests for a forgotten virtual IP attaches it to the instance"""
+    """what electd suggests for a forgotten virtual IP attaches it to the instance"""
     with instances({"web.service": SLEEPS + INSTALL}):
         host = fleet.agreed()
         other = fleet.others(host)[0]
@@ -427,10 +432,34 @@ def advice_for_a_missing_address():
         move("web", other)
         move("web", host)
         prints(host, "electctl --instance web job", "the virtual IP is on no host")
-        everywhere(electctl(host, "--instance web job --json", code=3).split("'")[1], [host])
+        advice = electctl(host, "--instance web job --json", code=3)
+        target, line = re.search(r"'systemctl edit (\S+)' there and add (\S+) to", advice).groups()
+        edit(host, target, f"[Unit]\n{line}\n")
         there_alone(host, address=ADDRESS)
         move("web", other)
         there_alone(other, address=ADDRESS)
+
+
+@pytest.mark.case
+def address_in_the_wrong_cluster():
+    """the doctor notices an instance's virtual IP that `systemctl enable` has attached to the default cluster"""
+    with instances({"web.service": SLEEPS + INSTALL}), contextlib.ExitStack() as stack:
+        stack.callback(everywhere, "systemctl enable --now job")
+        create()
+        everywhere(f"systemctl disable --now job; systemctl enable --now web {ADDRESS_UNIT}")
+        host = fleet.others(fleet.agreed())[0]
+        prints(host, "electctl doctor", "while web.service of the cluster web has no virtual IP")
+        everywhere(f"systemctl disable --now {ADDRESS_UNIT}")
+        for machine in fleet.machines:
+            edit(machine, "electd-leader@web.target", f"[Unit]\nWants={ADDRESS_UNIT}\n")
+        move("web", host)
+        there_alone(host, address=ADDRESS)
+        assert "has no virtual IP" not in host.run("electctl", "doctor").stdout
+
+        follower = fleet.others(host)[0]
+        stack.callback(follower.run, "ip", "address", "delete", f"{ADDRESS}/32", "dev", "eth0")
+        everywhere(f"ip address add {ADDRESS}/32 dev eth0", [follower])
+        prints(follower, "electctl --instance web doctor --json", "address-floating")
 
 
 @pytest.mark.case

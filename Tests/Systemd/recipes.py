@@ -93,6 +93,7 @@ def outages(fault, leader, addresses):
     "electd-recipes.7",
     "# /etc/haproxy/haproxy.cfg",
     "# /etc/electd/electd.conf.d/haproxy.conf",
+    "# /etc/systemd/system/electd-leader.target.d/address.conf",
     "electctl set h3 ",
 )
 def haproxy_on_an_address():
@@ -160,14 +161,15 @@ def probe_of_a_hung_job():
             eventually("the job moves", lambda: any(answers(m) for m in fleet.others(leader)), within=60)
             eventually("the probe has moved too", lambda: probes() == [fleet.agreed()])
         finally:
-            everywhere(f"rm {site} /etc/systemd/system/electd-leader.target.d/nginx.conf")
+            everywhere(f"rm {site}")
 
 
 @pytest.mark.case
 @pytest.mark.example(
     "electd-recipes.7",
     "# /etc/systemd/system/leader-route.service",
-    "systemctl enable --now electd-address@10.0.0.100-24 ",
+    "# /etc/systemd/system/electd-leader.target.d/route.conf",
+    "systemctl enable leader-route",
 )
 def route_with_the_address():
     """the route is only on the leader, returns with its address, and does not delay a move from a dead interface"""

@@ -137,7 +137,6 @@ def many_units():
 @pytest.mark.case
 @pytest.mark.example(
     "electd-switch.8",
-    "systemctl disable ",
     "# systemctl edit electd-leader",
     "# systemctl edit postgresql",
 )

@@ -16,7 +16,7 @@ KILLER = '#!/bin/sh\n[ "$2" = {verb} ] || exec /bin/systemctl "$@"\n{before}\nki
 
 @pytest.mark.case
 @pytest.mark.ci
-@pytest.mark.example("README.md", "db1# electctl create ", "[Service]", "systemctl enable ")
+@pytest.mark.example("README.md", "db1# electctl create ", "[Unit]")
 def newcomer_follows_the_readme():
     """README's steps lead to a job with an address, which joins do not interrupt and a power cut moves"""
     with fresh_hosts() as (db1, db2, db3):

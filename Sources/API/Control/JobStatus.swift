@@ -170,9 +170,8 @@ extension MissingPart {
         case .failingPrograms: "see the program's own log there"
         case .service: "install it there, or run 'electctl transfer'"
         case .virtualIP(let unit):
-            // `systemctl enable` would always choose the default cluster.
-            "run 'systemctl add-wants electd-leader.target \(unit)' there, or disable it on every "
-                + "host, even one that is down"
+            "run 'systemctl edit electd-leader.target' there and add Wants=\(unit) to [Unit], or "
+                + "detach it on every host, even one that is down"
         }
     }
 }

@@ -31,5 +31,6 @@ def removed_afterwards(units, machines=None):
     try:
         yield
     finally:
+        everywhere("rm -f /etc/systemd/system/electd-leader.target.d/*", machines)
         everywhere(f"systemctl disable --now {units}; rm -rf /etc/electd/electd.conf.d", machines)
         afresh()

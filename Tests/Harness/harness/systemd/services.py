@@ -3,7 +3,6 @@
 
 import pathlib
 
-from harness.pages import example
 from harness.systemd.fleet import everywhere, fleet
 from harness.systemd.units import UNITS, findings
 from harness.waiting import eventually
@@ -16,7 +15,7 @@ def write(files):
 
 
 def add(units):
-    everywhere(example("electd-switch.8", "systemctl disable ").replace("postgresql.service", units))
+    everywhere(f"systemctl disable {units}; systemctl add-wants electd-leader.target {units}")
 
 
 def is_on(leader, watch):

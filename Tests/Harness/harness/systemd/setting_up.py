@@ -8,18 +8,16 @@ import shutil
 from harness import pages
 from harness.paths import ROOT
 from harness.systemd.fleet import fleet
+from harness.systemd.units import INSTALL, edit
 from harness.waiting import eventually
 
 UNITS = ["one-job", "electd-address@10.0.0.100-24"]
-
-
-def readme():
-    """The blocks under "Use it": the session on three hosts, the unit of the job, and the last command."""
-    return [pages.example("README.md", one) for one in ("db1# electctl create ", "[Service]", "systemctl enable ")]
+SERVICE = "[Service]\nExecStart=/usr/local/bin/the-one-job\n"
 
 
 def purge(machine):
     """Removes the package with all its files."""
+    machine.run("rm", "-f", "/etc/systemd/system/electd-leader.target.d/override.conf")
     if (machine.root / "usr/sbin/electd").exists():
         for unit in ("job", *UNITS):
             machine.run("systemctl", "disable", "--now", unit)
@@ -59,7 +57,7 @@ def fresh_hosts(file=None, install=None):
 
 def follow_readme(witness=False, any_release=False):
     """Sets up one host after the other, each with its job, and compares the last line of each command."""
-    session, unit, enable = readme()
+    session = pages.example("README.md", "db1# electctl create ")
     token = ""
     for machine, step in zip(fleet.machines, re.split(r"(?m)^db\d# ", session)[1:], strict=True):
         command, *_, last = step.splitlines()
@@ -71,9 +69,13 @@ def follow_readme(witness=False, any_release=False):
             assert machine.file("/var/lib/electd/machine").exists(), "nothing ties the state to its machine"
             assert done.stderr.splitlines()[-1] == last, f"'{command}' says: {done.stderr}"
         assert token.strip() not in machine.journal(), "the token is in the journal"
-        if "witness" not in last:
-            machine.write("/etc/systemd/system/one-job.service", unit)
-            machine.run("sh", "-c", enable, check=True)
+        if any_release:
+            # This is how the README of earlier releases attaches the units.
+            machine.write("/etc/systemd/system/one-job.service", SERVICE + INSTALL)
+            machine.run("systemctl", "enable", "--now", *UNITS, check=True)
+        elif "witness" not in last:
+            machine.write("/etc/systemd/system/one-job.service", SERVICE)
+            edit(machine, "electd-leader.target", pages.example("README.md", "[Unit]"))
         serves(fleet.machines[:1])
     return token
 

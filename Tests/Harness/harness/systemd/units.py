@@ -47,6 +47,12 @@ def instances(**services):
     return files | {f"db@{name}.service.d/own.conf": f"[Service]\n{lines}\n" for name, lines in services.items()}
 
 
+def edit(machine, target, text):
+    """Has the effect of `systemctl edit`, which needs a terminal."""
+    machine.write(f"{UNITS}/{target}.d/override.conf", text)
+    machine.run("systemctl", "daemon-reload", check=True)
+
+
 def is_silent(machine, *names, seconds=3):
     since = boottime()
     time.sleep(seconds)
