@@ -179,6 +179,7 @@ test-outside: $(DAEMON) http ## tests with Prometheus, HAProxy, Chromium and Pos
 
 test-operations: root deb ## the procedures of electd-operations(7), and the Ansible role; needs root; SELECT="-k playbooks"
 	Tests/Operations/run.sh $(SELECT)
+	$(if $(SELECT),,ELECTD_LAB_NAMED=1 Tests/Operations/run.sh -k two_and_a_witness)
 
 test-packages: deb rpm tar ## check the packages with lintian, the versions of symbols, and make install
 	@Tests/Systemd/Packages/symbols.sh

@@ -3,6 +3,7 @@
 
 A command is run only if the manual prints it, and the last case looks for printed commands that no case has run.
 Each case begins with db1 as the leader, and must leave db1, db2 and db3 as healthy members.
+With ELECTD_LAB_NAMED=1, the cluster is a named instance, and the hosts have no default cluster.
 """
 
 import json
@@ -14,17 +15,20 @@ import pytest
 
 from harness import pages
 from harness.paths import ROOT
+from harness.systemd import named
 from harness.systemd.fleet import next_release, package
-from harness.systemd.site_lab import LEASE, Site, install_job, roles, shell, status
+from harness.systemd.site_lab import LEASE, Site, install_instance_job, install_job, roles, shell, status
 from harness.waiting import eventually
 
 OPERATIONS = pages.read("electd-operations.7", "autoscaling", "ansible")
 UPGRADE = (ROOT / "UPGRADING.md").read_text()
 STOP, START = pages.example("electd-operations.7", "electctl ok-to-stop ").splitlines()
+SWITCH_ON = "electctl --all wait-leader && electctl --all set jobs=on"
 NO = 3
 REFUSED = 5
 TIMED_OUT = 124
 executed = set()
+default_only = pytest.mark.skipif(bool(named.INSTANCE), reason="needs the default cluster")
 
 
 def run(machine, printed, extra="", given=None, exits=0):
@@ -94,7 +98,7 @@ def move_the_leader(site):
         run(db3, "electctl transfer --to db2")
         run(db3, "electctl job --wait")
     assert run(db1, "electctl status").startswith("the job runs on db2")
-    assert "db2" in run(db1, "electctl job")
+    assert "db2" in run(db1, "electctl --all job")
     assert "transfer" in run(db1, "electctl history")
     with site.watched("priority, and a restart of electd"):
         run(db1, "electctl set db1 priority=200")
@@ -169,7 +173,7 @@ def no_harm_if_the_standbys_lack_the_virtual_ip(site):
     db1, db2, db3 = site.members
     standbys = [db2, db3] if site.third == "voter" else [db2]
     for machine in standbys:
-        shell(machine, "systemctl disable electd-address@10.0.0.100-24")
+        install_job(machine, address="")
     eventually("the check refuses", lambda: "db2 lacks " in db1.run("electctl", "ok-to-stop").stdout, within=120)
     run(db1, "electctl ok-to-stop", exits=NO)
     for machine in standbys:
@@ -206,10 +210,10 @@ def add_and_remove_hosts(site):
         run(db1, "electctl set db4 role=voter")
         run(db1, "electctl set db4 label=electd.forget-after=10min")
         assert roles(db1)["db4"] == "voter"
-        run(db4, "electctl leave")
+        run(db4, "electctl --all leave")
         join(site, db4, "electctl join --forget-after 10min")
         db4.cut()
-        run(db1, "electctl remove db4")
+        run(db1, "electctl --all remove db4")
         shell(db1, "electctl set auto-promote=yes")
         site.boot(db4)
         shell(db4, "electctl leave --force --yes")
@@ -269,21 +273,34 @@ def other_work_goes_on_with_a_host_down(site):
         eventually("all have the new key", lambda: "without_new_key" not in status(db2), within=120)
 
 
+def power_off_and_on(site):
+    for machine in site.members:
+        machine.run("systemctl", "--no-block", "poweroff")
+    eventually("all are off", lambda: not any(machine.pid() for machine in site.members), within=120)
+    for machine in reversed(site.members):
+        site.boot(machine)
+
+
+@pytest.mark.case
+def keep_the_job_off(site):
+    db1 = site.machines[0]
+    with site.watched("turn the job off and on", starts=1, limit=None):
+        run(db1, "electctl set jobs=off")
+        assert not db1.is_active("web")
+        run(db1, "electctl set jobs=on")
+
+
 @pytest.mark.case
 def shut_down_the_cluster(site):
     db1 = site.machines[0]
     with site.watched("shut down all hosts", starts=1, limit=None):
-        run(db1, "electctl set jobs=off")
-        assert json.loads(run(db1, "electctl job --json", exits=NO))["state"] == "off"
+        run(db1, "electctl --all set jobs=off")
+        assert json.loads(db1.run("electctl", "job", "--json").stdout)["state"] == "off"
         count = len(site.client.replies)
-        for machine in site.members:
-            machine.run("systemctl", "--no-block", "poweroff")
-        eventually("all are off", lambda: not any(machine.pid() for machine in site.members), within=120)
-        for machine in reversed(site.members):
-            site.boot(machine)
+        power_off_and_on(site)
         wait_ready(db1)
         assert len(site.client.replies) == count
-        run(db1, "electctl set jobs=on")
+        run(db1, SWITCH_ON)
 
 
 @pytest.mark.case
@@ -294,7 +311,8 @@ def purge_and_reinstall(site):
         run(db2, "apt purge electd", "--yes")
         install(db2)
         run(db2, "electctl join", "--timeout 1s", given=run(db1, "electctl token"), exits=TIMED_OUT)
-        advice = "if db2 was reinstalled, run 'electctl replace db2 --by db2'"
+        option = f" --instance {named.INSTANCE}" if named.INSTANCE else ""
+        advice = f"if db2 was reinstalled, run 'electctl{option} replace db2 --by db2'"
         for machine in (db1, db2):
             eventually(
                 "the status names the next step", lambda: advice in machine.run("electctl", "status").stdout, within=120
@@ -304,6 +322,83 @@ def purge_and_reinstall(site):
         run(db2, "electctl wait-ready", "--timeout 1s", exits=TIMED_OUT)
         shell(db1, "electctl replace db2 --by db2")
         install_job(db2)
+
+
+@pytest.fixture
+def instance(site):
+    """Adds the instance `web` with a job of its own, and afterwards follows the steps that remove it."""
+    db1, db2, db3 = site.members
+    servers = site.members if site.third == "voter" else (db1, db2)
+    token = shell(db1, "electctl --instance web create --port 7379")
+    shell(db1, f"electctl --instance web set lease={LEASE}s")
+    shell(db2, "electctl --instance web join", given=token)
+    shell(db3, f"electctl --instance web join {'--witness' if site.third == 'witness' else ''}", given=token)
+    for machine in servers:
+        install_instance_job(machine)
+    wait_ready(*site.members)
+    yield
+    with site.watched("remove an instance"):
+        run(db1, "electctl --instance web set jobs=off")
+        for machine in site.members:
+            run(machine, "systemctl revert electd-leader@web.target")
+        for machine in site.members:
+            run(machine, "systemctl stop electd@web")
+            assert "only in default" in run(machine, "electctl --instance web leave --force", "--yes")
+    assert not site.ask_instance()
+    for machine in site.members:
+        assert doctor(machine) == set()
+        assert "web" not in shell(machine, "systemctl list-units --state=running --no-legend 'electd*'")
+        assert "instance" not in run(machine, "electctl status")
+        shell(machine, "rm -r /etc/electd@web /var/lib/electd@web")
+
+
+@pytest.mark.case
+@default_only
+def procedures_cover_an_instance(site, instance):
+    db1, db2, _, db4 = site.machines
+    saved, excluded = re.search(r"(?s)Back up `\+(.*?)\+`.*?Exclude `\+(.*?)\+`", OPERATIONS).groups()
+    backup = shell(db1, f"tar c --exclude='{excluded}' {saved} /var/lib/electd* 2>/dev/null | tar t").split()
+    assert {"etc/electd/cluster.key", "etc/electd@web/cluster.key"} <= set(backup)
+    assert [path for path in backup if path.startswith("var/")] == []
+
+    page = eventually("the instance answers", site.ask_instance)
+    with site.watched("add and remove a host, and change an address and a key, in two clusters"):
+        for is_dead in (False, True):
+            for option in ("", "--instance web"):
+                run(db4, "electctl join", option, given=run(db1, "electctl token", f"{option} 2>/dev/null"))
+            assert roles(db1)["db4"] == roles(db1, "web")["db4"] == "observer"
+            if is_dead:
+                db4.cut()
+                run(db1, "electctl --all remove db4")
+                site.boot(db4)
+            run(db4, "electctl --all leave", "--force --yes" if is_dead else "")
+            assert "db4" not in roles(db1) | roles(db1, "web")
+        shell(db2, "ip address replace 10.0.0.9/24 dev eth0")
+        run(db1, "electctl --instance web set db2 address=10.0.0.9:7379")
+        path = "/etc/electd@web/cluster.key"
+        run(db1, "electctl key rotate", "--instance web")
+        for machine in site.members[1:]:
+            machine.write(path, shell(db1, f"cat {path}"), mode=0o600)
+            run(machine, "electctl key rotate", "--instance web")
+        eventually("all have the new key", lambda: "without_new_key" not in status(db1, "web"), within=120)
+        wait_ready(*site.members)
+    assert site.ask_instance() == page, "the job of the instance was restarted"
+
+    with site.watched("stop and start the leader of two clusters", starts=1):
+        run(db1, STOP)
+        assert site.instance_server() is not db1
+        run(db1, START)
+
+    shell(site.instance_server(), "systemctl stop shop")
+    eventually("monitoring notices", lambda: db1.run("electctl", "--all", "job").returncode == NO)
+    run(db1, "electctl --all set jobs=off")
+    power_off_and_on(site)
+    wait_ready(*site.members)
+    assert not site.ask_instance()
+    run(db1, SWITCH_ON)
+    site.instance_server()
+    wait_ready(*site.members)
+    run(db1, "electctl --all job")
 
 
 def interrupt_the_network(site):
@@ -324,7 +419,7 @@ def network_maintenance(site):
         interrupt_the_network(site)
         shell(db1, f"electctl set db2 role=voter && electctl set db3 role={site.third}")
     with site.watched("a network outage with a long lease"):
-        run(db1, "electctl set lease=60s")
+        run(db1, "electctl --all set lease=60s")
         wait_ready(db1)
         interrupt_the_network(site)
 
@@ -343,6 +438,7 @@ def give_the_job_time_to_stop(site):
 
 
 @pytest.mark.case
+@default_only
 def no_command_is_forgotten(created):
     printed = set(re.findall(r"`((?:electctl|systemctl) [^`]*)`", OPERATIONS))
     # The text only mentions these, without arguments.

@@ -13,10 +13,12 @@ import threading
 import time
 
 from harness.systemd.lab import Lab, command
+from harness.systemd.units import edit
 from harness.waiting import eventually
 
 PACKAGES = ("busybox", "openssh-server", "python3", "python3-apt")
 VIRTUAL_IP = "10.0.0.100"
+INSTANCE_IP = "10.0.0.101"
 # In seconds. It outlasts the stalls of a busy machine, and sets a failover clearly apart from a hand-over.
 LEASE = 10
 CLONE_NEWNET = 0x40000000
@@ -25,9 +27,6 @@ CLONE_NEWNET = 0x40000000
 WEB_SERVICE = """[Service]
 RuntimeDirectory=web
 ExecStart=/bin/sh -c 'echo %H $INVOCATION_ID >/run/web/index.html; exec busybox httpd -f -h /run/web'
-
-[Install]
-WantedBy=electd-leader.target
 """
 
 
@@ -35,17 +34,24 @@ def shell(machine, line, given=None):
     return machine.run("sh", "-c", line, check=True, given=given).stdout
 
 
-def status(machine):
-    return json.loads(shell(machine, "electctl status --json"))
+def status(machine, instance=None):
+    return json.loads(shell(machine, f"electctl status --json {f'--instance {instance}' if instance else ''}"))
 
 
-def roles(machine):
-    return {member["name"]: member["role"] for member in status(machine)["members"]}
+def roles(machine, instance=None):
+    return {member["name"]: member["role"] for member in status(machine, instance)["members"]}
 
 
-def install_job(machine):
+def install_job(machine, address=f"electd-address@{VIRTUAL_IP}-24.service"):
     machine.write("/etc/systemd/system/web.service", WEB_SERVICE)
-    shell(machine, f"systemctl enable --now web electd-address@{VIRTUAL_IP}-24")
+    edit(machine, "electd-leader.target", f"[Unit]\nWants=web.service {address}\n")
+
+
+def install_instance_job(machine):
+    """Gives the instance `web` a second web server, with its own virtual IP."""
+    service = WEB_SERVICE.replace("web", "shop").replace("httpd", "httpd -p 8080")
+    machine.write("/etc/systemd/system/shop.service", service)
+    edit(machine, "electd-leader@web.target", f"[Unit]\nWants=shop.service electd-address@{INSTANCE_IP}-24.service\n")
 
 
 class Client(threading.Thread):
@@ -102,6 +108,16 @@ class Site(Lab):
     def server(self):
         """The machine that answers the client now."""
         name = self.client.replies[self.client.next_reply()][1].split()[0]
+        return next(machine for machine in self.machines if machine.name == name)
+
+    def ask_instance(self):
+        """The page of the instance's web server; empty if it does not answer."""
+        fetch = ["chroot", self.base, "busybox", "timeout", "1", "busybox", "wget", "-Y", "off", "-qO-"]
+        return command("ip", "netns", "exec", self.switch, *fetch, f"{INSTANCE_IP}:8080", check=False).stdout
+
+    def instance_server(self):
+        """The machine that answers for the instance now."""
+        name = eventually("the instance answers", self.ask_instance, within=120).split()[0]
         return next(machine for machine in self.machines if machine.name == name)
 
     def boot(self, machine):
