@@ -6,8 +6,8 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Ask whether this host leads
-      ansible.builtin.command: electctl is-leader
+    - name: Ask whether this host leads any of its clusters
+      ansible.builtin.command: electctl --all is-leader
       register: electd_leads
       check_mode: false
       changed_when: false
@@ -15,7 +15,7 @@
 
     - name: Put the leader last, so that the job moves only once
       ansible.builtin.group_by:
-        key: electd_reboot_{{ 'last' if electd_leads.rc == 0 else 'first' }}
+        key: electd_reboot_{{ 'last' if 'leader' in electd_leads.stdout_lines else 'first' }}
       changed_when: false
 
 - name: Reboot the hosts in turn

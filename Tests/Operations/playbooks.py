@@ -15,11 +15,12 @@ from harness import pages
 from harness.paths import ROOT
 from harness.systemd.fleet import package
 from harness.systemd.lab import command
-from harness.systemd.site_lab import LEASE, Site, install_job, roles, shell, status
+from harness.systemd.site_lab import LEASE, Site, install_instance_job, install_job, roles, shell, status
 from harness.waiting import eventually
 
 pytestmark = pytest.mark.timeout(1200)
 PAGE = pages.read("ansible")
+WEB = "-e electd_instance=web"
 
 
 class Controller:
@@ -152,6 +153,21 @@ def adds_a_host(site, ansible):
 
 
 @pytest.mark.case
+def creates_an_instance(site, ansible):
+    with site.watched("create an instance"):
+        ansible.run(f"cluster.yml {WEB} -e electd_create=true", fails_with="its own UDP port")
+        ansible.run_as_printed(f"cluster.yml {WEB} -e electd_port=7379 -e electd_create=true")
+        assert ansible.run(f"cluster.yml {WEB}") == 0
+    assert "repeat it with -e electd_instance=default" in ansible.log
+    for machine in site.machines[:4]:
+        assert roles(machine, "web") == roles(machine)
+        assert "configuration-" not in machine.run("electctl", "--instance", "web", "doctor", "--json").stdout
+    for machine in site.machines[:2]:
+        install_instance_job(machine)
+    site.instance_server()
+
+
+@pytest.mark.case
 def reboots_nothing_beside_a_dead_host(site, ansible):
     shell(site.machines[0], "electctl transfer --to db1 && electctl wait-ready")
     site.machines[1].cut()
@@ -169,7 +185,13 @@ def replaces_a_dead_host_only_when_told_to(site, ansible):
         ansible.hosts["db5"] = None
         ansible.run_as_printed("cluster.yml -e '{electd_replace: {db2: db5}}'")
         install_job(site.machines[4])
-    assert roles(site.server()) == {"db1": "voter", "db3": "witness", "db4": "observer", "db5": "voter"}
+        assert "repeat it with -e electd_instance=web" in ansible.log
+        ansible.run(f"cluster.yml -e '{{electd_replace: {{db2: db5}}}}' {WEB}")
+        install_instance_job(site.machines[4])
+    expected = {"db1": "voter", "db3": "witness", "db4": "observer", "db5": "voter"}
+    assert roles(site.server()) == roles(site.server(), "web") == expected
+    shell(site.machines[4], "electctl wait-ready && electctl --instance web transfer --to db5")
+    assert site.instance_server() is site.machines[4]
 
 
 @pytest.mark.case
@@ -179,7 +201,8 @@ def removes_a_host(site, ansible):
     del ansible.hosts["db4"]
     with site.watched("remove a host"):
         ansible.run_as_printed(removal)
-    assert "db4" not in roles(site.server())
+        ansible.run(f"{removal} {WEB}")
+    assert "db4" not in roles(site.server()) | roles(site.server(), "web")
 
 
 @pytest.mark.case
@@ -201,6 +224,8 @@ def rebuilds_the_first_host(site, ansible):
     with site.watched("rebuild the first host"):
         ansible.run_as_printed("cluster.yml -e '{electd_replace: {db1: db1}}'")
         install_job(db1)
+        ansible.run(f"cluster.yml -e '{{electd_replace: {{db1: db1}}}}' {WEB}")
+        install_instance_job(db1)
         done = {"electd_replace": {"db1": "db1", "db2": "db5"}, "electd_remove": ["db4"]}
         assert ansible.run(f"cluster.yml -e '{json.dumps(done)}'") == 0
     assert status(db1)["cluster_id"] == cluster
@@ -215,12 +240,30 @@ def reboots_all(site, ansible, third):
         install_job(db3)
         shell(db3, "electctl set db3 role=voter")
     # The leader must come last although it is the first in the inventory.
-    shell(db1, "electctl wait-ready && electctl transfer --to db1")
+    shell(db1, "electctl wait-ready && electctl --all transfer --to db1")
     eventually("db1 serves", lambda: site.server() is db1, within=120)
     ansible.reboots.clear()
     with site.watched("reboot all", starts=1):
         ansible.run_as_printed("reboot.yml")
     assert [machine.name for machine in ansible.reboots] in (["db3", "db5", "db1"], ["db5", "db3", "db1"])
+
+
+@pytest.mark.case
+def reboots_a_host_that_has_only_an_instance(site, ansible):
+    db4 = site.machines[3]
+    site.reinstall(db4)
+    ansible.hosts["db4"] = None
+    del ansible.hosts["db5"]
+    ansible.run(f"cluster.yml {WEB} -e '{{electd_replace: {{db5: db4}}}}'")
+    install_instance_job(db4)
+    shell(db4, "electctl wait-ready && electctl --instance web transfer --to db4")
+    assert site.instance_server() is db4 and not has_key(db4)
+    ansible.reboots.clear()
+    with site.watched("reboot a host without a default cluster"):
+        ansible.run("reboot.yml --limit db4")
+    assert ansible.reboots == [db4]
+    site.instance_server()
+    assert roles(db4, "web") == {"db1": "voter", "db3": "witness", "db4": "voter"}
 
 
 @pytest.mark.case

@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# docs/ansible.adoc explains these variables. The name of the cluster, electd_cluster, has no default.
+# docs/ansible.adoc explains these variables. electd_cluster, the name of the default cluster, has no default.
 ---
 electd_group: electd
+electd_instance: default
+electd_port: ""
 electd_package: ""
 electd_settings: {}
 electd_timeout: 5min

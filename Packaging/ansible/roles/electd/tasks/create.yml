@@ -23,7 +23,7 @@
   delegate_to: "{{ electd_contact }}"
   # The output is the secret token. The command refuses if members of another cluster still send to this host.
   ansible.builtin.shell: >-
-    electctl create {{ electd_cluster | quote }} {{ hostvars[electd_contact].electd_host.options }}
+    electctl create {{ electd_name | quote }} {{ hostvars[electd_contact].electd_host.options }}
     --timeout {{ electd_timeout | quote }} >/dev/null
   changed_when: true
 

@@ -3,7 +3,8 @@
 - name: Check the variables
   ansible.builtin.assert:
     that:
-      - electd_cluster is defined
+      - electd_instance is match('[A-Za-z0-9][A-Za-z0-9._-]*$')
+      - electd_cluster is defined or electd_instance != 'default'
       - electd_role in ['voter', 'witness', 'observer']
       - electd_remove is not string
       - electd_replace is mapping
@@ -23,20 +24,30 @@
   ansible.builtin.import_tasks: install.yml
   when: electd_package | length > 0
 
-- name: Find the cluster
-  ansible.builtin.import_tasks: discover.yml
-
-- name: Create the cluster
-  ansible.builtin.include_tasks: create.yml
-  when: electd_working == []
-
-- name: Update the cluster
-  # A dry run has created no cluster that could be asked.
-  when: electd_working != [] or not ansible_check_mode
+- name: Manage the selected cluster
+  environment:
+    ELECTD_INSTANCE: "{{ electd_instance }}"
   block:
-    - name: Apply the settings
-      ansible.builtin.import_tasks: settings.yml
-      when: electd_settings | length > 0
+    - name: Find the cluster
+      ansible.builtin.import_tasks: discover.yml
 
-    - name: Update the members
-      ansible.builtin.import_tasks: members.yml
+    - name: Create the cluster
+      ansible.builtin.include_tasks: create.yml
+      when: electd_working == []
+
+    - name: Update the cluster
+      # A dry run has created no cluster that could be asked.
+      when: electd_working != [] or not ansible_check_mode
+      block:
+        - name: Apply the settings
+          ansible.builtin.import_tasks: settings.yml
+          when: electd_settings | length > 0
+
+        - name: Update the members
+          ansible.builtin.import_tasks: members.yml
+
+- name: Report the other clusters of these hosts # noqa: run-once[task]
+  run_once: true
+  ansible.builtin.debug:
+    msg: "This run does not cover the cluster {{ item }}; repeat it with -e electd_instance={{ item }}."
+  loop: "{{ electd_hosts | map(attribute='instances') | flatten | difference([electd_instance]) | sort }}"

@@ -22,6 +22,6 @@
 # They have no effect any more, and 'electctl doctor' would suggest going back to them.
 - name: Remove the initial settings from electd.conf
   ansible.builtin.lineinfile:
-    path: /etc/electd/electd.conf
+    path: /etc/electd{{ electd_suffix }}/electd.conf
     regexp: ^(Lease|Heartbeat|MaxVoters)=
     state: absent

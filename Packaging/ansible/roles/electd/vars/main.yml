@@ -2,6 +2,10 @@
 #
 # Names for the results of the tasks. Ansible evaluates them at each use.
 ---
+electd_suffix: "{{ '' if electd_instance == 'default' else '@' ~ electd_instance }}"
+# An instance has the name of its cluster.
+electd_name: "{{ electd_instance if electd_suffix else electd_cluster }}"
+
 electd_inventory: "{{ groups[electd_group] }}"
 electd_hosts: "{{ ansible_play_batch | map('extract', hostvars) | map(attribute='electd_host') | list }}"
 electd_working: "{{ electd_hosts | selectattr('works') | map(attribute='name') | list }}"
