@@ -206,9 +206,7 @@ extension World {
                 jobStarts(host)
                 machine.crashAt = .never
             }
-            if machine.defect == .failingService {
-                machine.crashAt = min(machine.crashAt, clock + .milliseconds(50))
-            }
+            planCrash(of: machine, at: clock)
             guard clock < machine.crashAt else { return end(.program, on: host, for: Self.second) }
             holdAddress(on: host)
             rest(.program, on: host, until: min(until, machine.crashAt))
@@ -219,10 +217,18 @@ extension World {
                 let ignores = plan.has(.unit) && jobDice.one(in: 2)
                 machine.exitAt = ignores ? .never : clock + plan.settings.lease / 6
             }
-            let end = min(killAt, machine.exitAt ?? clock)
+            planCrash(of: machine, at: clock)
+            let end = min(killAt, machine.exitAt ?? clock, machine.crashAt)
             if clock < end { return rest(.program, on: host, until: end) }
             endProgram(host)
         }
+    }
+
+    /// The command of a bad release soon exits, even if it ignores SIGTERM. Otherwise the first move
+    /// could come so late that `fruitlessMovesAreRare` would count back-offs that are still growing.
+    private func planCrash(of machine: Machine, at clock: Instant) {
+        guard machine.defect == .failingService else { return }
+        machine.crashAt = min(machine.crashAt, clock + .milliseconds(50))
     }
 
     /// Its service manager starts it again.
