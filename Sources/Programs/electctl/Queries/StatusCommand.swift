@@ -149,9 +149,11 @@ extension Status {
         }
         let isMarkedDown = members.contains { $0.name == selfName && !$0.up }
         guard isMarkedDown, answer.role(at: now) == .follower else { return [] }
+        // The status does not say whether the leader hears this host, so name both causes.
         return [
-            "Wait     this host counts as down until it has answered steadily, for up to 32 times "
-                + "down-after; 'systemctl restart electd' ends the wait"
+            "Wait     this host counts as down; check that its packets reach the leader",
+            "         after repeated outages it waits for up to 32 times down-after, "
+                + "or until 'systemctl restart electd'",
         ]
     }
 
