@@ -87,6 +87,16 @@ import Testing
         #expect(!host.isReady && host.jobs.local.fault == .unit(moveAfter: .seconds(30)))
     }
 
+    // Without electd-switch, the leader cannot tell whether its units still run. If it kept
+    // them, a job that is down could wait for a whole back-off beside a host that works.
+    @Test("an electd-switch that is silent for MoveAfter= counts as a failure of the job")
+    func silentSwitch() {
+        host.facts.files.units = .running(["a.service"])
+        lead()
+        host.fails(after: 34_000)
+        #expect(host.jobs.local.fault == .host && !host.jobs.local.isIdle)
+    }
+
     @Test(
         "a service that has failed for that long is down even between its crashes",
         arguments: [UnitReport.Statement.running, .starting]
