@@ -69,6 +69,25 @@ import Testing
         #expect(host.jobs.local.state?.kind == .unknown && !host.jobs.local.isIdle)
     }
 
+    @Test(
+        "a service that a socket or path has started is at work, but the run of a timer is not",
+        arguments: [
+            ("b.socket", "b.service", false), ("b.socket", "b@1.service", false),
+            ("b.path", "b.service", false), ("b.timer", "b.service", true),
+        ]
+    )
+    func startedOnDemand(trigger: String, service: String, isIdle: Bool) {
+        host.facts.election.jobExists = true
+        host.facts.files.report = UnitReport([
+            .init("t", is: .target(.open(epoch: 1))),
+            .init("a.service", is: .failed(state: "failed", reason: "exit-code")),
+            .init(UnitName(trigger), is: .member(lastRun: nil)),
+            .init(UnitName(service), is: .running),
+        ])
+        host.report()
+        #expect(host.jobs.local.isIdle == isIdle)
+    }
+
     @Test("a program that exits when asked to let go has not failed", arguments: [false, true])
     func letGo(isOff: Bool) {
         configure(programs: "app")

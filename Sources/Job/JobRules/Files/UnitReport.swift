@@ -157,12 +157,15 @@ package struct UnitReport: Equatable, Sendable {
 
     /// Whether a service of the job runs or is starting, apart from one that is between two failures.
     /// A slow start counts, because it would never finish if the job moved after each `MoveAfter=`.
-    /// Addresses, mounts, timers, sockets and paths do no work of their own.
+    /// Addresses, mounts, timers, sockets and paths do no work of their own. A service that a socket
+    /// or path has started is no member, so it is recognised by the name that systemd expects for it.
     var hasWorkingService: Bool {
         let members = all(.member).map(\.unit)
+        let onDemand = members.filter(\.isSocketOrPath).map(\.prefix)
         let failing = all(.failing).map(\.unit)
-        return all(.running, .starting).contains {
-            $0.unit.role == .service && members.contains($0.unit) && !failing.contains($0.unit)
+        return all(.running, .starting).map(\.unit).contains {
+            let isOfJob = members.contains($0) || onDemand.contains($0.prefix)
+            return $0.role == .service && isOfJob && !failing.contains($0)
         }
     }
 
