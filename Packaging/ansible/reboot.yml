@@ -37,3 +37,45 @@
     - name: Wait until this host counts again and the job runs
       ansible.builtin.command: electctl wait-ready --timeout {{ electd_timeout | default('5min') | quote }}
       changed_when: false
+
+    - name: Find the clusters of this host
+      ansible.builtin.find:
+        paths: /run
+        patterns: electd.sock
+        file_type: any
+        recurse: true
+        depth: 2
+      register: electd_sockets
+
+    - name: Read their status
+      ansible.builtin.command: electctl status --json --socket {{ item | quote }}
+      loop: "{{ electd_sockets.files | map(attribute='path') | select('match', '/run/electd[@/]') | sort }}"
+      register: electd_clusters
+      check_mode: false
+      changed_when: false
+
+    # A standby never starts the job, so the first rebooted host of each cluster must show that it still can.
+    - name: Move the job here, and back if it fails
+      ansible.builtin.command: >-
+        electctl transfer --verify {{ electd_status.self | quote }} --socket {{ item.item | quote }}
+        --timeout {{ electd_timeout | default('5min') | quote }}
+      vars:
+        electd_status: "{{ item.stdout | from_json }}"
+        electd_member: "{{ electd_status.members | selectattr('name', 'eq', electd_status.self) | first }}"
+      when:
+        - electd_member.role == 'voter' and electd_member.priority > 0 and not electd_member.drained
+        - electd_status.self not in electd_status.without_job | default([])
+        - ('electd_verified_' ~ electd_status.cluster_id) not in groups
+      loop: "{{ electd_clusters.results }}"
+      loop_control:
+        label: "{{ item.item }}"
+      register: electd_trials
+      changed_when: true
+
+    - name: Note which clusters have been verified
+      ansible.builtin.group_by:
+        key: electd_verified_{{ (item.item.stdout | from_json).cluster_id }}
+      loop: "{{ electd_trials.results | select('changed') }}"
+      loop_control:
+        label: "{{ item.item.item }}"
+      changed_when: false

@@ -15,7 +15,7 @@ from harness import pages
 from harness.paths import ROOT
 from harness.systemd.fleet import package
 from harness.systemd.lab import command
-from harness.systemd.site_lab import LEASE, Site, install_instance_job, install_job, roles, shell, status
+from harness.systemd.site_lab import LEASE, Site, broken, install_instance_job, install_job, roles, shell, status
 from harness.waiting import eventually
 
 pytestmark = pytest.mark.timeout(1200)
@@ -246,6 +246,19 @@ def reboots_all(site, ansible, third):
     with site.watched("reboot all", starts=1):
         ansible.run_as_printed("reboot.yml")
     assert [machine.name for machine in ansible.reboots] in (["db3", "db5", "db1"], ["db5", "db3", "db1"])
+
+
+@pytest.mark.case
+def stops_at_a_host_that_breaks_a_job(site, ansible):
+    db1, _, db3, _, db5 = site.machines
+    shell(db1, "electctl --all transfer --wait db1")
+    eventually("db1 serves", lambda: site.server() is db1, within=120)
+    ansible.reboots.clear()
+    # db3 comes first, but proves only the default cluster, because it is the witness of the instance.
+    with broken(db5, "shop", "exit 1"), site.watched("reboot with a broken instance", starts=1):
+        ansible.run("reboot.yml", fails_with="the job does not work on db5")
+    assert ansible.reboots == [db3, db5]
+    assert site.server() is db3 and site.instance_server() is db1
 
 
 @pytest.mark.case

@@ -17,13 +17,15 @@ from harness import pages
 from harness.paths import ROOT
 from harness.systemd import named
 from harness.systemd.fleet import next_release, package
-from harness.systemd.site_lab import LEASE, Site, install_instance_job, install_job, roles, shell, status
+from harness.systemd.site_lab import LEASE, Site, broken, install_instance_job, install_job, roles, shell, status
 from harness.waiting import eventually
 
 OPERATIONS = pages.read("electd-operations.7", "autoscaling", "ansible")
 UPGRADE = (ROOT / "UPGRADING.md").read_text()
 STOP, START = pages.example("electd-operations.7", "electctl ok-to-stop ").splitlines()
 SWITCH_ON = "electctl --all wait-leader && electctl --all set jobs=on"
+VERIFY = "electctl --all transfer --verify db2"
+FAILED = 1
 NO = 3
 REFUSED = 5
 TIMED_OUT = 124
@@ -59,6 +61,17 @@ def doctor(machine):
     faults = {finding["word"] for part in parts for finding in part["findings"] if finding["fault"]}
     # These depend on the load of the test machine.
     return faults - {"slow-disk", "late-loop", "way-long"}
+
+
+def patch(site):
+    db1, db2, db3 = site.members
+    for machine in (db2, db3, db1):
+        run(machine, STOP)
+        machine.reboot()
+        run(machine, START)
+        if machine is db2:
+            run(machine, VERIFY)
+        assert status(site.server())["quorum"]["reachable"] == 3
 
 
 @pytest.fixture(scope="module", params=["voter", "witness"], ids=["three_servers", "two_and_a_witness"])
@@ -115,11 +128,60 @@ def move_the_leader(site):
 @pytest.mark.example("electd-operations.7", "electctl ok-to-stop ")
 def patch_each_host(site):
     with site.watched("stop, reboot and start each host", starts=1):
-        for machine in reversed(site.members):
-            run(machine, STOP)
-            machine.reboot()
-            run(machine, START)
-            assert status(site.server())["quorum"]["reachable"] == 3
+        patch(site)
+    assert site.server().name == "db2"
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("fault", ["exit 1", "sleep 3"], ids=["no_start", "crash"])
+def bad_patch_stops_at_the_first_host(site, fault):
+    db1, db2, _ = site.members
+    run(db2, STOP)
+    with broken(db2, "web", fault):
+        run(db2, START)
+        with site.watched(f"verify a service that does '{fault}'", starts=1, limit=10):
+            assert "transferred back to db1" in run(db2, VERIFY, exits=FAILED)
+            run(db2, "electctl job --wait")
+        assert site.server() is db1
+
+
+@pytest.mark.case
+def maintenance_waits_for_a_timer(site):
+    db1, db2, _ = site.members
+    service = "[Service]\nType=oneshot\nExecStart=sh /root/backup\n"
+    timer = "[Timer]\nOnCalendar=2099-01-01\n[Install]\nWantedBy=electd-leader.target\n"
+    for machine in (db1, db2):
+        machine.write("/etc/systemd/system/backup.service", service)
+        machine.write("/etc/systemd/system/backup.timer", timer)
+        shell(machine, "systemctl enable --now backup.timer")
+
+    def begin(machine):
+        machine.write("/root/backup", "until rm /root/enough; do sleep 0.2; done 2>/dev/null; touch /root/saved")
+        shell(machine, "systemctl start --no-block backup")
+        eventually("all know the run", lambda: all("runs" in status(one) for one in site.members), within=120)
+
+    try:
+        # A run does not wait for itself.
+        db1.write("/root/backup", "electctl ok-to-stop --wait --timeout 1min")
+        shell(db1, "systemctl start backup")
+
+        begin(db1)
+        assert "backup.service is at work on db1" in run(db1, "electctl ok-to-stop", exits=NO)
+        process = db2.start("sh", "-c", VERIFY)
+        time.sleep(3)
+        shell(db1, "touch /root/enough")
+        assert process.wait() == 0
+        assert (db1.root / "root/saved").exists() and "interrupted_runs" not in status(db1)
+
+        begin(db2)
+        db2.cut()
+        report = "the last run of backup.service on db2 was interrupted"
+        eventually("db1 reports it", lambda: report in db1.run("electctl", "status").stdout, within=120)
+        assert report in db1.run("electctl", "doctor").stdout and report in db1.journal("-u", "electd")
+        site.boot(db2)
+    finally:
+        for machine in (db1, db2):
+            machine.run("systemctl", "disable", "--now", "backup.timer")
 
 
 @pytest.mark.case
@@ -133,7 +195,7 @@ def drain_or_follow_its_advice(site):
             steps = re.findall(r"'(.*?)'", run(db1, "electctl drain", exits=REFUSED))
         for step in steps:
             shell(db1, step)
-        run(db1, "electctl undrain")
+        run(db1, "electctl --all undrain")
 
 
 @pytest.mark.case
@@ -152,7 +214,7 @@ def no_harm_with_a_host_down(site, index):
         assert [process.wait() for process in waiting] == [TIMED_OUT] * 2
         if site.third == "voter":
             assert "warning: do not stop" in run(other, "electctl drain", "--force --yes")
-            run(other, "electctl undrain")
+            run(other, "electctl --all undrain")
         if dead.name == "db2":
             run(db1, "electctl transfer --to db2", exits=REFUSED)
         else:
@@ -184,15 +246,18 @@ def no_harm_if_the_standbys_lack_the_virtual_ip(site):
 def upgrade_and_downgrade(site, tmp_path):
     """The two packages differ only in their version. Tests/Systemd and Tests/Root try real earlier releases."""
     newer = next_release(package("electd"), tmp_path)
-    with site.watched("upgrade"):
-        for machine in reversed(site.members):
+    db1, db2, db3 = site.members
+    with site.watched("upgrade", starts=1):
+        for machine in (db2, db3, db1):
             shutil.copy(newer, machine.root / "root/newer.deb")
             run(machine, "electctl ok-to-stop")
             run(machine, "apt install", "./newer.deb")
             wait_ready(machine)
-    assert f"`{STOP}`" in UPGRADE
+            if machine is db2:
+                run(machine, VERIFY)
+    assert f"`{STOP}`" in UPGRADE and f"`{VERIFY}`" in UPGRADE
     with site.watched("downgrade", starts=1):
-        for machine in reversed(site.members):
+        for machine in (db1, db3, db2):
             run(machine, STOP)
             run(machine, "apt install --allow-downgrades", "--yes ./electd_*.deb")
             run(machine, "systemctl start electd && electctl wait-leader")
@@ -401,6 +466,24 @@ def procedures_cover_an_instance(site, instance):
     run(db1, "electctl --all job")
 
 
+@pytest.mark.case
+@default_only
+def patch_with_an_instance(site, instance):
+    db1, db2, _ = site.members
+    run(db2, STOP)
+    assert not db2.is_active("electd@web")
+    with broken(db2, "shop", "exit 1"):
+        run(db2, START)
+        with site.watched("verify two clusters, of which the instance is broken", starts=1):
+            assert "transferred back to db1" in run(db2, VERIFY, exits=FAILED)
+        assert site.instance_server() is db1
+    shell(db1, "electctl transfer --wait db1")
+    eventually("db1 serves", lambda: site.server() is db1, within=120)
+    with site.watched("patch each host of two clusters", starts=1):
+        patch(site)
+    assert site.server() is site.instance_server() is db2
+
+
 def interrupt_the_network(site):
     for machine in site.members[1:]:
         machine.pull_out()
@@ -443,6 +526,4 @@ def no_command_is_forgotten(created):
     printed = set(re.findall(r"`((?:electctl|systemctl) [^`]*)`", OPERATIONS))
     # The text only mentions these, without arguments.
     names = {"electctl create", "electctl init", "electctl remove", "electctl set", "systemctl stop"}
-    # `maintenance_with_an_instance` in Tests/Systemd runs this one.
-    elsewhere = {"systemctl stop electd electd@web"}
-    assert printed - names - elsewhere - executed == set()
+    assert printed - names - executed == set()

@@ -54,6 +54,18 @@ def install_instance_job(machine):
     edit(machine, "electd-leader@web.target", f"[Unit]\nWants=shop.service electd-address@{INSTANCE_IP}-24.service\n")
 
 
+@contextlib.contextmanager
+def broken(machine, service, script):
+    """A bad patch: the service runs this script instead of its program."""
+    path = f"/etc/systemd/system/{service}.service.d/patch.conf"
+    machine.write(path, f"[Service]\nExecStart=\nExecStart=sh -c '{script}'\n")
+    shell(machine, "systemctl daemon-reload")
+    try:
+        yield
+    finally:
+        shell(machine, f"rm {path} && systemctl daemon-reload")
+
+
 class Client(threading.Thread):
     """Fetches the page every 50 ms from the switch, and gives up a request after 0.5 s. It knows nothing of electd."""
 
