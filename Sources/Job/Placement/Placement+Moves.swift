@@ -100,9 +100,12 @@ extension Placement {
             better = preferringJob(heldBack) + hosts.filter { isLessBroken($0, than: self[me]) }
         }
         // Some failures show only on a leader. So unless the job is known to work on a host, prefer
-        // the one that led longest ago, which gives each host its turn.
+        // the one that led longest ago, which gives each host its turn. Two hosts that both fail
+        // only after a while must not keep the job between them, so the second one takes turns too.
+        let record = leader.memory.record
+        let takesTurns = leader.memory.origin == .unreadyLeader && record.outcome == .steady
         func merit(_ host: HostReport) -> (Int, Int, Span) {
-            let isProven = leader.memory.record.provenHosts.contains(host.id)
+            let isProven = !takesTurns && record.provenHosts.contains(host.id)
             return (host.isUp ? 1 : 0, isProven ? 1 : 0, timeSinceLeading(of: host, leader))
         }
         return better.filter { isRetryDue($0, leader) }.min { merit($0) > merit($1) }

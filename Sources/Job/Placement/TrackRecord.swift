@@ -8,7 +8,7 @@ import Paxos
 /// A standby has never started the job, so its readiness says little about whether the job works
 /// there. Every host therefore watches the state that the leader reports in its heartbeats.
 struct TrackRecord: Hashable, Sendable {
-    enum Outcome: String, Hashable, Sendable { case runs, fails }
+    enum Outcome: String, Hashable, Sendable { case runs, steady, fails }
 
     /// How the job is doing on the present leader; nil until it has started or failed there.
     var outcome: Outcome?
@@ -23,16 +23,20 @@ struct TrackRecord: Hashable, Sendable {
     mutating func observe(_ state: JobState, at now: Instant) {
         if state.kind == .failed { outcome = .fails }
         guard state.kind == .running else { return }
-        let isSteady = now - state.since >= Self.steadyRun
-        if outcome == nil || isSteady { outcome = .runs }
-        if isSteady { failedLeaders = 0 }
+        if now - state.since >= Self.steadyRun {
+            outcome = .steady
+            failedLeaders = 0
+        } else if outcome == nil {
+            outcome = .runs
+        }
     }
 
     /// - Parameter wasUnready: Whether the former leader has handed over because it was not ready.
     mutating func changeLeader(from former: NodeID, to next: NodeID, wasUnready: Bool) {
+        // A short run that ends in unreadiness proves nothing, because a bad release starts too.
+        if outcome == .steady || (outcome == .runs && !wasUnready) { provenHosts.append(former) }
         if !wasUnready {
             failedLeaders = 0
-            if outcome == .runs { provenHosts.append(former) }
         } else if outcome == .fails {
             failedLeaders += 1
         }

@@ -18,7 +18,7 @@ import Testing
         return hosts.leader.memory.record
     }
 
-    @Test("a host is proven if the job ran there, and did not move because of a failure")
+    @Test("a host is proven if the job ran there, for a minute if the host then became unready")
     func proven() {
         func isProven(_ states: (JobState.Kind, Int)..., by origin: JobMemory.Origin = .failover)
             -> Bool
@@ -29,7 +29,9 @@ import Testing
         #expect(isProven((.failed, 0), (.running, 60)))
         #expect(!isProven((.failed, 0), (.running, 59)))
         #expect(!isProven((.starting, 60)))
-        #expect(!isProven((.running, 60), by: .unreadyLeader))
+        #expect(isProven((.running, 60), (.running, 0), (.stopping, 0), by: .unreadyLeader))
+        #expect(!isProven((.running, 59), by: .unreadyLeader))
+        #expect(!isProven((.running, 60), (.failed, 0), by: .unreadyLeader))
     }
 
     @Test("leaders count as failed until the job runs for a minute, or moves for another reason")

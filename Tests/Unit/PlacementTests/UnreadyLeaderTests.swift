@@ -107,6 +107,21 @@ import Testing
             $0.fail()
         }
         #expect(hosts.move == "c unready")
+        #expect(hosts.with { $0.observe(.running, for: 60) }.move == "c unready")
+    }
+
+    @Test("a host whose check failed briefly gets the job back, unless it ran well here too")
+    func briefFailure() {
+        let hosts = ThreeHosts {
+            $0.elect(\.c)
+            $0.observe(.running, for: 60)
+            $0.elect(\.a, by: .unreadyLeader)
+            $0.c.ledAgo = .seconds(90)
+            $0.fail()
+        }
+        #expect(hosts.with { $0.observe(.failed) }.move == "c unready")
+        #expect(hosts.with { $0.observe(.running, for: 59) }.move == "c unready")
+        #expect(hosts.with { $0.observe(.running, for: 60) }.move == "b unready")
     }
 
     @Test("a host on probation is chosen last, and never while the leader is ready")
