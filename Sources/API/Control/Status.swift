@@ -74,6 +74,8 @@ public struct Status: Hashable, Sendable, Decodable {
     package var interruptedRuns: [String] = []
     /// The last outage since the daemon's start.
     public var lastOutage: Outage?
+    /// The claims to locks, which `members` does not show among the labels.
+    package var locks: [LockClaim] = []
     /// The hosts that wait for an operator to admit them.
     package var applicants: [String] = []
     /// What the daemon concludes from all this; nil up to release 0.4.0.
@@ -144,6 +146,7 @@ public struct Status: Hashable, Sendable, Decodable {
         runs = try object.decodeIfPresent([ScheduledRun].self, forKey: .runs) ?? []
         interruptedRuns = try object.decodeIfPresent([String].self, forKey: .interruptedRuns) ?? []
         lastOutage = try object.decodeIfPresent(Outage.self, forKey: .lastOutage)
+        locks = try object.decodeIfPresent([LockClaim].self, forKey: .locks) ?? []
         applicants = try object.decodeIfPresent([String].self, forKey: .applicants) ?? []
         // A later release may report kinds of problems that this one does not know.
         diagnosis = try? object.decode(Diagnosis.self, forKey: .diagnosis)
@@ -167,7 +170,7 @@ public struct Status: Hashable, Sendable, Decodable {
         case unreadyReasons = "unready_reasons"
         case readyAt = "ready_at_boottime_ns"
         case readyCommand = "ready_command"
-        case job, runs, applicants, diagnosis
+        case job, runs, locks, applicants, diagnosis
         case interruptedRuns = "interrupted_runs"
         case withoutJob = "without_job"
         case missingUnits = "missing_units"
@@ -231,6 +234,7 @@ extension Status: JSONWritable {
             if !runs.isEmpty { writer.field("runs", runs) }
             if !interruptedRuns.isEmpty { writer.field("interrupted_runs", interruptedRuns) }
             if let lastOutage { writer.field("last_outage", lastOutage.write) }
+            if !locks.isEmpty { writer.field("locks", locks) }
             if !applicants.isEmpty { writer.field("applicants", applicants) }
             if let diagnosis { writer.field("diagnosis", diagnosis.write) }
             writer.field("cause", cause)

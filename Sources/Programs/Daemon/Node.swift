@@ -44,6 +44,7 @@ final class Node {
     var switchReader: SwitchFileReader
     var jobReporter = JobReporter()
     var timerFile = TimerFile()
+    var lockCleanup = LockCleanup()
     private var requestIDs: SplitMix64
 
     var control: ControlServer?

@@ -190,7 +190,9 @@ struct ChangeTests {
             #"{"method":"io.electd.SetMember","parameters":{"name":"db2","priority":0,"#
                 + #""labels":{"url":"x"}}}"# + "\0"
         )
-        let member = MemberChange(priority: 0, labels: [Label(key: "url", value: "x")])
+        // The keys are added, so that the leader keeps the member's locks.
+        let labels = [Label(key: "url", value: "x")]
+        let member = MemberChange(priority: 0, labels: labels, labelKeys: ["url"])
         #expect(server.commands.last == .set(name: "db2", member))
         server.control?.answered(server.lastID, .done(slot: 421))
         try caller.send(

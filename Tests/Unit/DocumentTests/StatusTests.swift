@@ -70,6 +70,7 @@ struct StatusTests {
         status.runs = [ScheduledRun(name: "backup.service", id: 1)]
         status.interruptedRuns = ["backup.service on db1"]
         status.lastOutage = outage
+        status.locks = [LockClaim(key: "electd.lock.a.1", value: "", on: "db3")].compactMap(\.self)
         status.applicants = ["db4"]
         status.diagnosis = Diagnosis(of: status, at: .zero)
         return status

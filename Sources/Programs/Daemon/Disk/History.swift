@@ -269,8 +269,12 @@ struct DecreeChange {
         if old.allAddresses != new.allAddresses {
             parts.append("\(name) at \(new.allAddresses.joined(separator: " "))")
         }
-        if old.labels != new.labels {
-            let labels = new.labels.map { "\($0.key)=\($0.value)" }
+        let oldLocks = Set(old.claims.map(\.name))
+        let newLocks = Set(new.claims.map(\.name))
+        parts += newLocks.subtracting(oldLocks).sorted().map { "\(name) claims the lock \($0)" }
+        parts += oldLocks.subtracting(newLocks).sorted().map { "\(name) releases the lock \($0)" }
+        if old.userLabels != new.userLabels {
+            let labels = new.userLabels.pairs.map { "\($0.key)=\($0.value)" }
             parts.append(
                 labels.isEmpty
                     ? "\(name) without labels" : "\(name) labels \(labels.joined(separator: " "))"

@@ -89,6 +89,7 @@ extension Node {
         let status = status(at: now)
         addCluster(status, to: &page, at: now)
         addMembers(status, to: &page)
+        addLocks(status, to: &page)
         addNetwork(to: &page, at: now)
         page.add(
             "electd_fsync_duration_seconds",
@@ -206,6 +207,23 @@ extension Node {
             .gauge,
             "Members that lack the new cluster key while it is being changed.",
             .init(status.withoutNewKey.count)
+        )
+    }
+
+    private func addLocks(_ status: Status, to page: inout Exposition) {
+        // A host has several claims while its callers collide, but a series may appear only once.
+        var oldest: [LockClaim] = []
+        for claim in status.locks.sorted(by: { $0.since < $1.since })
+        where !oldest.contains(where: { $0.name == claim.name && $0.host == claim.host }) {
+            oldest.append(claim)
+        }
+        page.add(
+            "electd_lock_held_seconds",
+            .gauge,
+            "How long a member has held a lock.",
+            oldest.map {
+                .init($0.age(at: WallClock.seconds), ("lock", $0.name), ("holder", $0.host))
+            }
         )
     }
 

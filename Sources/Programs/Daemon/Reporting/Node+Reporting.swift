@@ -131,6 +131,7 @@ extension Node {
         reportIgnoredLines()
         storeOutlived()
         storeLeaveRequest()
+        releaseLocksOfEarlierBoot(at: .now())
         let now = Instant.now()
         if reporter.publisher.refreshAt(lease) <= now { writeFiles(at: now) }
         for notice in network.dueNotices(at: now) { warn(notice) }

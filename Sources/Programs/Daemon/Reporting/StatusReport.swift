@@ -35,6 +35,7 @@ struct StatusReport {
         var decree: Decree
         var clusterID: String
         var members: [Control.Member]
+        var locks: [LockClaim]
     }
 
     init(name: String, clusterName: String, bootID: [UInt8], version: String) {
@@ -52,9 +53,7 @@ struct StatusReport {
             role: answer.standing.role,
             leader: leader?.id.name,
             leaderAddress: leader?.allAddresses.first,
-            leaderLabels: Labels(
-                (leader?.labels ?? []).map { .init(key: $0.key, value: $0.value) }
-            ),
+            leaderLabels: leader?.userLabels ?? Labels(),
             epoch: decree?.epoch ?? 0,
             decree: decree?.slot ?? 0,
             bootID: bootID,
@@ -95,6 +94,7 @@ struct StatusReport {
             cause: reason?.code ?? "",
             text: Instance.current.qualify((reason?.explanation ?? "") + Self.waiting(view))
         )
+        status.locks = known?.locks ?? []
         status.applicants = view.applicants
         status.diagnosis = noLeader.map { Diagnosis($0.problem) }
         return status
@@ -130,7 +130,7 @@ struct StatusReport {
                     role: member.role.onSocket,
                     up: member.isUp,
                     addresses: member.allAddresses,
-                    labels: Labels(member.labels.map { .init(key: $0.key, value: $0.value) }),
+                    labels: member.userLabels,
                     priority: Int(member.priority),
                     drained: member.isDrained,
                     leader: member.id == decree.leader,
@@ -138,7 +138,8 @@ struct StatusReport {
                 )
                 if let asked = member.asked, asked.votes { entry.waitsFor = asked.onSocket }
                 return entry
-            }
+            },
+            locks: decree.state.members.flatMap(\.claims)
         )
         known = new
         return new

@@ -36,9 +36,9 @@ extension ControlServer {
             guard allows(connection, unless: request.to.flatMap(HostName.objection)) else { return }
             begin(.transfer(to: request.to), timeout: request.timeoutMilliseconds, of: connection)
         case .change(let request):
-            let objection = request.change.objection(among: host.status(at: now).members)
-            guard allows(connection, unless: objection) else { return }
-            let command = request.change.command(here: host.name)
+            let status = host.status(at: now)
+            guard allows(connection, unless: request.change.objection(in: status)) else { return }
+            let command = request.change.command(here: host.name, among: status.members)
             begin(
                 command,
                 force: request.force,
@@ -123,12 +123,13 @@ extension ControlServer {
 extension Change {
     /// Converts the request to the replica's command. `here` is this host's name, which drain and
     /// undrain use by default.
-    func command(here: String) -> Command {
+    func command(here: String, among members: [Control.Member]) -> Command {
         switch self {
         case .addMember(let name, let role): .admit(name: name, role: role.electionRole)
         case .removeMember(let name): .remove(name: name)
         case .replaceMember(let name, let other): .replace(name: name, by: other)
-        case .setMember(let name, let settings): .set(name: name, settings.change)
+        case .setMember(let name, let settings):
+            .set(name: name, settings.change(of: members.first { $0.name == name }))
         case .drain(let name): .drain(name: name ?? here)
         case .undrain(let name): .undrain(name: name ?? here)
         case .pause(let milliseconds): .pause(milliseconds: milliseconds)
@@ -139,13 +140,13 @@ extension Change {
 }
 
 extension MemberSettings {
-    fileprivate var change: MemberChange {
+    fileprivate func change(of member: Control.Member?) -> MemberChange {
         MemberChange(
             role: role?.electionRole,
             priority: priority,
             addresses: addresses,
             labels: labels?.pairs.map { Election.Label(key: $0.key, value: $0.value) },
-            labelKeys: labelKeys ?? []
+            labelKeys: changedKeys(of: member)
         )
     }
 }
@@ -163,13 +164,14 @@ extension MemberRole {
 // Values in commands follow the rules of electd.conf. The replica checks their number and length.
 
 extension Change {
-    func objection(among members: [Control.Member]) -> String? {
+    func objection(in status: Status) -> String? {
         switch self {
         case .addMember(let name, _), .removeMember(let name): HostName.objection(to: name)
         case .replaceMember(let name, let other):
             HostName.objection(to: name) ?? HostName.objection(to: other)
         case .setMember(let name, let settings):
-            HostName.objection(to: name) ?? settings.objection(for: name, among: members)
+            HostName.objection(to: name) ?? settings.objection(for: name, among: status.members)
+                ?? settings.objectionToEphemeralHolder(name, in: status)
         case .drain(let name), .undrain(let name): name.flatMap(HostName.objection(to:))
         case .pause, .resume, .set: nil
         }

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import ElectTypes
+
+/// A member's claim to a lock of `electctl lock`. The only claim to a lock holds it.
+///
+/// A claim is stored as a label of its member, so that every release can carry it in a decree:
+///
+///     electd.lock.deploy.5f0c19a2b7e4 = since=1795224001 pid=4711 boot=… identity=…
+///
+/// The last part of the key is random and never used again, so a late release cannot remove a newer
+/// claim.
+package struct LockClaim: Hashable, Sendable, Decodable, JSONWritable {
+    package static let prefix = "electd.lock."
+    /// What a label's key of 63 bytes leaves for the name.
+    package static let nameLimit = 38
+
+    /// The name of the lock.
+    package let name: String
+    package let host: String
+    /// When the claim was made, in Unix seconds by the clock of its host.
+    package let since: UInt32
+    /// The electctl that runs a command under the lock; nil if the host itself holds the lock.
+    package let pid: Int32?
+    /// The key of the label.
+    package let key: String
+
+    /// Returns nil if the label is not a claim.
+    package init?(key: String, value: String, on host: String) {
+        guard key.hasPrefix(Self.prefix) else { return nil }
+        let parts = key.dropFirst(Self.prefix.count).split(separator: ".")
+        name = parts.dropLast().joined(separator: ".")
+        guard Self.isName(name) else { return nil }
+        self.host = host
+        self.key = key
+        since = Self.field("since", of: value).flatMap { UInt32($0) } ?? 0
+        pid = Self.field("pid", of: value).flatMap { Int32($0) }
+    }
+
+    package static func isName(_ name: String) -> Bool {
+        let parts = name.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
+        return name.utf8.count <= nameLimit && !name.hasPrefix("-")
+            && !parts.contains { $0.isEmpty }
+            && name.utf8.allSatisfy { HostName.isPart($0) || $0 == UInt8(ascii: "_") }
+    }
+
+    package func age(at unixSeconds: Int) -> Span { .seconds(max(0, unixSeconds - Int(since))) }
+
+    private enum CodingKeys: String, CodingKey {
+        case name, host, pid, key
+        case since = "since_unix"
+    }
+
+    package func write(to writer: inout JSONWriter) {
+        writer.object { writer in
+            writer.field("name", name)
+            writer.field("host", host)
+            writer.field("since_unix", since)
+            writer.field("pid", pid)
+            writer.field("key", key)
+        }
+    }
+}
+
+// The label of a claim.
+
+extension LockClaim {
+    /// The process that holds a lock for its command.
+    package struct Process {
+        let pid: Int32
+        let bootID: String
+        /// The identity of its member, as in `MemberDetail`.
+        let identity: String
+
+        package init(pid: Int32, bootID: String, identity: String) {
+            self.pid = pid
+            self.bootID = bootID
+            self.identity = identity
+        }
+    }
+
+    /// Makes the label for a new claim. Without a process, the host holds the lock.
+    package static func label(for name: String, since: UInt32, by process: Process?) -> Labels.Pair
+    {
+        let random = String(UInt64.random(in: 1 << 44..<1 << 48), radix: 16)
+        let owner = process.map { " pid=\($0.pid) boot=\($0.bootID) identity=\($0.identity)" }
+        return Labels.Pair(key: "\(prefix)\(name).\(random)", value: "since=\(since)\(owner ?? "")")
+    }
+
+    /// Whether a reboot has certainly ended the command that made the claim with this value. A claim
+    /// of another identity proves nothing, because the machine that was replaced may still run.
+    package static func hasEnded(_ value: String, bootID: String, identity: String) -> Bool {
+        guard let boot = field("boot", of: value) else { return false }
+        return boot != bootID && field("identity", of: value) == identity
+    }
+
+    private static func field(_ name: String, of value: String) -> String? {
+        let word = value.split(separator: " ").first { $0.hasPrefix("\(name)=") }
+        return word.map { String($0.dropFirst(name.count + 1)) }
+    }
+}
