@@ -53,5 +53,6 @@ def metrics_of_a_leader():
     listed = {name for term in re.findall(r"(?m)^(.*)::$", part) for name in re.findall(r"`(\w+)`", term)}
     with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
         leader = cluster.start()
+        does(leader, "lock", "upgrade")
         eventually("a round trip is measured", lambda: "electd_peer_rtt_seconds" in does(leader, "metrics"))
         assert set(re.findall(r"(?m)^# TYPE electd_(\w+)", does(leader, "metrics"))) == listed

@@ -19,7 +19,7 @@ struct Electctl: ParsableCommand {
             WaitLeaderCommand.self, WatchCommand.self, MembersCommand.self, SettingsCommand.self,
             HistoryCommand.self, TimingCommand.self, MetricsCommand.self, DoctorCommand.self,
             RunCommand.self, TransferCommand.self, DrainCommand.self, UndrainCommand.self,
-            OkToStopCommand.self, WaitReadyCommand.self,
+            OkToStopCommand.self, WaitReadyCommand.self, LockCommand.self, UnlockCommand.self,
             PauseCommand.self, ResumeCommand.self, HoldAddressCommand.self, CheckCommand.self,
             AddCommand.self, RemoveCommand.self, ReplaceCommand.self, SetCommand.self,
             InitCommand.self, KeyCommand.self, RecoverCommand.self, CompletionCommand.self,

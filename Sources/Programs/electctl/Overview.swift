@@ -22,7 +22,7 @@ extension Electctl {
           wait-leader         Wait until there is a leader, and print its name
 
         Diagnosis:    job, watch, settings, history, timing, metrics, check
-        Maintenance:  ok-to-stop, wait-ready, drain, undrain, pause, resume
+        Maintenance:  ok-to-stop, wait-ready, lock, unlock, drain, undrain, pause, resume
         Membership:   token, add, remove, replace
         Advanced:     init, key, recover, hold-address, sandbox, completion
         \(selectionHelp)

@@ -13,7 +13,7 @@ struct ExitCodeTests {
         "status", "leader", "is-leader", "wait-leader", "watch", "members", "history", "timing",
         "metrics", "settings", "job", "ok-to-stop", "wait-ready",
         "doctor --config /nowhere", "transfer", "drain", "undrain db2", "pause --for 1min",
-        "resume", "run --no-wait",
+        "resume", "run --no-wait", "lock deploy --no-wait", "unlock deploy",
         "add db4", "remove db3", "replace db3 --by db4", "set lease=1s", "set db3 priority=1",
     ]
     /// The commands that do not need electd.

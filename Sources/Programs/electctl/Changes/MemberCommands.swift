@@ -55,11 +55,13 @@ struct RemoveCommand: ParsableCommand {
 
     func run() throws {
         try risk.confirm(riskOfVoters("Removing \(name)"))
+        let warnings = warningsAboutLocks(of: name, at: options.socket.path)
         try options.make(
             .removeMember(name: name),
             force: risk.force,
             done: "\(name) is removed"
         )
+        warnings.forEach(standardError)
     }
 }
 
@@ -84,11 +86,14 @@ struct ReplaceCommand: ParsableCommand {
 
     func run() throws {
         try risk.confirm(riskOfVoters("Replacing \(name)"))
+        // A reinstalled host inherits the locks of its former identity.
+        let warnings = by == name ? [] : warningsAboutLocks(of: name, at: options.socket.path)
         try options.make(
             .replaceMember(name: name, by: by),
             force: risk.force,
             done: "\(by) has replaced the former member \(name)"
         )
+        warnings.forEach(standardError)
     }
 }
 

@@ -157,6 +157,13 @@ private func changed(_ labels: Labels, by texts: [String]) throws(Failure) -> La
             continue
         }
         let (key, value) = try assignment(text)
+        guard !key.hasPrefix(LockClaim.prefix) else {
+            throw Failure(
+                .usage,
+                "labels that begin with \(LockClaim.prefix) store locks: use 'electctl lock' or "
+                    + "'electctl unlock'"
+            )
+        }
         pairs.removeAll { $0.key == key }
         if !value.isEmpty { pairs.append(Labels.Pair(key: key, value: value)) }
     }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Helpers that `electctl run` and `electctl sandbox` share for running the user's command.
+// Helpers that `electctl run`, `lock` and `sandbox` share for running the user's command.
 
 import Glibc
 import Linux

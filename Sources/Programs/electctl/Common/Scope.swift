@@ -45,6 +45,11 @@ struct Scope {
         case is KeyCommand.Rotate, is RecoverCommand:
             isRepeatable = false
 
+        // The lock of one cluster is enough to make its hosts take turns.
+        case is LockCommand, is UnlockCommand:
+            isForPeople = false
+            isRepeatable = false
+
         // These serve scripts, never end, or are not about a cluster that the host is in.
         case let leader as LeaderCommand:
             isForPeople = false

@@ -63,8 +63,8 @@ extension Status {
         ]
         let parts: [[String]] = [
             headline, head, epochAge(at: now), outage(diagnosis, at: now), pause(at: now, paint),
-            keyChange(paint), readiness(paint), wait(at: now), advice(diagnosis), units.page(paint),
-            [""], memberTable(at: now, paint),
+            locks.map { "Lock     \(holder(of: $0))" }, keyChange(paint), readiness(paint),
+            wait(at: now), advice(diagnosis), units.page(paint), [""], memberTable(at: now, paint),
         ]
         return Array(parts.joined())
     }

@@ -44,7 +44,9 @@ struct LeaveCommand: ParsableCommand {
         let service = Service(reading: file)
         if let state, state.member != nil, let cluster = state.cluster {
             if cluster.members.count > 1 {
+                let warnings = warningsAboutLocks(of: state.name, at: files.configuration.socket)
                 isRemoved = try remove(state, in: files.configuration)
+                if isRemoved { warnings.forEach(standardError) }
                 mayStillBeListed = !isRemoved && !state.isOnlyVoter
             } else if service != nil, files.isInUse, !yes {
                 try ask(

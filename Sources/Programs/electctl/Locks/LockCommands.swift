@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ArgumentParser
+import Control
+import ElectClient
+import ElectTypes
+import Glibc
+import Linux
+
+/// `electctl lock` lets hosts take turns, as flock(1) does for the processes of one host.
+struct LockCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "lock",
+        abstract: "Take a cluster-wide lock, so that one host at a time does something.",
+        discussion: """
+            With a command, it waits for the lock, runs the command, releases the lock, and exits with \
+            the command's status. Without one, this host holds the lock until 'electctl unlock', even \
+            across reboots. A lock never expires.
+            """
+    )
+
+    @Argument(help: "The name of the lock.", transform: lockName) var name: String
+    @Flag(help: "If the lock is held, exit with status 3.") var noWait = false
+    @Option(
+        help: ArgumentHelp(
+            "Exit with status 124 after waiting for this time; 0 is never. Default: 0.",
+            valueName: "time"
+        ),
+        transform: timeSpan
+    )
+    var timeout: Span?
+    @Flag(name: .shortAndLong, help: "Do not print the answer.") var quiet = false
+    @OptionGroup var socket: SocketOption
+    @Argument(parsing: .postTerminator, help: "The command and its arguments, after '--'.")
+    var command: [String] = []
+
+    func validate() throws {
+        if noWait, timeout != nil {
+            throw ValidationError("--no-wait and --timeout exclude each other")
+        }
+        // With an empty variable in `lock NAME -- $COMMAND`, the host would keep the lock.
+        if command.isEmpty, CommandLine.arguments.last == "--" {
+            throw ValidationError("there is no command after '--'")
+        }
+    }
+
+    func run() throws {
+        let deadline = timeout.flatMap { $0 == .zero ? nil : Instant.now() + $0 } ?? .never
+        var claimant = try LockClaimant(name, at: socket, isForCommand: !command.isEmpty)
+        let token = try claimant.acquire(until: noWait ? nil : deadline)
+        guard !command.isEmpty else {
+            if !quiet {
+                standardOutput("this host holds the lock \(name), with the token \(token)")
+            }
+            return
+        }
+        ProcessEnvironment["ELECTD_LOCK_TOKEN"] = "\(token)"
+        var status = Control.ExitCode.failure.rawValue
+        do { status = try claimant.signals.run(rawCommandArguments(count: command.count)) } catch {
+            standardError("electctl: \(error)")
+        }
+        do throws(Failure) { try claimant.release() } catch {
+            standardError("electctl: \(error.message)")
+            if status == 0 { status = error.status.rawValue }
+        }
+        if status == 128 + SIGINT, claimant.signals.hasSeenInterrupt { die(of: SIGINT) }
+        Glibc.exit(status)
+    }
+}
+
+/// `electctl unlock` releases the lock of this host, or frees one whose holder cannot.
+struct UnlockCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "unlock",
+        abstract: "Release a lock that this host holds.",
+        discussion: """
+            It also succeeds if this host does not hold the lock, so it can run at every boot. The lock \
+            of another host or of a command is freed only with --force.
+            """
+    )
+
+    @Argument(help: "The name of the lock.", transform: lockName) var name: String
+    @Flag(help: "Free the lock, whoever holds it. Asks first.") var force = false
+    @Flag(help: "Do not ask.") var yes = false
+    @OptionGroup var timeoutOption: TimeoutOption
+    @Flag(name: .shortAndLong, help: "Do not print the answer.") var quiet = false
+    @OptionGroup var socket: SocketOption
+
+    func run() throws {
+        let status = try currentStatus()
+        let claims = status.claims(to: name)
+        let freed = claims.filter { force || status.isHeldByThisHost($0) }
+        let holders = claims.map(status.holder).joined(separator: "; ")
+        if force, !yes, !freed.isEmpty {
+            try ask(
+                "\(holders). If its work is still running, the next holder runs beside it.",
+                "--force"
+            )
+        }
+        for claim in freed { try remove([claim.key], on: claim.host) }
+        guard !quiet else { return }
+        if !freed.isEmpty {
+            standardOutput("the lock \(name) is released")
+        } else if let rival = claims.first {
+            standardOutput("this host does not hold the lock: \(status.advice(about: rival))")
+        } else {
+            standardOutput("the lock \(name) is not held")
+        }
+    }
+
+    /// The status with the newest decree, because a host that has just booted may not know its claim.
+    private func currentStatus() throws(Failure) -> Status {
+        func read() throws(Failure) -> Status {
+            do { return try Electd.statusWithLocks(at: socket.path) } catch { throw Failure(error) }
+        }
+        try remove([], on: try read().selfName)
+        return try read()
+    }
+
+    private func remove(_ keys: [String], on host: String) throws(Failure) {
+        let limit = timeoutOption.limit(at: socket.path)
+        do { try Electd.changeClaims(keys, on: host, at: socket.path, timeout: limit) } catch {
+            throw Failure(changing: error, doubt: "it is safe to repeat this command")
+        }
+    }
+}
+
+@Sendable private func lockName(_ text: String) throws -> String {
+    guard LockClaim.isName(text) else {
+        throw ValidationError(
+            "use at most \(LockClaim.nameLimit) letters, digits, hyphens and underscores, with single "
+                + "dots between them"
+        )
+    }
+    return text
+}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import ElectClient
+import ElectTypes
+import Linux
+
+// How commands read, change and describe the claims to locks.
+
+extension Electd {
+    /// The status, unless the daemon is too old to tell claims from labels. Such a daemon would make
+    /// every lock look free.
+    static func statusWithLocks(at socket: String) throws(ClientError) -> Status {
+        let status = try Electd.status(at: socket)
+        let hasClaimAsLabel = status.members.contains { member in
+            member.labels.pairs.contains {
+                LockClaim(key: $0.key, value: $0.value, on: member.name) != nil
+            }
+        }
+        if hasClaimAsLabel { throw .answered(.methodNotImplemented("locks")) }
+        return status
+    }
+
+    /// Replaces or removes the claims with these keys, and returns when this host has the newest
+    /// decree. That also holds without any keys, and then costs no decree.
+    static func changeClaims(
+        _ keys: [String],
+        to labels: [Labels.Pair] = [],
+        on host: String,
+        at socket: String,
+        timeout: Duration?
+    ) throws(ClientError) {
+        var settings = MemberSettings()
+        settings.labels = Labels(labels)
+        settings.labelKeys = keys.isEmpty ? [LockClaim.prefix] : keys
+        var electd = try Electd(socket: socket)
+        electd.replyGrace = electd.timeout
+        _ = try electd.make(.setMember(name: host, settings), timeout: timeout)
+    }
+}
+
+extension Status {
+    func claims(to name: String) -> [LockClaim] { locks.filter { $0.name == name } }
+
+    /// Whether the claim is that of this host itself, and not of one of its commands.
+    func isHeldByThisHost(_ claim: LockClaim) -> Bool { claim.host == selfName && claim.pid == nil }
+
+    /// Says who holds the lock, for how long, and whether that host is down.
+    func holder(of claim: LockClaim) -> String {
+        let owner = claim.pid.map { "process \($0) on \(claim.host)" } ?? claim.host
+        let age = claim.age(at: WallClock.seconds).roundedText
+        let isDown = members.contains { $0.name == claim.host && !$0.up }
+        return
+            "\(owner) has held \(claim.name) for \(age)\(isDown ? ", and \(claim.host) is down" : "")"
+            .printable
+    }
+
+    /// The holder, and the command that frees the lock.
+    func advice(about claim: LockClaim) -> String {
+        let forced = "'electctl unlock \(claim.name) --force'"
+        let command =
+            claim.pid == nil
+            ? "'electctl unlock \(claim.name)' on \(claim.host), or \(forced) on any host" : forced
+        return "\(holder(of: claim)); if its work has ended, run \(command)".printable
+    }
+}
+
+/// What to tell the user once this member has been removed, which frees its locks.
+func warningsAboutLocks(of member: String, at socket: String) -> [String] {
+    let held = (try? quickStatus(at: socket))?.locks.filter { $0.host == member } ?? []
+    return held.map {
+        "electctl: warning: \(member) held the lock \($0.name.printable), which is now free, even if "
+            + "its work is still running"
+    }
+}

@@ -1,0 +1,259 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`electctl lock` and `unlock`. `make lock-turns` adds random faults."""
+
+import contextlib
+import json
+import os
+import shutil
+import signal
+import subprocess
+import time
+import uuid
+
+import pytest
+
+from harness import pages, turns
+from harness.electctl import advised, alone, does, hears, restart, result, started
+from harness.hosts import LONG_LEASE, Cluster
+from harness.paths import PROGRAMS
+from harness.socket_calls import call, status
+from harness.waiting import PATIENCE, eventually
+
+HELD = 3
+
+
+@pytest.fixture
+def hosts():
+    """Three hosts, of which the first leads."""
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
+        leader = cluster.start()
+        yield [leader, *cluster.others(leader)]
+
+
+@pytest.fixture
+def host():
+    with alone(election=LONG_LEASE) as leader:
+        yield leader
+
+
+def holders(host):
+    return [(claim["name"], claim["host"], claim["pid"]) for claim in status(host).get("locks", [])]
+
+
+def finish(host, *words, **options):
+    with started(host, *words, **options) as process:
+        code, output = result(process)
+    return code, output.decode()
+
+
+@contextlib.contextmanager
+def holding(host, name="deploy"):
+    """electctl with a command that has begun, and ends with its input."""
+    with started(host, "lock", name, "--", "sh", "-c", "echo begun; exec cat") as process:
+        eventually("the command begins", lambda: process.stdout.readline() == b"begun\n")
+        yield process
+
+
+@pytest.mark.case
+def callers_take_turns(hosts, tmp_path):
+    """five callers on three hosts never overlap, get growing tokens, and leave no claim"""
+    log = tmp_path / "turns"
+    callers = [turns.start_caller(host.socket, log, 2) for host in hosts + hosts[:2]]
+    assert [caller.wait(4 * PATIENCE) for caller in callers] == [0] * 5
+    turns.judge(log, 10)
+    assert holders(hosts[0]) == []
+
+
+@pytest.mark.case
+def one_of_simultaneous_callers_wins(hosts):
+    """with --no-wait, callers that collide neither all win nor all give up"""
+    with contextlib.ExitStack() as stack:
+        callers = [stack.enter_context(started(host, "lock", "reboot", "--no-wait")) for host in hosts]
+        assert sorted(result(caller)[0] for caller in callers) == [0, HELD, HELD]
+    assert len(holders(hosts[0])) == 1
+
+
+@pytest.mark.case
+@pytest.mark.example("README.md", "electctl lock ")
+@pytest.mark.example("electd.7", "electctl lock ")
+def the_examples_hold_the_lock(host, tmp_path):
+    """the command of each example runs under the lock"""
+    (tmp_path / "systemctl").write_text('#!/bin/sh\necho "$@"; electctl status\n')
+    (tmp_path / "systemctl").chmod(0o755)
+    environment = {"PATH": f"{tmp_path}:{PROGRAMS}:{os.environ['PATH']}", "ELECTD_SOCKET": str(host.socket)}
+    for page in ("README.md", "electd.7"):
+        said = subprocess.check_output(["sh", "-c", pages.example(page, "electctl lock ")], env=environment, text=True)
+        assert said.startswith("restart web\n") and "on n1 has held deploy for " in said, said
+        assert holders(host) == []
+
+
+@pytest.mark.case
+def the_status_is_that_of_the_command(host):
+    """the lock is released whatever becomes of the command"""
+    for command, expected in (
+        (["sh", "-c", "exit 7"], 7),
+        (["sh", "-c", "kill -KILL $$"], 137),
+        (["/nowhere"], 127),
+        (["/etc/passwd"], 126),
+    ):
+        assert finish(host, "lock", "deploy", "--", *command)[0] == expected
+        assert holders(host) == []
+    assert finish(host, "lock", "deploy", "--", "echo", "--all", "--") == (0, "--all --\n")
+
+
+@pytest.mark.case
+def mistakes_take_no_lock(host):
+    """an invalid name, a missing `--` or an empty command is a usage error"""
+    for words in (["a b"], ["x" * 39], [""], ["a..b"], ["a", "true"], ["a", "--"], ["--", "true"]):
+        assert finish(host, "lock", *words)[0] == 2, words
+    does(host, "lock", "a", "--no-wait", "--timeout", "1s", status=2)
+    assert holders(host) == []
+    longest = "db_1.a-b".ljust(38, "x")
+    does(host, "lock", longest)
+    assert holders(host) == [(longest, "n1", None)]
+
+
+@pytest.mark.case
+def signals_reach_the_command(host):
+    """the command gets a signal, and keeps the lock until it has ended; a signal ends a waiter"""
+    script = "trap 'echo got; read _; exit 9' TERM; echo begun; while :; do sleep 0.05; done"
+    with started(host, "lock", "deploy", "--", "sh", "-c", script) as holder:
+        hears(holder, b"begun")
+        holder.terminate()
+        hears(holder, b"got")
+        with started(host, "lock", "deploy", "--", "echo", "ran") as waiter:
+            hears(waiter, f"waiting for the lock deploy: process {holder.pid} on n1 has held".encode())
+            waiter.terminate()
+            assert result(waiter) == (-signal.SIGTERM, b"")
+        assert holders(host) == [("deploy", "n1", holder.pid)]
+        assert result(holder)[0] == 9
+    with holding(host) as holder:
+        os.killpg(holder.pid, signal.SIGINT)
+        assert result(holder)[0] == -signal.SIGINT
+    assert holders(host) == []
+
+
+@pytest.mark.case
+def elections_and_restarts_disturb_nothing(hosts):
+    """the lock survives a change of leader and a crash of electd, and its release waits for electd"""
+    leader, second, third = hosts
+    with holding(second) as holder, started(third, "lock", "deploy", "--", "echo", "ran") as waiter:
+        eventually("the leader moves", lambda: leader.electctl("transfer", "--to", third.name)[0] == 0)
+        restart(second)
+        does(leader, "lock", "deploy", "--no-wait", status=HELD)
+        second.kill()
+        assert holder.poll() is None
+        holder.stdin.close()
+        hears(holder, b"waiting to release the lock deploy")
+        assert waiter.poll() is None
+        second.start()
+        assert holder.wait(PATIENCE) == 0
+        code, said = result(waiter)
+        assert code == 0 and said.endswith(b"ran\n"), said
+
+
+@pytest.mark.case
+def a_host_holds_its_lock_until_unlock(hosts):
+    """locking again succeeds and keeps the age; only the holder or --force unlocks; a waiter learns why it waits"""
+    leader, holder, other = hosts
+    claim = {"electd.lock.reboot.0123456789ab": f"since={int(time.time()) - 7200}"}
+    call(holder, "SetMember", name=holder.name, labels=claim, label_keys=list(claim))
+    does(holder, "lock", "reboot", "--no-wait")
+    assert holders(holder) == [("reboot", holder.name, None)]
+    assert finish(holder, "lock", "reboot", "--no-wait", "--", "true")[0] == HELD
+    assert "does not hold" in does(other, "unlock", "reboot")
+    does(other, "lock", "reboot", "--timeout", "200ms", status=124)
+    assert finish(other, "lock", "another", "--no-wait", "--", "true")[0] == 0
+    assert f"Lock     {holder.name} has held reboot for 2h" in does(other, "status")
+    assert f'electd_lock_held_seconds{{lock="reboot",holder="{holder.name}"}} 7' in does(other, "metrics")
+    does(holder, "unlock", "reboot")
+    assert "not held" in does(holder, "unlock", "reboot")
+
+    does(holder, "lock", "reboot", "--no-wait")
+    holder.send(signal.SIGTERM)
+    holder.ended()
+    eventually("the holder is down", lambda: not all(member["up"] for member in status(leader)["members"]))
+    said = does(other, "lock", "reboot", "--no-wait", status=HELD)
+    assert f"{holder.name} is down" in said and advised(said) == ["unlock reboot", "unlock reboot --force"]
+    assert finish(other, "unlock", "reboot", "--force")[0] == 2
+    does(other, "unlock", "reboot", "--force", "--yes")
+    does(other, "lock", "reboot", "--no-wait")
+
+
+@pytest.mark.case
+def a_commands_lock_is_a_rival_of_its_host(host):
+    """`lock` and `unlock` leave a command's lock alone, and a late release does not free the next holder's"""
+    with holding(host) as holder:
+        does(host, "lock", "deploy", "--no-wait", status=HELD)
+        does(host, "unlock", "deploy")
+        assert holders(host) == [("deploy", "n1", holder.pid)]
+        does(host, "unlock", "deploy", "--force", "--yes")
+        does(host, "lock", "deploy", "--no-wait")
+        assert result(holder)[0] == 0
+    assert holders(host) == [("deploy", "n1", None)]
+
+
+@pytest.mark.case
+def only_a_reboot_frees_the_lock_of_a_killed_electctl(hosts):
+    """a reboot frees the locks of this identity's commands, but not the host's own, nor those of a former identity"""
+    _, host, _ = hosts
+    with holding(host) as holder:
+        holder.kill()
+    does(host, "lock", "reboot")
+    inherited = {"electd.lock.former.0123456789ab": f"since=1 pid=1 boot={uuid.uuid4()} identity=0123456789ab"}
+    call(host, "SetMember", name=host.name, labels=inherited, label_keys=list(inherited))
+    restart(host)
+    does(host, "lock", "deploy", "--timeout", "500ms", status=124)
+    host.kill()
+    shutil.rmtree(host.runtime)
+    host.inside = ["env", f"ELECTD_BOOT_ID={uuid.uuid4()}"]
+    host.start()
+    kept = [("former", host.name, 1), ("reboot", host.name, None)]
+    eventually("the command's lock is released", lambda: holders(hosts[0]) == kept)
+    assert "releasing the lock deploy" in host.journal
+
+
+@pytest.mark.case
+def claims_are_not_labels(host):
+    """no query shows a claim as a label, and no change of labels removes one"""
+    does(host, "set", "n1", "label=zone=a")
+    does(host, "lock", "reboot")
+    assert "n1 claims the lock reboot" in does(host, "history")
+    for words in (["members"], ["members", "--json"], ["leader", "--json"], ["history"]):
+        assert "electd.lock" not in does(host, *words)
+    assert "LOCK" not in (host.runtime / "status.env").read_text()
+    key = json.loads(does(host, "status", "--json"))["locks"][0]["key"]
+    does(host, "set", "n1", f"label={key}=", status=2)
+    for labels in ({"rack": "7"}, {}, {}):
+        call(host, "SetMember", name="n1", labels=labels)
+        assert status(host)["members"][0]["labels"] == labels
+    does(host, "set", "n1", "label=")
+    assert holders(host) == [("reboot", "n1", None)]
+    does(host, "set", "n1", *(f"label=l{number}=x" for number in range(15)))
+    assert "at most 16" in does(host, "lock", "another", status=5)
+
+
+@pytest.mark.case
+def ephemeral_members_hold_no_lock(host):
+    """an ephemeral member cannot take a lock, and a holder cannot become ephemeral"""
+    does(host, "lock", "reboot")
+    assert "holds the lock reboot" in does(host, "set", "n1", "label=electd.forget-after=1h", status=5)
+    does(host, "unlock", "reboot")
+    does(host, "set", "n1", "label=electd.forget-after=1h")
+    assert "ephemeral" in does(host, "lock", "reboot", status=5)
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("command", ["remove", "leave"])
+def removing_a_holder_says_so(hosts, command):
+    """the removal of a member frees its lock with a warning, and its command can still end"""
+    leader, member, _ = hosts
+    with holding(member) as holder:
+        if command == "remove":
+            said = does(leader, "remove", member.name, "--force", "--yes")
+            member.ended()
+            assert result(holder)[0] == 0
+        else:
+            said = does(member, "leave", "--force", "--yes", "--config", str(member.configuration), ask=False)
+    assert f"{member.name} held the lock deploy, which is now free" in said
+    does(leader, "lock", "deploy", "--no-wait")
