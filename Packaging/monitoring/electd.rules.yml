@@ -215,3 +215,14 @@ groups:
         annotations:
           summary: A change of the cluster key is not finished, so the old key is still valid
           description: "'electctl status' on {{ $labels.instance }} names the hosts that lack the new key."
+
+      - alert: ElectdLockHeldLong
+        expr: |
+          max by (job, cluster, lock, holder) (
+            last_over_time(electd_lock_held_seconds[1m]) * on (job, instance) group_left (cluster) (instance:electd_up == 1)
+          ) > 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.holder }} has held the lock {{ $labels.lock }} for more than a day"
+          description: Other hosts may be waiting for it. If its work has ended, free it with 'electctl unlock'.

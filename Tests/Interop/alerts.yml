@@ -284,6 +284,25 @@ tests:
           - { labels: '{alertname="ElectdJobNotRunning",instance="a"}', value: 1 }
           - { labels: '{alertname="ElectdJobNotInstalled",instance="c"}', value: 1 }
 
+  - name: a lock is held for a day, and then released
+    interval: 1m
+    input_series:
+      - { series: 'up{job="db",instance="a"}', values: 1x60 }
+      - { series: 'electd_build_info{job="db",instance="a",cluster="one"}', values: 1x60 }
+      - { series: 'electd_has_leader{job="db",instance="a"}', values: 1x60 }
+      - { series: 'electd_lock_held_seconds{job="db",instance="a",lock="upgrade",holder="b"}', values: 85800+60x20 stale }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples: []
+      - expr: count by (alertname, lock, holder) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - { labels: '{alertname="ElectdLockHeldLong",lock="upgrade",holder="b"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 23m
+        exp_samples: []
+
   - name: a change of the key is never finished
     interval: 1m
     input_series:
