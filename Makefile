@@ -222,6 +222,11 @@ long-run: root deb $(VENV)/ready ## random faults on three machines with systemd
 turnover: $(DAEMON) $(VENV)/ready ## ephemeral members join, stop, crash and return, until none of the first is left; MINUTES=10 SEED=
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Tests/Runs/turnover.py $(or $(MINUTES),10) $(SEED)
 
+lock-turns: root $(DAEMON) $(VENV)/ready ## five callers take turns with a lock under random faults; TURNS=1000 SEED= AGAINST=directory of older programs
+	@Packaging/need.sh python3 iproute2 nftables
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Tests/Runs/lock_turns.py $(or $(TURNS),1000) \
+		$(if $(SEED),--seed $(SEED)) $(if $(AGAINST),--against $(AGAINST))
+
 steady: $(DAEMON) $(VENV)/ready ## hand-overs, requests and restarts: memory and descriptors must not grow; MINUTES=60
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Tests/Runs/steady.py $(or $(MINUTES),60)
 
@@ -249,6 +254,10 @@ scale: root $(DAEMON) $(VENV)/ready ## traffic and the leader's costs as a clust
 news: $(DAEMON) $(VENV)/ready ## the time until all hosts know of a join, a stop and a crash, beside Serf; HOSTS="5 50"
 	@Packaging/need.sh python3 serf
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/news.py $(or $(HOSTS),5 50)
+
+lock-times: $(DAEMON) $(VENV)/ready ## the time to take a free lock and to pass a contended one, beside etcd
+	@Packaging/need.sh python3 etcd-client etcd-server
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/lock_times.py
 
 pacemaker: root deb $(VENV)/ready ## a client's time without an answer when nginx or its host fails, beside Pacemaker; needs root; ROUNDS=7
 	@Packaging/need.sh iproute2 mmdebstrap python3 systemd-container util-linux
