@@ -17,7 +17,7 @@ SERVICE = "[Service]\nExecStart=/usr/local/bin/the-one-job\n"
 
 def purge(machine):
     """Removes the package with all its files."""
-    machine.run("rm", "-f", "/etc/systemd/system/electd-leader.target.d/override.conf")
+    machine.run("rm", "-rf", "/etc/systemd/system/electd-leader.target.d")
     if (machine.root / "usr/sbin/electd").exists():
         for unit in ("job", *UNITS):
             machine.run("systemctl", "disable", "--now", unit)
