@@ -20,9 +20,9 @@ extension Electctl {
           leader              Print the leader's name or address, or --watch it
           is-leader           Exit with 0 if this host leads, 3 if not, 4 if unsure
           wait-leader         Wait until there is a leader, and print its name
-
+          lock NAME -- CMD    Run a command on one host at a time
         Diagnosis:    job, watch, settings, history, timing, metrics, check
-        Maintenance:  ok-to-stop, wait-ready, lock, unlock, drain, undrain, pause, resume
+        Maintenance:  ok-to-stop, wait-ready, unlock, drain, undrain, pause, resume
         Membership:   token, add, remove, replace
         Advanced:     init, key, recover, hold-address, sandbox, completion
         \(selectionHelp)
