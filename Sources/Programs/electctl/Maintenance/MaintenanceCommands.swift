@@ -14,8 +14,8 @@ struct OkToStopCommand: ParsableCommand {
         abstract: "Check whether this host may be stopped now: exit 0 yes, 3 no, 4 unknown.",
         discussion: """
             The answer is yes if the other voters form a quorum, and another host runs the job or is \
-            ready to take it, and no scheduled run is at work here. This is not a lock: two hosts that \
-            ask at the same time can both get a yes, so hosts must take turns.
+            ready to take it, and no scheduled run is at work here. Two hosts that ask at the same time \
+            can both get a yes, so let them take turns with 'electctl lock'.
             """
     )
 
