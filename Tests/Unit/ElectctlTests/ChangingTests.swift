@@ -236,7 +236,7 @@ struct ChangingTests {
                 environment: "ELECTD_SOCKET='\(daemon.socket)'",
                 typing: answer
             )
-            guard case .change(let asked)? = daemon.calls.first?.request else { return (nil, said) }
+            guard case .change(let asked)? = daemon.calls.last?.request else { return (nil, said) }
             return (asked, said)
         }
         let yes = try typed("yes")
