@@ -104,6 +104,13 @@ def cause(fault: str, network: Network, cluster: Cluster, chance: random.Random)
             network.unfilter(index)
 
 
+def shows_no_claim(host: Host) -> bool:
+    """Older hosts show a claim as a label. The last fault may have restarted the daemon, which then does not answer."""
+    with contextlib.suppress(OSError):
+        return "electd.lock." not in str(status(host))
+    return False
+
+
 def run(count: int, seed: int, older: str | None, is_control: bool) -> str:
     chance = random.Random(seed)
     faults: collections.Counter[str] = collections.Counter()
@@ -138,8 +145,7 @@ def run(count: int, seed: int, older: str | None, is_control: bool) -> str:
                 raise
             return f"rejected: {failure}"
         assert not is_control, "the control has passed"
-        cluster.agreed()
-        eventually("no claim is left", lambda: not any("electd.lock." in str(status(one)) for one in cluster.hosts))
+        eventually("no claim is left", lambda: all(map(shows_no_claim, cluster.hosts)))
         last = status(cluster.agreed())
     listed = ", ".join(f"{number} {fault}" for fault, number in sorted((+faults).items()))
     return f"{count} turns without an overlap, in {last['decree']} decrees and {last['epoch']} epochs; faults: {listed}"
