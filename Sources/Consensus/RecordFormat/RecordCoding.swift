@@ -20,21 +20,21 @@ private enum FounderTag {
 }
 
 /// The values of `Tag.origin`.
-private enum OriginKind {
-    static let bootstrap: UInt8 = 1, join: UInt8 = 2
+private enum OriginKind: UInt8 {
+    case bootstrap = 1
+    case join = 2
 }
 
 /// Why a stored record is invalid despite a correct checksum. Either another release wrote it, or
 /// electd has a bug.
 enum RecordError: Error, Hashable, CustomStringConvertible {
     case fields(FieldError)
-    case decree(DecreeError)
     case objection(String)
 
     var description: String {
         switch self {
+        case .fields(.decree(let error)): "it holds \(error)"
         case .fields(let error): "its \(error)"
-        case .decree(let error): "it holds \(error)"
         case .objection(let text): text
         }
     }
@@ -65,10 +65,10 @@ extension Record {
         row.put(Tag.name, node.name)
         switch origin {
         case .bootstrap(let list):
-            row.put(Tag.origin, OriginKind.bootstrap)
+            row.put(Tag.origin, OriginKind.bootstrap.rawValue)
             for entry in list.entries { row.put(Tag.founder) { entry.encode(into: &$0) } }
         case .join:
-            row.put(Tag.origin, OriginKind.join)
+            row.put(Tag.origin, OriginKind.join.rawValue)
         }
         if let decided { row.put(Tag.decided, decided.bytes) }
         row.put(Tag.promised, promised)
@@ -77,7 +77,7 @@ extension Record {
             row.put(Tag.accepted, accepted.value.bytes)
         }
         row.put(Tag.maxLease, maxLease)
-        if isRemoved { row.put(Tag.isRemoved, UInt8(1)) }
+        if isRemoved { row.put(Tag.isRemoved, true) }
         return row.bytes
     }
 
@@ -88,74 +88,38 @@ extension Record {
         key: PublicKey,
         hash: Hash.Type
     ) throws(RecordError) {
-        let parts: Parts<Hash>
-        do { parts = try Parts(FieldReader(bytes)) } catch { throw .fields(error) }
-        self.init(
-            id: id,
-            node: NodeID(name: parts.name, key: key),
-            origin: parts.isFounder ? .bootstrap(InitialList(parts.founders)) : .join,
-            decided: try Self.decree(parts.decided, hash),
-            promised: parts.promised,
-            maxLease: parts.maxLease,
-            isRemoved: parts.isRemoved
-        )
-        if let ballot = parts.acceptedBallot {
-            guard let decree = try Self.decree(parts.accepted, hash) else {
-                throw .fields(.missing(tag: Tag.accepted))
-            }
-            accepted = Proposal(ballot: ballot, value: decree)
+        var row = FieldReader(bytes)
+        do { try self.init(from: &row, id: id, key: key, hash: hash) } catch {
+            throw .fields(error)
         }
         if let objection { throw .objection(objection) }
     }
 
-    private static func decree<Hash: RecordHash>(
-        _ bytes: [UInt8]?,
-        _ hash: Hash.Type
-    ) throws(RecordError) -> Decree? {
-        guard let bytes else { return nil }
-        do { return try Decree(decoding: bytes, digest: hash) } catch { throw .decree(error) }
-    }
-}
-
-/// The decoded fields of a record, before they are checked against each other.
-private struct Parts<Hash: RecordHash> {
-    var name = ""
-    var isFounder = false
-    var founders: [InitialList.Entry] = []
-    var decided: [UInt8]?
-    var promised = Ballot.zero
-    var acceptedBallot: Ballot?
-    var accepted: [UInt8]?
-    var maxLease = Span.zero
-    var isRemoved = false
-
-    init(_ reader: FieldReader) throws(FieldError) {
-        var row = reader
-        var seen: [UInt8] = []
-        while let field = try row.next() {
-            seen.append(field.tag)
-            switch field.tag {
-            case Tag.name: name = try field.text(atMost: NodeID.nameLimit)
-            case Tag.origin:
-                let kind: UInt8 = try field.number()
-                guard kind == OriginKind.bootstrap || kind == OriginKind.join else {
-                    throw .value(tag: field.tag)
-                }
-                isFounder = kind == OriginKind.bootstrap
-            case Tag.founder: founders.append(try InitialList.Entry(field.fields))
-            case Tag.decided: decided = try field.bytes()
-            case Tag.promised: promised = try field.ballotOrZero()
-            case Tag.acceptedBallot: acceptedBallot = try field.ballotOrZero()
-            case Tag.accepted: accepted = try field.bytes()
-            case Tag.maxLease: maxLease = try field.span()
-            case Tag.isRemoved: isRemoved = try field.number(UInt8.self) != 0
-            // An unknown field would be lost with the next write, so this release must not start.
-            default: throw .value(tag: field.tag)
-            }
+    private init<Hash: RecordHash>(
+        from row: inout FieldReader,
+        id: RecordID,
+        key: PublicKey,
+        hash: Hash.Type
+    ) throws(FieldError) {
+        let name = try row.required(Tag.name).name()
+        let origin = try row.required(Tag.origin).choice(OriginKind.self)
+        let founders = try row.rows(Tag.founder, InitialList.Entry.init)
+        self.init(
+            id: id,
+            node: NodeID(name: name, key: key),
+            origin: origin == .bootstrap ? .bootstrap(InitialList(founders)) : .join,
+            decided: try row.optional(Tag.decided)?.decree(digest: hash),
+            promised: try row.required(Tag.promised).ballotOrZero()
+        )
+        if let ballot = try row.optional(Tag.acceptedBallot)?.ballotOrZero() {
+            let decree = try row.required(Tag.accepted).decree(digest: hash)
+            accepted = Proposal(ballot: ballot, value: decree)
         }
-        for tag in [Tag.name, Tag.origin, Tag.promised, Tag.maxLease] where !seen.contains(tag) {
-            throw .missing(tag: tag)
-        }
+        maxLease = try row.required(Tag.maxLease).span()
+        isRemoved = try row.optional(Tag.isRemoved)?.flag() ?? false
+        try row.finish()
+        // An unknown field would be lost with the next write, so this release must not start.
+        if let tag = row.skippedTag { throw .value(tag: tag) }
     }
 }
 
@@ -165,17 +129,11 @@ extension InitialList.Entry {
         for address in addresses { row.put(FounderTag.address, address) }
     }
 
-    fileprivate init(_ row: FieldReader) throws(FieldError) {
-        var row = row
-        self.init(name: "", addresses: [])
-        while let field = try row.next() {
-            switch field.tag {
-            case FounderTag.name: name = try field.text(atMost: NodeID.nameLimit)
-            case FounderTag.address:
-                addresses.append(try field.text(atMost: Member.addressLength))
-            default: throw .value(tag: field.tag)
-            }
-        }
+    fileprivate init(from row: inout FieldReader) throws(FieldError) {
+        self.init(
+            name: try row.required(FounderTag.name).name(),
+            addresses: try row.list(FounderTag.address, Field.address)
+        )
     }
 }
 

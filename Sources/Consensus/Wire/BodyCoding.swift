@@ -7,6 +7,8 @@ import Paxos
 // A decree is sent as the same bytes that were received (R11, Accept). It contains its slot, so an
 // Accept has no field for the slot.
 
+private let memberLimit = ClusterState.memberLimit
+
 extension PrepareRequest {
     func encode(into row: inout FieldWriter) {
         row.put(Tag.ballot, prepare.ballot)
@@ -20,22 +22,20 @@ extension PrepareRequest {
         if isForFutureVoter { row.put(Tag.futureVoter, true) }
     }
 
-    init(from row: inout FieldCursor) throws(WireError) {
+    init(from row: inout FieldReader) throws(FieldError) {
         let prepare = Prepare(
-            ballot: try row.ballot(Tag.ballot),
-            slot: try row.number(Tag.openSlot)
+            ballot: try row.required(Tag.ballot).ballot(),
+            slot: try row.required(Tag.openSlot).boundedNumber()
         )
         var genesis: Genesis?
-        if let list = try row.digest(ifAny: Tag.list) {
-            let ids = try row.list(Tag.founder, atMost: ClusterState.memberLimit) {
-                field throws(FieldError) in try NodeID(field)
-            }
+        if let list = try row.optional(Tag.list)?.digest() {
+            let ids = try row.list(Tag.founder, atMost: memberLimit, Field.node)
             genesis = Genesis(ids: ids, list: list)
         }
         self.init(
             prepare: prepare,
             genesis: genesis,
-            isForFutureVoter: try row.isSet(Tag.futureVoter)
+            isForFutureVoter: try row.optional(Tag.futureVoter)?.flag() ?? false
         )
     }
 }
@@ -51,24 +51,23 @@ extension PromiseReply {
         row.put(Tag.writeNumber, number: writeNumber)
     }
 
-    init<Hash: DigestFunction>(
-        from row: inout FieldCursor,
-        digest: Hash.Type
-    ) throws(WireError) {
-        let ballot = try row.ballot(Tag.ballot)
-        let slot = try row.number(Tag.openSlot)
+    init(from row: inout FieldReader, decree: (Field) throws(FieldError) -> Decree)
+        throws(FieldError)
+    {
+        let ballot = try row.required(Tag.ballot).ballot()
+        let slot = try row.required(Tag.openSlot).boundedNumber()
         var accepted: Proposal<Decree>?
-        if let decree = try row.decree(ifAny: Tag.decree, digest: digest) {
-            let under = try row.ballot(Tag.acceptedBallot)
+        if let decree = try row.optional(Tag.decree).map(decree) {
+            let under = try row.required(Tag.acceptedBallot).ballot()
             // The accepted decree must be for the promised slot, under a ballot no higher than the
             // promise.
-            guard decree.slot == slot else { throw .fields(.value(tag: Tag.decree)) }
-            guard under <= ballot else { throw .fields(.value(tag: Tag.acceptedBallot)) }
+            guard decree.slot == slot else { throw .value(tag: Tag.decree) }
+            guard under <= ballot else { throw .value(tag: Tag.acceptedBallot) }
             accepted = Proposal(ballot: under, value: decree)
         }
         self.init(
             promise: Promise(ballot: ballot, slot: slot, accepted: accepted),
-            writeNumber: try row.number(Tag.writeNumber)
+            writeNumber: try row.required(Tag.writeNumber).boundedNumber()
         )
     }
 }
@@ -83,16 +82,15 @@ extension AcceptRequest {
         row.put(Tag.lease, lease)
     }
 
-    init<Hash: DigestFunction>(
-        from row: inout FieldCursor,
-        digest: Hash.Type
-    ) throws(WireError) {
-        let ballot = try row.ballot(Tag.ballot)
-        let decree = try row.decree(Tag.decree, digest: digest)
+    init(from row: inout FieldReader, decree: (Field) throws(FieldError) -> Decree)
+        throws(FieldError)
+    {
+        let ballot = try row.required(Tag.ballot).ballot()
+        let decree = try decree(row.required(Tag.decree))
         self.init(
             accept: Accept(ballot: ballot, slot: decree.slot, value: decree),
-            sentAt: try row.instant(Tag.sentAt),
-            lease: try row.span(Tag.lease)
+            sentAt: try row.required(Tag.sentAt).instant(),
+            lease: try row.required(Tag.lease).span()
         )
     }
 }
@@ -107,16 +105,16 @@ extension AcceptedReply {
         row.put(Tag.writeNumber, number: writeNumber)
     }
 
-    init(from row: inout FieldCursor) throws(WireError) {
+    init(from row: inout FieldReader) throws(FieldError) {
         self.init(
             accepted: Accepted(
-                ballot: try row.ballot(Tag.ballot),
-                slot: try row.number(Tag.openSlot)
+                ballot: try row.required(Tag.ballot).ballot(),
+                slot: try row.required(Tag.openSlot).boundedNumber()
             ),
-            decree: try row.digest(Tag.decreeID),
-            sentAt: try row.instant(Tag.sentAt),
-            lease: try row.span(Tag.lease),
-            writeNumber: try row.number(Tag.writeNumber)
+            decree: try row.required(Tag.decreeID).digest(),
+            sentAt: try row.required(Tag.sentAt).instant(),
+            lease: try row.required(Tag.lease).span(),
+            writeNumber: try row.required(Tag.writeNumber).boundedNumber()
         )
     }
 }
@@ -147,32 +145,27 @@ extension Heartbeat {
         changes?.encode(into: &row, version: tableVersion)
     }
 
-    init(from row: inout FieldCursor) throws(WireError) {
+    init(from row: inout FieldReader) throws(FieldError) {
         self.init(
-            ballot: try row.ballot(Tag.ballot),
-            slot: try row.number(Tag.openSlot),
-            decree: try row.digest(ifAny: Tag.decreeID),
-            sentAt: try row.instant(Tag.sentAt),
-            lease: try row.span(Tag.lease),
-            leaseLeft: try row.span(Tag.leaseLeft),
-            table: try row.field(ifAny: Tag.table)?.reading { field throws(FieldError) in
-                try [TableEntry](field)
-            } ?? [],
-            applicants: try row.names(Tag.applicant, atMost: Self.applicantLimit),
-            isForFutureVoter: try row.isSet(Tag.futureVoter)
+            ballot: try row.required(Tag.ballot).ballot(),
+            slot: try row.required(Tag.openSlot).boundedNumber(),
+            decree: try row.optional(Tag.decreeID)?.digest(),
+            sentAt: try row.required(Tag.sentAt).instant(),
+            lease: try row.required(Tag.lease).span(),
+            leaseLeft: try row.required(Tag.leaseLeft).span(),
+            table: try row.optional(Tag.table)?.table() ?? [],
+            applicants: try row.list(Tag.applicant, atMost: Self.applicantLimit, Field.hostName),
+            isForFutureVoter: try row.optional(Tag.futureVoter)?.flag() ?? false
         )
-        let unready = try row.field(ifAny: Tag.unready)?.reading { field throws(FieldError) in
-            try field.bytes(atMost: ClusterState.memberLimit)
-        }
-        for index in unready ?? [] {
-            guard Int(index) < table.count else { throw .fields(.value(tag: Tag.unready)) }
+        for index in try row.optional(Tag.unready)?.bytes(atMost: memberLimit) ?? [] {
+            guard Int(index) < table.count else { throw .value(tag: Tag.unready) }
             table[Int(index)].isReady = false
         }
         for (index, hasJob) in try row.units(of: table.count).enumerated() {
             table[index].hasJob = hasJob
         }
-        if let field = try row.field(ifAny: Tag.job) { job = try JobState(field) }
-        tableVersion = try row.number(ifAny: Tag.tableVersion)
+        job = try row.optionalRow(Tag.job, JobState.init)
+        tableVersion = try row.optional(Tag.tableVersion)?.boundedNumber()
         if let tableVersion { changes = try TableChanges(from: &row, version: tableVersion) }
     }
 }
@@ -191,22 +184,28 @@ extension [Heartbeat.TableEntry] {
         }
         return bytes
     }
+}
 
-    fileprivate init(_ field: Field) throws(FieldError) {
-        guard field.count % 8 == 0, field.count <= 8 * ClusterState.memberLimit else {
-            throw .length(tag: field.tag)
-        }
-        self = []
-        reserveCapacity(field.count / 8)
-        var rest = field
+extension Field {
+    fileprivate func table() throws(FieldError) -> [Heartbeat.TableEntry] {
+        guard count % 8 == 0, count <= 8 * memberLimit else { throw .length(tag: tag) }
+        var table: [Heartbeat.TableEntry] = []
+        table.reserveCapacity(count / 8)
+        var rest = self
         while rest.count > 0 {
             let (head, tail) = try rest.split(at: 8)
             let word: UInt64 = try head.number()
             let number = word & ~heardBit
-            guard number < Ballot.receivedNumberLimit else { throw .value(tag: field.tag) }
-            append(.init(writeNumber: number, isHeard: word & heardBit != 0))
+            guard number < Ballot.receivedNumberLimit else { throw .value(tag: tag) }
+            table.append(.init(writeNumber: number, isHeard: word & heardBit != 0))
             rest = tail
         }
+        return table
+    }
+
+    fileprivate func knownWriteNumber() throws(FieldError) -> KnownWriteNumber {
+        let (number, node) = try numberOfNode()
+        return KnownWriteNumber(node: node, number: number)
     }
 }
 
@@ -226,23 +225,21 @@ extension Ack {
         if isRecovering { row.put(Tag.recovering, true) }
     }
 
-    init(from row: inout FieldCursor) throws(WireError) {
+    init(from row: inout FieldReader) throws(FieldError) {
         self.init(
-            ballot: try row.ballot(Tag.ballot),
-            slot: try row.number(Tag.openSlot),
-            sentAt: try row.instant(Tag.sentAt),
-            lease: try row.span(Tag.lease),
-            durableSlot: try row.number(Tag.durableSlot),
-            writeNumber: try row.number(Tag.writeNumber),
-            alsoHears: try row.list(Tag.alsoHears, atMost: ClusterState.memberLimit) {
-                field throws(FieldError) in try NodeID(field)
-            },
-            leaderAddress: try row.text(ifAny: Tag.leaderAddress, atMost: Member.addressLength),
-            isReady: try row.readiness(),
+            ballot: try row.required(Tag.ballot).ballot(),
+            slot: try row.required(Tag.openSlot).boundedNumber(),
+            sentAt: try row.required(Tag.sentAt).instant(),
+            lease: try row.required(Tag.lease).span(),
+            durableSlot: try row.required(Tag.durableSlot).boundedNumber(),
+            writeNumber: try row.required(Tag.writeNumber).boundedNumber(),
+            alsoHears: try row.list(Tag.alsoHears, atMost: memberLimit, Field.node),
+            leaderAddress: try row.optional(Tag.leaderAddress)?.address(),
+            isReady: try row.optional(Tag.ready)?.flag() ?? true,
             hasJob: try row.units(of: 1).first ?? nil
         )
-        tableVersion = try row.number(ifAny: Tag.tableVersion)
-        isRecovering = try row.isSet(Tag.recovering)
+        tableVersion = try row.optional(Tag.tableVersion)?.boundedNumber()
+        isRecovering = try row.optional(Tag.recovering)?.flag() ?? false
     }
 }
 
@@ -253,10 +250,12 @@ extension Release {
         if isUnfit { row.put(Tag.unfit, true) }
     }
 
-    init(from row: inout FieldCursor) throws(WireError) {
-        let ballot = try row.ballot(Tag.ballot)
-        let successor = try row.node(ifAny: Tag.successor)
-        self.init(ballot: ballot, successor: successor, isUnfit: try row.isSet(Tag.unfit))
+    init(from row: inout FieldReader) throws(FieldError) {
+        self.init(
+            ballot: try row.required(Tag.ballot).ballot(),
+            successor: try row.optional(Tag.successor)?.node(),
+            isUnfit: try row.optional(Tag.unfit)?.flag() ?? false
+        )
     }
 }
 
@@ -268,14 +267,14 @@ extension Refusal {
         row.put(Tag.reason, reason.rawValue)
     }
 
-    init(from row: inout FieldCursor) throws(WireError) {
-        let ballot = try row.ballotOrZero(Tag.ballot)
-        let freeIn = try row.span(Tag.freeIn)
+    init(from row: inout FieldReader) throws(FieldError) {
+        let ballot = try row.required(Tag.ballot).ballotOrZero()
+        let freeIn = try row.required(Tag.freeIn).span()
         self.init(
             ballot: ballot,
-            promised: try row.ballotOrZero(Tag.promised),
+            promised: try row.required(Tag.promised).ballotOrZero(),
             freeIn: freeIn,
-            reason: try row.choice(Tag.reason)
+            reason: try row.required(Tag.reason).choice()
         )
     }
 }
@@ -301,43 +300,24 @@ extension Hello {
         }
     }
 
-    init(from row: inout FieldCursor, versions: ClosedRange<UInt8>) throws(WireError) {
-        let writeNumber = try row.number(Tag.writeNumber)
-        let run = try row.field(Tag.run).reading { field throws(FieldError) in
-            try field.number(UInt64.self)
-        }
-        let heard = try row.list(Tag.heard, atMost: ClusterState.memberLimit) {
-            field throws(FieldError) in
-            let (number, node) = try field.numberOfNode()
-            return KnownWriteNumber(node: node, number: number)
-        }
-        let writeRun = try row.field(ifAny: Tag.writeRun)?.reading { field throws(FieldError) in
-            try field.number(UInt64.self)
-        }
+    init(from row: inout FieldReader, versions: ClosedRange<UInt8>) throws(FieldError) {
+        let writeNumber = try row.required(Tag.writeNumber).boundedNumber()
         self.init(
-            run: run,
+            run: try row.required(Tag.run).number(),
             writeNumber: writeNumber,
-            heard: heard,
+            heard: try row.list(Tag.heard, atMost: memberLimit, Field.knownWriteNumber),
             versions: versions,
-            writeRun: writeRun
+            writeRun: try row.optional(Tag.writeRun)?.number()
         )
-        isReady = try row.readiness()
-        isStopping = try row.isSet(Tag.stopping)
+        isReady = try row.optional(Tag.ready)?.flag() ?? true
+        isStopping = try row.optional(Tag.stopping)?.flag() ?? false
         hasJob = try row.units(of: 1).first ?? nil
-        outlived = try row.list(Tag.outlived, atMost: ClusterState.memberLimit) {
-            field throws(FieldError) in try NodeID(field)
-        }
+        outlived = try row.list(Tag.outlived, atMost: memberLimit, Field.node)
         // An unknown reason is read as nil, because a later release may add reasons.
-        resignation = try row.field(ifAny: Tag.resignation)?.reading { field throws(FieldError) in
-            Resignation(rawValue: try field.number())
-        }
-        generation =
-            try row.field(ifAny: Tag.generation)?.reading { field throws(FieldError) in
-                try field.number(UInt32.self)
-            } ?? 0
-        let milliseconds = try row.field(ifAny: Tag.apart)?.reading { field throws(FieldError) in
-            try field.number(UInt32.self)
-        }
+        let reason = try row.optional(Tag.resignation)?.number(UInt8.self)
+        resignation = reason.flatMap(Resignation.init)
+        generation = try row.optional(Tag.generation)?.number() ?? 0
+        let milliseconds = try row.optional(Tag.apart)?.number(UInt32.self)
         timeSinceRecovery = .milliseconds(Int64(milliseconds ?? 0))
     }
 }
@@ -348,8 +328,11 @@ extension Canvass {
         for name in names { row.put(Tag.listed, name) }
     }
 
-    init(from row: inout FieldCursor) throws(WireError) {
-        self.init(list: try row.digest(ifAny: Tag.list), names: try row.listedNames())
+    init(from row: inout FieldReader) throws(FieldError) {
+        self.init(
+            list: try row.optional(Tag.list)?.digest(),
+            names: try row.list(Tag.listed, atMost: memberLimit, Field.hostName)
+        )
     }
 }
 
@@ -367,18 +350,16 @@ extension CanvassReply {
         if let endedPause { row.put(Tag.endedPause, number: endedPause) }
     }
 
-    init(from row: inout FieldCursor) throws(WireError) {
-        let freeIn = try row.span(Tag.freeIn)
-        let durableSlot = try row.number(Tag.durableSlot)
-        let promised = try row.ballotOrZero(Tag.promised)
-        let serves = try row.flag(Tag.serves)
+    init(from row: inout FieldReader) throws(FieldError) {
+        let freeIn = try row.required(Tag.freeIn).span()
+        let durableSlot = try row.required(Tag.durableSlot).boundedNumber()
+        let promised = try row.required(Tag.promised).ballotOrZero()
+        let serves = try row.required(Tag.serves).flag()
         var blank: Blank?
-        if let list = try row.digest(ifAny: Tag.list) {
-            let member = try row.field(Tag.member).reading { field throws(FieldError) in
-                var understood = true
-                return try Member(field.fields, understood: &understood)
-            }
-            blank = Blank(member: member, list: list, names: try row.listedNames())
+        if let list = try row.optional(Tag.list)?.digest() {
+            let member = try row.requiredRow(Tag.member, Member.init)
+            let names = try row.list(Tag.listed, atMost: memberLimit, Field.hostName)
+            blank = Blank(member: member, list: list, names: names)
         }
         self.init(
             durableSlot: durableSlot,
@@ -386,24 +367,8 @@ extension CanvassReply {
             freeIn: freeIn,
             serves: serves,
             blank: blank,
-            endedPause: try row.field(ifAny: Tag.endedPause)?.reading { field throws(FieldError) in
-                try field.boundedNumber()
-            }
+            endedPause: try row.optional(Tag.endedPause)?.boundedNumber()
         )
-    }
-}
-
-extension FieldCursor {
-    fileprivate mutating func listedNames() throws(WireError) -> [String] {
-        try names(Tag.listed, atMost: ClusterState.memberLimit)
-    }
-
-    mutating func names(_ tag: UInt8, atMost limit: Int) throws(WireError) -> [String] {
-        try list(tag, atMost: limit) { field throws(FieldError) in
-            let name = try field.text(atMost: NodeID.nameLimit)
-            guard HostName.isValid(name.utf8) else { throw .value(tag: field.tag) }
-            return name
-        }
     }
 }
 
@@ -414,26 +379,15 @@ private enum JoinOutcome: UInt8 {
     case refused = 3
 }
 
-/// The maximum length of the reason for a refusal, in bytes.
-private let explanationLimit = 16_384
-
 extension Join {
     func encode(into row: inout FieldWriter) {
         row.put(Tag.member) { member.encode(into: &$0) }
         if waited > .zero { row.put(Tag.milliseconds, UInt64(waited.millisecondsUp)) }
     }
 
-    init(from row: inout FieldCursor, versions: ClosedRange<UInt8>) throws(WireError) {
-        let member = try row.field(Tag.member).reading { field throws(FieldError) in
-            // Unknown fields of a newer release are ignored.
-            var understood = true
-            return try Member(field.fields, understood: &understood)
-        }
-        self.init(member: member, versions: versions)
-        let milliseconds = try row.field(ifAny: Tag.milliseconds)?.reading {
-            field throws(FieldError) in
-            try field.number(UInt64.self)
-        }
+    init(from row: inout FieldReader, versions: ClosedRange<UInt8>) throws(FieldError) {
+        self.init(member: try row.requiredRow(Tag.member, Member.init), versions: versions)
+        let milliseconds = try row.optional(Tag.milliseconds)?.number(UInt64.self)
         waited = .milliseconds(min(milliseconds ?? 0, UInt64(Self.longestWait.millisecondsUp)))
     }
 }
@@ -450,20 +404,12 @@ extension JoinAnswer {
         }
     }
 
-    init(from row: inout FieldCursor) throws(WireError) {
-        switch try row.choice(Tag.outcome, JoinOutcome.self) {
+    init(from row: inout FieldReader) throws(FieldError) {
+        switch try row.required(Tag.outcome).choice(JoinOutcome.self) {
         case .notLeader: self = .notLeader
         case .watched: self = .watched
         case .refused:
-            self = .refused(try row.explanation(atMost: explanationLimit))
+            self = .refused(try row.required(Tag.sentence).line(atMost: explanationLimit))
         }
-    }
-}
-
-extension FieldCursor {
-    /// Reads whether the sender is ready. A missing field means that it is.
-    fileprivate mutating func readiness() throws(WireError) -> Bool {
-        try field(ifAny: Tag.ready)?.reading { field throws(FieldError) in try field.flag() }
-            ?? true
     }
 }

@@ -26,9 +26,6 @@ private enum OutcomeKind: UInt8 {
     case noLeader = 3
 }
 
-/// The maximum length of the reason for a refusal, in bytes.
-private let explanationLimit = 16_384
-
 extension Ask {
     func encode(into row: inout FieldWriter) {
         row.put(Tag.request, id.number)
@@ -55,33 +52,22 @@ extension Ask {
         }
     }
 
-    init(from row: inout FieldCursor) throws(WireError) {
-        let id = try row.request()
-        let kind = try row.choice(Tag.command, CommandKind.self)
-        let target = try row.text(ifAny: Tag.target, atMost: NodeID.nameLimit)
-        var command: Command
-        if kind == .transfer {
-            command = .transfer(to: target)
-        } else {
-            command = try Command(kind, target, from: &row)
-        }
-        let force = try row.field(ifAny: Tag.force)?.reading { field throws(FieldError) in
-            try field.flag()
-        }
+    init(from row: inout FieldReader) throws(FieldError) {
+        let id = try row.required(Tag.request).request()
+        var command = try Command(from: &row)
+        let force = try row.optional(Tag.force)?.flag() ?? false
         if case .set(let name, var change) = command {
-            change.labelKeys = try row.list(Tag.labelKey, atMost: MemberChange.labelKeyLimit) {
-                field throws(FieldError) in try field.text(atMost: Member.labelLength)
-            }
+            let limit = MemberChange.labelKeyLimit
+            change.labelKeys = try row.list(Tag.labelKey, atMost: limit, Field.labelKey)
             command = .set(name: name, change)
         }
-        self.init(id: id, command: command, force: force ?? false)
-        attempt = try row.ticket().map { ticket throws(WireError) in
-            Attempt(
-                ticket: ticket,
-                since: try row.number(Tag.since),
-                mayBeProposed: try row.isSet(Tag.mayBeProposed)
-            )
-        }
+        self.init(id: id, command: command, force: force)
+        guard let ticket = try Ticket(from: &row) else { return }
+        attempt = Attempt(
+            ticket: ticket,
+            since: try row.required(Tag.since).boundedNumber(),
+            mayBeProposed: try row.optional(Tag.mayBeProposed)?.flag() ?? false
+        )
     }
 }
 
@@ -89,6 +75,11 @@ extension Ticket {
     fileprivate func encode(into row: inout FieldWriter) {
         row.put(Tag.ticketBallot, ballot)
         row.put(Tag.ticketTime, sentAt)
+    }
+
+    fileprivate init?(from row: inout FieldReader) throws(FieldError) {
+        guard let ballot = try row.optional(Tag.ticketBallot)?.ballotOrZero() else { return nil }
+        self.init(ballot: ballot, sentAt: try row.required(Tag.ticketTime).instant())
     }
 }
 
@@ -118,36 +109,24 @@ extension Command {
         }
     }
 
-    fileprivate init(
-        _ kind: CommandKind,
-        _ target: String?,
-        from row: inout FieldCursor
-    ) throws(WireError) {
-        func name() throws(WireError) -> String {
-            guard let target else { throw .fields(.missing(tag: Tag.target)) }
+    fileprivate init(from row: inout FieldReader) throws(FieldError) {
+        let kind = try row.required(Tag.command).choice(CommandKind.self)
+        let target = try row.optional(Tag.target)?.name()
+        func name() throws(FieldError) -> String {
+            guard let target else { throw .missing(tag: Tag.target) }
             return target
         }
         switch kind {
         case .transfer: self = .transfer(to: target)
-        case .admit: self = .admit(name: try name(), role: try row.choice(Tag.role))
+        case .admit: self = .admit(name: try name(), role: try row.required(Tag.role).choice())
         case .remove: self = .remove(name: try name())
         case .replace:
-            let other = try row.text(ifAny: Tag.substitute, atMost: NodeID.nameLimit)
-            guard let other else { throw .fields(.missing(tag: Tag.substitute)) }
-            self = .replace(name: try name(), by: other)
-        case .set:
-            let change = try row.field(Tag.change).reading { field throws(FieldError) in
-                try MemberChange(field.fields, tag: field.tag)
-            }
-            self = .set(name: try name(), change)
-        case .settings:
-            let change = try row.field(Tag.change).reading { field throws(FieldError) in
-                try SettingsChange(field.fields, tag: field.tag)
-            }
-            self = .settings(change)
+            self = .replace(name: try name(), by: try row.required(Tag.substitute).name())
+        case .set: self = .set(name: try name(), try row.requiredRow(Tag.change, MemberChange.init))
+        case .settings: self = .settings(try row.requiredRow(Tag.change, SettingsChange.init))
         case .drain: self = .drain(name: try name())
         case .undrain: self = .undrain(name: try name())
-        case .pause: self = .pause(milliseconds: try row.number(Tag.milliseconds))
+        case .pause: self = .pause(milliseconds: try row.required(Tag.milliseconds).boundedNumber())
         case .resume: self = .resume
         }
     }
@@ -174,46 +153,24 @@ extension AskAnswer {
         ticket?.encode(into: &row)
     }
 
-    init(from row: inout FieldCursor) throws(WireError) {
-        let slot = try row.field(ifAny: Tag.openSlot)?.reading { field throws(FieldError) in
-            try field.boundedNumber()
-        }
-        let id = try row.request()
-        switch try row.choice(Tag.outcome, OutcomeKind.self) {
+    init(from row: inout FieldReader) throws(FieldError) {
+        let slot = try row.optional(Tag.openSlot)?.boundedNumber()
+        let id = try row.required(Tag.request).request()
+        switch try row.required(Tag.outcome).choice(OutcomeKind.self) {
         case .done:
-            guard let slot else { throw .fields(.missing(tag: Tag.openSlot)) }
+            guard let slot else { throw .missing(tag: Tag.openSlot) }
             self.init(id: id, outcome: .done(slot: slot))
         case .refused:
-            let explanation = try row.explanation(atMost: explanationLimit)
-            let isPostponed = try row.field(ifAny: Tag.postponed)?.reading {
-                field throws(FieldError) in
-                try field.flag()
-            }
+            let explanation = try row.required(Tag.sentence).line(atMost: explanationLimit)
+            let isPostponed = try row.optional(Tag.postponed)?.flag() ?? false
             self.init(
                 id: id,
-                outcome: isPostponed ?? false ? .postponed(explanation) : .refused(explanation)
+                outcome: isPostponed ? .postponed(explanation) : .refused(explanation)
             )
         case .noLeader:
             self.init(id: id, outcome: .noLeader)
         }
-        ticket = try row.ticket()
-    }
-}
-
-extension FieldCursor {
-    fileprivate mutating func ticket() throws(WireError) -> Ticket? {
-        let ballot = try field(ifAny: Tag.ticketBallot)?.reading { field throws(FieldError) in
-            try field.ballotOrZero()
-        }
-        guard let ballot else { return nil }
-        return Ticket(ballot: ballot, sentAt: try instant(Tag.ticketTime))
-    }
-
-    fileprivate mutating func request() throws(WireError) -> RequestID {
-        let number = try field(Tag.request).reading { field throws(FieldError) in
-            try field.number(UInt64.self)
-        }
-        return RequestID(number)
+        ticket = try Ticket(from: &row)
     }
 }
 
@@ -241,28 +198,18 @@ extension MemberChange {
         }
     }
 
-    init(_ row: FieldReader, tag: UInt8) throws(FieldError) {
-        var row = row
+    init(from row: inout FieldReader) throws(FieldError) {
         self.init()
-        while let field = try row.next() {
-            switch field.tag {
-            case EntryTag.role: role = try field.role()
-            case EntryTag.priority: priority = try field.number()
-            case EntryTag.hasAddresses: addresses = []
-            case EntryTag.address:
-                guard let count = addresses?.count, count < Member.addressLimit else {
-                    throw .length(tag: field.tag)
-                }
-                addresses?.append(try field.text(atMost: Member.addressLength))
-            case EntryTag.hasLabels: labels = []
-            case EntryTag.label:
-                guard let count = labels?.count, count < Member.labelLimit else {
-                    throw .length(tag: field.tag)
-                }
-                labels?.append(try Label(field))
-            default: throw .value(tag: tag)
-            }
+        role = try row.optional(EntryTag.role)?.choice()
+        priority = try row.optional(EntryTag.priority)?.number()
+        if try row.optional(EntryTag.hasAddresses) != nil {
+            addresses = try row.list(EntryTag.address, atMost: Member.addressLimit, Field.address)
         }
+        if try row.optional(EntryTag.hasLabels) != nil {
+            labels = try row.list(EntryTag.label, atMost: Member.labelLimit, Field.label)
+        }
+        try row.finish()
+        guard row.skippedTag == nil else { throw .value(tag: Tag.change) }
     }
 }
 
@@ -274,21 +221,17 @@ extension SettingsChange {
         }
     }
 
-    init(_ row: FieldReader, tag: UInt8) throws(FieldError) {
-        var row = row
+    init(from row: inout FieldReader) throws(FieldError) {
         self = [:]
         while let field = try row.next() {
-            guard let setting = Setting(rawValue: field.tag) else { throw .value(tag: tag) }
-            let value = UInt32(truncatingIfNeeded: try field.word(width: setting.width))
-            guard setting.allows(value) else { throw .value(tag: field.tag) }
+            guard let (setting, value) = try field.setting() else { throw .value(tag: Tag.change) }
             self[setting] = value
         }
     }
 }
 
 extension Field {
-    fileprivate func role() throws(FieldError) -> Role {
-        guard let role = Role(rawValue: try number()) else { throw .value(tag: tag) }
-        return role
+    fileprivate func labelKey() throws(FieldError) -> String {
+        try text(atMost: Member.labelLength)
     }
 }

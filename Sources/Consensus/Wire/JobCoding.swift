@@ -14,13 +14,12 @@ extension FieldWriter {
     }
 }
 
-extension FieldCursor {
+extension FieldReader {
     /// Reads for each of `count` hosts whether it has leader units; empty if the field is missing.
-    mutating func units(of count: Int) throws(WireError) -> [Bool?] {
-        guard let field = try field(ifAny: Tag.units) else { return [] }
-        guard field.count == count else { throw .fields(.length(tag: Tag.units)) }
-        let bytes = try field.reading { field throws(FieldError) in try field.bytes() }
-        return bytes.map { hasUnitsByCode[min(Int($0), hasUnitsByCode.count - 1)] }
+    mutating func units(of count: Int) throws(FieldError) -> [Bool?] {
+        guard let field = try optional(Tag.units) else { return [] }
+        guard field.count == count else { throw .length(tag: Tag.units) }
+        return try field.bytes().map { hasUnitsByCode[min(Int($0), hasUnitsByCode.count - 1)] }
     }
 }
 
@@ -46,25 +45,18 @@ extension JobState {
 
     /// Decodes a job state. A state added by a newer release becomes `unknown` instead of an error,
     /// so that the heartbeat that carries it still renews the lease.
-    init(_ field: Field) throws(WireError) {
-        var row = try FieldCursor(field.fields)
-        let name = try row.text(ifAny: JobTag.state, atMost: Self.textLimit)
-        let since = try row.instant(JobTag.since)
+    init(from row: inout FieldReader) throws(FieldError) {
+        let name = try row.optional(JobTag.state)?.text(atMost: Self.textLimit)
+        let since = try row.required(JobTag.since).instant()
         self.init(
             name.flatMap(Kind.init) ?? .unknown,
-            unit: try row.text(ifAny: JobTag.unit, atMost: Self.textLimit)?.withoutControls ?? "",
-            reason: try row.text(ifAny: JobTag.reason, atMost: Self.textLimit)?.withoutControls
-                ?? "",
-            movesAt: try row.field(ifAny: JobTag.movesAt)?.reading { field throws(FieldError) in
-                Instant(nanoseconds: Int64(try field.boundedNumber()))
-            }
+            unit: try row.optional(JobTag.unit)?.line(atMost: Self.textLimit) ?? "",
+            reason: try row.optional(JobTag.reason)?.line(atMost: Self.textLimit) ?? "",
+            movesAt: try row.optional(JobTag.movesAt)?.instant()
         )
         self.since = since
-        for field in try row.list(JobTag.run, atMost: Self.runLimit, { $0 }) {
-            let item = try Inventory.Item(field)
-            runs.append(ScheduledRun(name: item.name, id: item.time))
-        }
-        try row.finish()
+        let items = try row.rows(JobTag.run, atMost: Self.runLimit, Inventory.Item.init)
+        runs = items.map { ScheduledRun(name: $0.name, id: $0.time) }
     }
 }
 
@@ -80,18 +72,13 @@ extension InventoryUpdate {
         for item in items { row.put(Tag.item, item.encode) }
     }
 
-    init(from row: inout FieldCursor) throws(WireError) {
-        let run = try row.field(Tag.run).reading { field throws(FieldError) in
-            try field.number(UInt64.self)
-        }
+    init(from row: inout FieldReader) throws(FieldError) {
         self.init(
-            run: run,
-            topic: try row.choice(Tag.topic),
-            version: try row.number(Tag.listVersion)
+            run: try row.required(Tag.run).number(),
+            topic: try row.required(Tag.topic).choice(),
+            version: try row.required(Tag.listVersion).boundedNumber()
         )
-        for field in try row.list(Tag.item, atMost: Inventory.itemLimit, { $0 }) {
-            items.append(try Inventory.Item(field))
-        }
+        items = try row.rows(Tag.item, atMost: Inventory.itemLimit, Inventory.Item.init)
     }
 }
 
@@ -101,12 +88,10 @@ extension Inventory.Item {
         if time > 0 { row.put(ItemTag.time, number: time) }
     }
 
-    fileprivate init(_ field: Field) throws(WireError) {
-        var row = try FieldCursor(field.fields)
-        let name = try row.field(ItemTag.name).reading { field throws(FieldError) in
-            try field.text(atMost: Inventory.nameLimit)
-        }
-        self.init(name.withoutControls, time: try row.number(ifAny: ItemTag.time) ?? 0)
-        try row.finish()
+    fileprivate init(from row: inout FieldReader) throws(FieldError) {
+        self.init(
+            try row.required(ItemTag.name).line(atMost: Inventory.nameLimit),
+            time: try row.optional(ItemTag.time)?.boundedNumber() ?? 0
+        )
     }
 }

@@ -69,54 +69,54 @@ extension Message {
         guard bytes.count <= lengthLimit else { throw .tooLong(bytes.count) }
         guard let version = bytes.first else { throw .empty }
         guard spoken.contains(version) else { throw .version(version, spoken: spoken) }
-        let whole: Field
-        do throws(FieldError) {
-            var reader = FieldReader(bytes, from: 1)
-            guard let field = try reader.next() else { throw .truncated }
-            whole = field
-        } catch {
-            throw .fields(error)
-        }
+        var reader = FieldReader(bytes, from: 1)
+        guard let whole = try? reader.next() else { throw .fields(.truncated) }
         guard whole.count == bytes.count - 4 else { throw .trailing }
-        let patched = PatchedKind(rawValue: whole.tag)
-        guard let kind = patched?.plain ?? MessageKind(rawValue: whole.tag) else {
-            guard let kind = ProbeKind(rawValue: whole.tag) else { return .unknownKind(whole.tag) }
-            return try Arrival(kind, whole.fields)
-        }
-
-        var row = try FieldCursor(whole.fields)
-        let cluster = try row.digest(ifAny: Tag.cluster)
-        let slot = try row.number(Tag.slot)
-        let versions = try row.versions(Tag.versions)
-        let abilities = try row.field(ifAny: Tag.abilities)?.reading { field throws(FieldError) in
-            Abilities(rawValue: try field.number())
-        }
-        if patched != nil {
-            var ahead = row
-            let patch = try ahead.field(Tag.decree).reading { field throws(FieldError) in
-                try DecreePatch(field)
-            }
-            guard let base = bases.first(where: { $0.slot == patch.base }),
-                let decree = patch.apply(to: base.bytes, digest: digest)
-            else { return .unusablePatch(UnusablePatch(cluster: cluster, base: patch.base)) }
-            row.patchedDecree = decree
-        }
-        let body = try Body(kind, from: &row, versions: versions, digest: digest)
-        try row.finish()
-        var message = Message(cluster: cluster, slot: slot, body: body)
-        message.abilities = abilities ?? []
-        return .message(message)
+        do { return try whole.arrival(bases: bases, digest: digest) } catch { throw .fields(error) }
     }
 }
 
-extension Arrival {
-    fileprivate init(_ kind: ProbeKind, _ fields: FieldReader) throws(WireError) {
-        var row = try FieldCursor(fields)
-        switch kind {
-        case .probe: self = .probe(try Probe(from: &row))
-        case .probeReply: self = .probeReply(try ProbeReply(from: &row))
+extension Field {
+    /// Decodes the field that follows the version.
+    fileprivate func arrival<Hash: DigestFunction>(
+        bases: [PatchBase],
+        digest: Hash.Type
+    ) throws(FieldError) -> Arrival {
+        let patched = PatchedKind(rawValue: tag)
+        guard let kind = patched?.plain ?? MessageKind(rawValue: tag) else { return try probe() }
+        var row = fields
+        let cluster = try row.optional(Tag.cluster)?.digest()
+        let slot = try row.required(Tag.slot).boundedNumber()
+        let versions = try row.required(Tag.versions).versions()
+        let abilities = Abilities(rawValue: try row.optional(Tag.abilities)?.number() ?? 0)
+        var rebuilt: [UInt8]?
+        if patched != nil {
+            var ahead = row
+            let patch = try DecreePatch(ahead.required(Tag.decree))
+            guard let base = bases.first(where: { $0.slot == patch.base }),
+                let decree = patch.apply(to: base.bytes, digest: digest)
+            else { return .unusablePatch(UnusablePatch(cluster: cluster, base: patch.base)) }
+            rebuilt = decree
+        }
+        let body = try Message.Body(kind, from: &row, versions: versions) {
+            field throws(FieldError) in try field.decree(rebuilt: rebuilt, digest: digest)
         }
         try row.finish()
+        var message = Message(cluster: cluster, slot: slot, body: body)
+        message.abilities = abilities
+        return .message(message)
+    }
+
+    private func probe() throws(FieldError) -> Arrival {
+        guard let kind = ProbeKind(rawValue: tag) else { return .unknownKind(tag) }
+        var row = fields
+        let arrival: Arrival =
+            switch kind {
+            case .probe: .probe(try Probe(from: &row))
+            case .probeReply: .probeReply(try ProbeReply(from: &row))
+            }
+        try row.finish()
+        return arrival
     }
 }
 
@@ -152,24 +152,24 @@ extension Message.Body {
         }
     }
 
-    fileprivate init<Hash: DigestFunction>(
+    fileprivate init(
         _ kind: MessageKind,
-        from row: inout FieldCursor,
+        from row: inout FieldReader,
         versions: ClosedRange<UInt8>,
-        digest: Hash.Type
-    ) throws(WireError) {
+        decree: (Field) throws(FieldError) -> Decree
+    ) throws(FieldError) {
         switch kind {
         case .hello: self = .hello(try Hello(from: &row, versions: versions))
         case .canvass: self = .canvass(try Canvass(from: &row))
         case .canvassReply: self = .canvassReply(try CanvassReply(from: &row))
         case .prepare: self = .prepare(try PrepareRequest(from: &row))
-        case .promise: self = .promise(try PromiseReply(from: &row, digest: digest))
-        case .accept: self = .accept(try AcceptRequest(from: &row, digest: digest))
+        case .promise: self = .promise(try PromiseReply(from: &row, decree: decree))
+        case .accept: self = .accept(try AcceptRequest(from: &row, decree: decree))
         case .accepted: self = .accepted(try AcceptedReply(from: &row))
         case .heartbeat: self = .heartbeat(try Heartbeat(from: &row))
         case .ack: self = .ack(try Ack(from: &row))
         case .release: self = .release(try Release(from: &row))
-        case .decided: self = .decided(try row.decree(Tag.decree, digest: digest))
+        case .decided: self = .decided(try decree(row.required(Tag.decree)))
         case .refuse: self = .refuse(try Refusal(from: &row))
         case .ask: self = .ask(try Ask(from: &row))
         case .answer: self = .answer(try AskAnswer(from: &row))
@@ -273,7 +273,6 @@ public enum WireError: Error, Hashable, Sendable, CustomStringConvertible {
     case version(UInt8, spoken: ClosedRange<UInt8>)
     case trailing
     case fields(FieldError)
-    case decree(DecreeError)
 
     public var description: String {
         switch self {
@@ -286,15 +285,12 @@ public enum WireError: Error, Hashable, Sendable, CustomStringConvertible {
                 + "\(spoken.lowerBound) to \(spoken.upperBound); install the same release on both hosts"
         case .trailing:
             return "a message with bytes after its end"
-        case .fields(let error):
-            return "a message whose \(error.phrase)"
-        case .decree(let error):
+        case .fields(.truncated):
+            return "a message whose last field is cut off"
+        case .fields(.decree(let error)):
             return "a message with \(error)"
+        case .fields(let error):
+            return "a message whose \(error)"
         }
     }
-}
-
-extension FieldError {
-    /// The error, worded to complete the sentence "a message whose …".
-    fileprivate var phrase: String { self == .truncated ? "last field is cut off" : "\(self)" }
 }

@@ -68,7 +68,7 @@ extension DecreePatch {
             return head
         }
         let base = try take(8).boundedNumber()
-        let result = try Digest(take(Digest.length))
+        let result = try take(Digest.length).digest()
         var steps = [Step]()
         var total = 0
         while rest.count > 0 {

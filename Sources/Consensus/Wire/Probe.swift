@@ -77,9 +77,9 @@ extension Probe {
         }
     }
 
-    init(from row: inout FieldCursor) throws(WireError) {
-        sentAt = try row.instant(Tag.sentAt)
-        requestsMeasurement = try row.flag(Tag.prompts)
+    init(from row: inout FieldReader) throws(FieldError) {
+        sentAt = try row.required(Tag.sentAt).instant()
+        requestsMeasurement = try row.required(Tag.prompts).flag()
     }
 }
 
@@ -97,18 +97,19 @@ extension ProbeReply {
         }
     }
 
-    init(from row: inout FieldCursor) throws(WireError) {
-        sentAt = try row.instant(Tag.sentAt)
-        durableSlot = try row.field(ifAny: Tag.durableSlot)?.reading { field throws(FieldError) in
-            try field.boundedNumber()
-        }
-        clock = try row.instant(Tag.clock)
-        release = try row.text(ifAny: Tag.release, atMost: Self.releaseLimit) ?? ""
-        trips = try row.list(Tag.trip, atMost: ClusterState.memberLimit) {
-            field throws(FieldError) in
-            let (number, node) = try field.numberOfNode()
-            return Trip(node: node, span: Span(nanoseconds: Int64(number)))
-        }
+    init(from row: inout FieldReader) throws(FieldError) {
+        sentAt = try row.required(Tag.sentAt).instant()
+        durableSlot = try row.optional(Tag.durableSlot)?.boundedNumber()
+        clock = try row.required(Tag.clock).instant()
+        release = try row.optional(Tag.release)?.text(atMost: Self.releaseLimit) ?? ""
+        trips = try row.list(Tag.trip, atMost: ClusterState.memberLimit, Field.trip)
+    }
+}
+
+extension Field {
+    fileprivate func trip() throws(FieldError) -> ProbeReply.Trip {
+        let (number, node) = try numberOfNode()
+        return ProbeReply.Trip(node: node, span: Span(nanoseconds: Int64(number)))
     }
 }
 

@@ -19,11 +19,9 @@ extension TableChanges {
     }
 
     /// Decodes the changes to the member table from a heartbeat; nil if it contains no entry.
-    init?(from row: inout FieldCursor, version: UInt64) throws(WireError) {
-        let since = try row.number(ifAny: Tag.changedSince) ?? version
-        let entries = try row.list(Tag.tableEntry, atMost: ClusterState.memberLimit) {
-            field throws(FieldError) in try Change(field)
-        }
+    init?(from row: inout FieldReader, version: UInt64) throws(FieldError) {
+        let since = try row.optional(Tag.changedSince)?.boundedNumber() ?? version
+        let entries = try row.list(Tag.tableEntry, atMost: ClusterState.memberLimit, Field.change)
         if entries.isEmpty { return nil }
         self.init(since: since, entries: entries)
     }
@@ -41,9 +39,11 @@ extension TableChanges.Change {
         }
         return bytes
     }
+}
 
-    fileprivate init(_ field: Field) throws(FieldError) {
-        let (head, rest) = try field.split(at: 2)
+extension Field {
+    fileprivate func change() throws(FieldError) -> TableChanges.Change {
+        let (head, rest) = try split(at: 2)
         let both: UInt16 = try head.number()
         func has(_ flag: UInt8) -> Bool { both & UInt16(flag) != 0 }
         let entry = Heartbeat.TableEntry(
@@ -52,6 +52,6 @@ extension TableChanges.Change {
             isReady: has(EntryFlag.ready),
             hasJob: has(EntryFlag.hasUnits | EntryFlag.hasNoUnits) ? has(EntryFlag.hasUnits) : nil
         )
-        self.init(index: Int(both >> 8), entry: entry)
+        return TableChanges.Change(index: Int(both >> 8), entry: entry)
     }
 }

@@ -53,6 +53,28 @@ import Testing
         #expect(decree.bytes == bytes)
     }
 
+    @Test("a newer field inside a row, and a newer cause, are noticed too (R11)")
+    func newerInside() throws {
+        var state = ThreeVoters.decree().state
+        state.announced = [Announcement(name: "n4", role: .voter)]
+        state.pause = Pause(milliseconds: 1000, since: state.slot)
+        let tags = ClusterState.Tag.self
+        for changed in [tags.settings, tags.member, tags.cause, tags.announced, tags.pause] {
+            var row = FieldReader(state.encoded)
+            var writer = FieldWriter()
+            while let field = try row.next() {
+                var value = try field.bytes()
+                if field.tag == changed {
+                    value = changed == tags.cause ? [200] : value + [200, 0, 1, 9]
+                }
+                writer.put(field.tag, value)
+            }
+            let decree = try Decree(decoding: writer.bytes, digest: ToyDigest.self)
+            #expect(!decree.isUnderstood, "field \(changed)")
+            #expect(decree.state.members == state.members)
+        }
+    }
+
     @Test("truncated bytes are rejected wherever they end, and never end the process")
     func cut() {
         let bytes = ThreeVoters.decree().bytes

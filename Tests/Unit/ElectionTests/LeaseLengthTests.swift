@@ -68,8 +68,8 @@ struct LeaseLengthTests {
         var writer = FieldWriter()
         longer.encode(into: &writer)
         var row = FieldReader(writer.bytes)
-        var understood = true
-        #expect(try Settings(row, understood: &understood) == longer)
+        var copy = row
+        #expect(try Settings(from: &copy) == longer)
         var written: [UInt32] = []
         while let field = try row.next() {
             if field.tag == Setting.downAfter.rawValue { written.append(try field.number()) }

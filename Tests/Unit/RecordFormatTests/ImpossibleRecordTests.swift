@@ -55,6 +55,26 @@ import Wire
         #expect(error(origin: 2, hasAccepted: true) == .fields(.missing(tag: 7)))
     }
 
+    @Test("a record with an unknown field is not read, because the next write would lose it")
+    func unknownField() {
+        let node = RecordSample.all[0].record.node
+        for isInFounder in [false, true] {
+            var row = FieldWriter()
+            row.put(1, node.name)
+            row.put(2, UInt8(1))
+            row.put(3) { founder in
+                founder.put(1, node.name)
+                if isInFounder { founder.put(200, true) }
+            }
+            row.put(5, Ballot.zero)
+            row.put(8, Span.zero)
+            if !isInFounder { row.put(200, true) }
+            #expect(throws: RecordError.fields(.value(tag: 200))) {
+                try Record(row.bytes, id: RecordID(1), key: node.key, hash: ToyHash.self)
+            }
+        }
+    }
+
     @Test("a copy whose head names another cluster than its decree is not read")
     func twoClusters() throws {
         let record = try #require(RecordSample.all.map(\.record).first { $0.decided != nil })

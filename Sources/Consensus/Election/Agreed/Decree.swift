@@ -72,19 +72,17 @@ public final class Decree: Chained {
         digest: Hash.Type
     ) throws(DecreeError) {
         guard bytes.count <= Self.lengthLimit else { throw .tooLong(bytes.count) }
-        let (state, isUnderstood): (ClusterState, Bool)
+        var row = FieldReader(bytes)
+        let state: ClusterState
         do {
-            (state, isUnderstood) = try ClusterState.decode(bytes)
+            state = try ClusterState(from: &row)
+            try row.finish()
         } catch {
             throw .fields(error)
         }
         if let objection = state.objection { throw .objection(objection) }
-        self.init(
-            state: state,
-            bytes: bytes,
-            id: Hash.digest(bytes),
-            isUnderstood: isUnderstood
-        )
+        let isUnderstood = row.skippedTag == nil
+        self.init(state: state, bytes: bytes, id: Hash.digest(bytes), isUnderstood: isUnderstood)
     }
 
     public var slot: Slot { state.slot }

@@ -7,20 +7,51 @@ public import Paxos
 
 extension NodeID {
     public static let nameLimit = HostName.lengthLimit
+}
 
-    public init(_ field: Field) throws(FieldError) {
-        let (key, name) = try field.split(at: PublicKey.length)
-        self.init(
-            name: try name.text(atMost: Self.nameLimit),
+extension Field {
+    public func name() throws(FieldError) -> String { try text(atMost: NodeID.nameLimit) }
+
+    public func address() throws(FieldError) -> String { try text(atMost: Member.addressLength) }
+
+    public func node() throws(FieldError) -> NodeID {
+        let (key, name) = try split(at: PublicKey.length)
+        return NodeID(
+            name: try name.name(),
             key: PublicKey(words: (key.word(0), key.word(1), key.word(2), key.word(3)))
         )
     }
-}
 
-extension Digest {
-    public init(_ field: Field) throws(FieldError) {
-        guard field.count == Self.length else { throw .length(tag: field.tag) }
-        self.init(high: field.word(0), low: field.word(1))
+    public func digest() throws(FieldError) -> Digest {
+        guard count == Digest.length else { throw .length(tag: tag) }
+        return Digest(high: word(0), low: word(1))
+    }
+
+    public func request() throws(FieldError) -> RequestID { RequestID(try number()) }
+
+    /// The setting whose number is the tag; nil if this release knows no such setting or value.
+    public func setting() throws(FieldError) -> (Setting, UInt32)? {
+        guard let setting = Setting(rawValue: tag) else { return nil }
+        let value = UInt32(truncatingIfNeeded: try word(width: setting.width))
+        return setting.allows(value) ? (setting, value) : nil
+    }
+
+    /// Decodes `key=value`, splitting at the first `=`. The search is by bytes, because Swift
+    /// treats `=` and a following combining mark as a single character.
+    public func label() throws(FieldError) -> Label {
+        let text = try text(atMost: Member.labelLength)
+        guard let end = text.utf8.firstIndex(of: Label.equals) else { throw .value(tag: tag) }
+        let value = text[text.utf8.index(after: end)...]
+        return Label(key: String(text[..<end]), value: String(value))
+    }
+
+    /// - Parameter rebuilt: the bytes of the decree, if this field holds a patch instead.
+    public func decree<Hash: DigestFunction>(
+        rebuilt: [UInt8]? = nil,
+        digest: Hash.Type
+    ) throws(FieldError) -> Decree {
+        let bytes = if let rebuilt { rebuilt } else { try bytes() }
+        do { return try Decree(decoding: bytes, digest: digest) } catch { throw .decree(error) }
     }
 }
 
@@ -50,17 +81,6 @@ extension Label {
     static let equals = UInt8(ascii: "=")
 
     public var text: String { key + "=" + value }
-
-    /// Decodes `key=value`, splitting at the first `=`. The search is by bytes, because Swift
-    /// treats `=` and a following combining mark as a single character.
-    public init(_ field: Field) throws(FieldError) {
-        let text = try field.text(atMost: Member.labelLength)
-        guard let end = text.utf8.firstIndex(of: Self.equals) else {
-            throw .value(tag: field.tag)
-        }
-        let value = text[text.utf8.index(after: end)...]
-        self.init(key: String(text[..<end]), value: String(value))
-    }
 }
 
 extension Member {
@@ -82,44 +102,22 @@ extension Member {
         writer.put(Tag.priority, priority)
         for address in addresses { writer.put(Tag.address, address) }
         for label in labels { writer.put(Tag.label, label.text) }
-        writer.put(Tag.isUp, UInt8(isUp ? 1 : 0))
-        if isDrained { writer.put(Tag.isDrained, UInt8(1)) }
+        writer.put(Tag.isUp, isUp)
+        if isDrained { writer.put(Tag.isDrained, true) }
         if let asked { writer.put(Tag.asked, asked.rawValue) }
         if let learnedAddress { writer.put(Tag.learned, learnedAddress) }
     }
 
-    /// Decodes a member. Unknown fields are skipped, and set `understood` to false.
-    public init(_ row: FieldReader, understood: inout Bool) throws(FieldError) {
-        var row = row
-        var id: NodeID?
-        var role: Role?
-        self.init(id: .nobody)
-        while let field = try row.next() {
-            switch field.tag {
-            case Tag.id: id = try NodeID(field)
-            case Tag.role:
-                role = Role(rawValue: try field.number())
-                if role == nil { throw .value(tag: field.tag) }
-            case Tag.priority: priority = try field.number()
-            case Tag.address:
-                guard addresses.count < Self.addressLimit else { throw .length(tag: field.tag) }
-                addresses.append(try field.text(atMost: Self.addressLength))
-            case Tag.label:
-                guard labels.count < Self.labelLimit else { throw .length(tag: field.tag) }
-                labels.append(try Label(field))
-            case Tag.isUp: isUp = try field.number(UInt8.self) != 0
-            case Tag.isDrained: isDrained = try field.number(UInt8.self) != 0
-            case Tag.asked:
-                asked = Role(rawValue: try field.number())
-                if asked == nil { throw .value(tag: field.tag) }
-            case Tag.learned: learnedAddress = try field.text(atMost: Self.addressLength)
-            default: understood = false
-            }
-        }
-        guard let id else { throw .missing(tag: Tag.id) }
-        guard let role else { throw .missing(tag: Tag.role) }
-        self.id = id
-        self.role = role
+    public init(from row: inout FieldReader) throws(FieldError) {
+        self.init(id: try row.required(Tag.id).node())
+        role = try row.required(Tag.role).choice()
+        priority = try row.optional(Tag.priority)?.number() ?? priority
+        addresses = try row.list(Tag.address, atMost: Self.addressLimit, Field.address)
+        labels = try row.list(Tag.label, atMost: Self.labelLimit, Field.label)
+        isUp = try row.optional(Tag.isUp)?.flag() ?? true
+        isDrained = try row.optional(Tag.isDrained)?.flag() ?? false
+        asked = try row.optional(Tag.asked)?.choice()
+        learnedAddress = try row.optional(Tag.learned)?.address()
     }
 }
 
@@ -149,61 +147,30 @@ extension ClusterState {
         return writer.bytes
     }
 
-    static func decode(_ bytes: [UInt8]) throws(FieldError) -> (ClusterState, Bool) {
-        var row = FieldReader(bytes)
-        var understood = true
-        var slot: Slot?
-        var epoch: UInt64?
-        var leader: NodeID?
-        var state = ClusterState(
-            cluster: nil,
-            slot: 0,
-            previous: .none,
-            epoch: 0,
-            leader: .nobody,
-            name: "",
-            settings: Settings(),
-            members: [],
+    init(from row: inout FieldReader) throws(FieldError) {
+        self.init(
+            cluster: try row.optional(Tag.cluster)?.digest(),
+            slot: try row.required(Tag.slot).number(),
+            previous: try row.optional(Tag.previous)?.digest() ?? .none,
+            epoch: try row.required(Tag.epoch).number(),
+            leader: try row.required(Tag.leader).node(),
+            name: try row.optional(Tag.name)?.name() ?? "",
+            settings: try row.optionalRow(Tag.settings, Settings.init) ?? Settings(),
+            members: try row.rows(Tag.member, atMost: Self.memberLimit, Member.init),
             cause: .elected
         )
-        while let field = try row.next() {
-            switch field.tag {
-            case Tag.cluster: state.cluster = try Digest(field)
-            case Tag.slot: slot = try field.number()
-            case Tag.previous: state.previous = try Digest(field)
-            case Tag.epoch: epoch = try field.number()
-            case Tag.leader: leader = try NodeID(field)
-            case Tag.name: state.name = try field.text(atMost: NodeID.nameLimit)
-            case Tag.settings:
-                state.settings = try Settings(field.fields, understood: &understood)
-            case Tag.member:
-                guard state.members.count < memberLimit else { throw .length(tag: field.tag) }
-                state.members.append(try Member(field.fields, understood: &understood))
-            case Tag.cause:
-                // A decree is not refused because its cause comes from a newer release.
-                if let cause = Cause(rawValue: try field.number()) {
-                    state.cause = cause
-                } else {
-                    understood = false
-                }
-            case Tag.askedBy: state.initiatorText = try field.text(atMost: NodeID.nameLimit)
-            case Tag.lastRequest: state.lastRequest = RequestID(try field.number())
-            case Tag.announced:
-                guard state.announced.count < announcedLimit else {
-                    throw .length(tag: field.tag)
-                }
-                state.announced.append(try Announcement(field.fields, understood: &understood))
-            case Tag.pause: state.pause = try Pause(field.fields, understood: &understood)
-            default: understood = false
+        if let field = try row.optional(Tag.cause) {
+            // A decree is not refused because its cause comes from a newer release.
+            if let known = Cause(rawValue: try field.number()) {
+                cause = known
+            } else {
+                row.skip(field)
             }
         }
-        guard let slot else { throw .missing(tag: Tag.slot) }
-        guard let epoch else { throw .missing(tag: Tag.epoch) }
-        guard let leader else { throw .missing(tag: Tag.leader) }
-        state.slot = slot
-        state.epoch = epoch
-        state.leader = leader
-        return (state, understood)
+        initiatorText = try row.optional(Tag.askedBy)?.name() ?? ""
+        lastRequest = try row.optional(Tag.lastRequest)?.request()
+        announced = try row.rows(Tag.announced, atMost: Self.announcedLimit, Announcement.init)
+        pause = try row.optionalRow(Tag.pause, Pause.init)
     }
 }
 
@@ -231,18 +198,12 @@ extension Settings {
         }
     }
 
-    public init(_ row: FieldReader, understood: inout Bool) throws(FieldError) {
-        var row = row
+    public init(from row: inout FieldReader) throws(FieldError) {
         self.init()
         var hasLease = false
         while let field = try row.next() {
-            guard let setting = Setting(rawValue: field.tag) else {
-                understood = false
-                continue
-            }
-            let value = UInt32(truncatingIfNeeded: try field.word(width: setting.width))
-            guard setting.allows(value) else {
-                understood = false
+            guard let (setting, value) = try field.setting() else {
+                row.skip(field)
                 continue
             }
             if setting == .lease {
@@ -267,22 +228,9 @@ extension Announcement {
         writer.put(Tag.role, role.rawValue)
     }
 
-    init(_ row: FieldReader, understood: inout Bool) throws(FieldError) {
-        var row = row
-        var name: String?
-        var role: Role?
-        while let field = try row.next() {
-            switch field.tag {
-            case Tag.name: name = try field.text(atMost: NodeID.nameLimit)
-            case Tag.role:
-                role = Role(rawValue: try field.number())
-                if role == nil { throw .value(tag: field.tag) }
-            default: understood = false
-            }
-        }
-        guard let name else { throw .missing(tag: Tag.name) }
-        guard let role else { throw .missing(tag: Tag.role) }
-        self.init(name: name, role: role)
+    init(from row: inout FieldReader) throws(FieldError) {
+        name = try row.required(Tag.name).name()
+        role = try row.required(Tag.role).choice()
     }
 }
 
@@ -296,19 +244,8 @@ extension Pause {
         writer.put(Tag.since, since)
     }
 
-    init(_ row: FieldReader, understood: inout Bool) throws(FieldError) {
-        var row = row
-        var milliseconds: UInt64?
-        var since: Slot?
-        while let field = try row.next() {
-            switch field.tag {
-            case Tag.milliseconds: milliseconds = try field.number()
-            case Tag.since: since = try field.number()
-            default: understood = false
-            }
-        }
-        guard let milliseconds else { throw .missing(tag: Tag.milliseconds) }
-        guard let since else { throw .missing(tag: Tag.since) }
-        self.init(milliseconds: milliseconds, since: since)
+    init(from row: inout FieldReader) throws(FieldError) {
+        milliseconds = try row.required(Tag.milliseconds).number()
+        since = try row.required(Tag.since).number()
     }
 }

@@ -54,6 +54,10 @@ public struct FieldWriter: Sendable {
         put(tag, word: UInt64(value), width: type(of: value).bitWidth / 8)
     }
 
+    public mutating func put(_ tag: UInt8, _ flag: Bool) {
+        put(tag, UInt8(flag ? 1 : 0))
+    }
+
     public mutating func put(_ tag: UInt8, _ value: [UInt8]) {
         begin(tag, value.count)
         bytes += value
@@ -85,6 +89,7 @@ public enum FieldError: Error, Hashable, Sendable, CustomStringConvertible {
     case missing(tag: UInt8)
     /// The number is out of range, or the text is not UTF-8.
     case value(tag: UInt8)
+    indirect case decree(DecreeError)
 
     public var description: String {
         switch self {
@@ -93,6 +98,7 @@ public enum FieldError: Error, Hashable, Sendable, CustomStringConvertible {
         case .length(let tag): "field \(tag) has a wrong length"
         case .missing(let tag): "field \(tag) is missing"
         case .value(let tag): "field \(tag) has no meaning"
+        case .decree(let error): "\(error)"
         }
     }
 }
@@ -103,7 +109,7 @@ public struct Field: Sendable {
     private let source: [UInt8]
     private let range: Range<Int>
 
-    fileprivate init(tag: UInt8, source: [UInt8], range: Range<Int>) {
+    init(tag: UInt8, source: [UInt8], range: Range<Int>) {
         self.tag = tag
         self.source = source
         self.range = range
@@ -120,6 +126,19 @@ public struct Field: Sendable {
         _ type: Number.Type = Number.self
     ) throws(FieldError) -> Number {
         Number(truncatingIfNeeded: try word(width: Number.bitWidth / 8))
+    }
+
+    public func flag() throws(FieldError) -> Bool {
+        let value: UInt8 = try number()
+        guard value <= 1 else { throw .value(tag: tag) }
+        return value == 1
+    }
+
+    public func choice<Choice: RawRepresentable<UInt8>>(
+        _: Choice.Type = Choice.self
+    ) throws(FieldError) -> Choice {
+        guard let choice = Choice(rawValue: try number()) else { throw .value(tag: tag) }
+        return choice
     }
 
     /// The 64-bit word at byte offset `8 * index`. The caller must have checked the field's length.
@@ -169,36 +188,4 @@ public struct Field: Sendable {
     public var count: Int { range.count }
 
     public var fields: FieldReader { FieldReader(source, in: range) }
-}
-
-/// Reads fields one after another, and checks the length of each before it reads the value.
-public struct FieldReader: Sendable {
-    private let source: [UInt8]
-    private var offset: Int
-    private let end: Int
-    private var lastTag: UInt8 = 0
-
-    public init(_ source: [UInt8], from start: Int = 0) {
-        precondition(start <= source.count, "byte \(start) of \(source.count)")
-        self.init(source, in: start..<source.count)
-    }
-
-    fileprivate init(_ source: [UInt8], in range: Range<Int>) {
-        self.source = source
-        offset = range.lowerBound
-        end = range.upperBound
-    }
-
-    public mutating func next() throws(FieldError) -> Field? {
-        if offset == end { return nil }
-        guard end - offset >= 3 else { throw .truncated }
-        let tag = source[offset]
-        let length = Int(source[offset + 1]) << 8 | Int(source[offset + 2])
-        guard end - offset - 3 >= length else { throw .truncated }
-        guard tag >= lastTag else { throw .disorder(tag: tag) }
-        lastTag = tag
-        let range = offset + 3..<offset + 3 + length
-        offset = range.upperBound
-        return Field(tag: tag, source: source, range: range)
-    }
 }
