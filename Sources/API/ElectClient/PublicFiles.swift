@@ -84,9 +84,11 @@ package struct PublicFiles {
 }
 
 extension Status {
+    var isExpired: Bool { answer.role != answer.role(at: UInt64(.now())) }
+
     /// This status, but `unsure` if its answer has expired.
     func withdrawnIfExpired() -> Status {
-        guard answer.role != answer.role(at: UInt64(.now())) else { return self }
+        guard isExpired else { return self }
         var status = self
         if answer.validUntil > 0 {
             let age = Instant.now() - Instant(answer.validUntil)

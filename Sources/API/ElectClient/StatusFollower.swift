@@ -101,9 +101,7 @@ package struct StatusFollower: ~Copyable {
         }
     }
 
-    private var isExpired: Bool {
-        status.map { $0.answer.role != $0.answer.role(at: UInt64(.now())) } ?? false
-    }
+    private var isExpired: Bool { status?.isExpired ?? false }
 
     /// Takes the status from the next event. Returns false if there is none.
     private mutating func receive(until end: Instant) throws(ClientError) -> Bool {

@@ -15,8 +15,7 @@ struct WaitLeaderCommand: ParsableCommand {
         commandName: "wait-leader",
         abstract: "Wait until there is a leader, and print its name.",
         discussion: """
-            It does not poll: electd reports the change. If electd does not run yet, it waits for that \
-            too. Write times as 1500ms, 2s or 5min.
+            If electd does not run yet, it waits for that too. Write times as 1500ms, 2s or 5min.
 
             To work only on the leader, start after --self, and stop after --lost. However, a hand-over \
             does not wait for that stop. For work that must never overlap, use 'electctl run -- JOB'.
