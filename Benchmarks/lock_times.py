@@ -9,6 +9,7 @@ holder's command to the start of the next. The two products take turns, and each
 
 import collections
 import contextlib
+import os
 import pathlib
 import signal
 import statistics
@@ -22,8 +23,7 @@ from harness.paths import PROGRAMS
 from harness.waiting import eventually
 
 ROUNDS = 21
-# Prints a line when it has the lock, and ends when its input is closed.
-COMMAND = ["sh", "-c", "echo; exec cat"]
+PRINT_TIME = ["date", "+%s.%N"]
 # Long enough for a caller to start and find the lock held.
 SETTLING = 0.5
 
@@ -45,28 +45,24 @@ def etcd(directory: pathlib.Path) -> Iterator[list[list[str]]]:
         yield callers
 
 
-def wait_for_turn(words: list[str]) -> subprocess.Popen[bytes]:
-    return subprocess.Popen([*words, *COMMAND], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-
-
 def take(callers: list[list[str]]) -> float:
-    began = time.monotonic()
-    with wait_for_turn(callers[0]) as holder:
-        assert holder.stdout and holder.stdout.readline()
-        return time.monotonic() - began
+    began = time.time()
+    return float(subprocess.check_output([*callers[0], *PRINT_TIME])) - began
 
 
-def hand_on(callers: list[list[str]], waiters: int) -> float:
+def hand_on(callers: list[list[str]], waiters: int, fifo: pathlib.Path) -> float:
     """The time until the first of so many waiters runs its command."""
     with contextlib.ExitStack() as stack:
-        holder = stack.enter_context(wait_for_turn(callers[0]))
-        assert holder.stdin and holder.stdout and holder.stdout.readline()
-        lines = [[*callers[(index + 1) % len(callers)], "date", "+%s.%N"] for index in range(waiters)]
-        waiting = [stack.enter_context(subprocess.Popen(words, stdout=subprocess.PIPE)) for words in lines]
-        time.sleep(SETTLING)
-        began = time.time()
-        holder.stdin.close()
-        return min(float(process.communicate()[0]) for process in waiting) - began
+        stack.enter_context(subprocess.Popen([*callers[0], "cat", str(fifo)]))
+        # This blocks until the holder's command runs, and closing the file ends that command.
+        with fifo.open("w"):
+            lines = [[*callers[(index + 1) % len(callers)], *PRINT_TIME] for index in range(waiters)]
+            waiting = [stack.enter_context(subprocess.Popen(words, stdout=subprocess.PIPE)) for words in lines]
+            time.sleep(SETTLING)
+            began = time.time()
+        first = min(float(process.communicate()[0]) for process in waiting)
+    assert first > began, "a waiter has not waited"
+    return first - began
 
 
 if __name__ == "__main__":
@@ -74,13 +70,15 @@ if __name__ == "__main__":
     times: dict[tuple[str, str], list[float]] = collections.defaultdict(list)
     with Cluster(PROGRAMS, election="Lease=2s\nHeartbeat=200ms") as cluster, etcd(cluster.directory) as theirs:
         cluster.start()
+        fifo = cluster.directory / "fifo"
+        os.mkfifo(fifo)
         ours = [[f"{PROGRAMS}/electctl", "lock", "turn", f"--socket={host.socket}", "--"] for host in cluster.hosts]
         for number in range(ROUNDS):
             for product, members in (("electd", ours), ("etcd", theirs)):
                 rotated = members[number % 3 :] + members[: number % 3]
                 times["take a free lock", product].append(take(rotated))
-                times["pass it to one waiter", product].append(hand_on(rotated, 1))
-                times["pass it to one of four", product].append(hand_on(rotated, 4))
+                times["pass it to one waiter", product].append(hand_on(rotated, 1, fifo))
+                times["pass it to one of four", product].append(hand_on(rotated, 4, fifo))
     for (figure, product), seconds in sorted(times.items()):
         median = statistics.median(seconds)
         print(f"{figure}, {product}: median {median * 1000:.0f} ms, worst {max(seconds) * 1000:.0f} ms")
