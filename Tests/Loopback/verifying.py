@@ -3,7 +3,8 @@
 
 import pytest
 
-from harness.electctl import does
+from harness.electctl import does, result, started
+from harness.lease_page import boottime
 from harness.readiness import Checked
 from harness.socket_calls import status
 from harness.waiting import eventually
@@ -57,6 +58,26 @@ def a_working_job_is_verified_despite_preemption():
 
 
 @pytest.mark.case
+def a_pause_outlasts_the_verification():
+    """the command does not end a pause that an operator has begun during its own"""
+    with Checked("") as cluster:
+        leader, standby = prepare(cluster)
+        does(leader, "set", leader.name, "priority=200")
+        does(leader, "set", "preempt-after=5s")
+
+        def paused_until():
+            return status(standby)["paused_until_boottime_ns"]
+
+        with started(standby, "transfer", "--verify", standby.name) as verifying:
+            eventually("the command pauses", paused_until)
+            # On a slow machine, a renewal of the command's pause may cross the first request.
+            for _ in range(2):
+                does(standby, "pause", "1h")
+            assert result(verifying)[0] == 0
+        assert paused_until() > boottime() + 600e9
+
+
+@pytest.mark.case
 def a_broken_job_is_transferred_back():
     """the job returns to the former leader, and a priority does not attract it again"""
     with Checked("") as cluster:
@@ -79,3 +100,15 @@ def the_timeout_transfers_back():
         said = does(standby, "transfer", "--verify", "--timeout", "6s", standby.name, status=TIMED_OUT)
         assert f"transferred back to {leader.name}" in said
         eventually("the job returns", lambda: starts(leader) == 2)
+
+
+@pytest.mark.case
+def the_leader_is_verified_in_place():
+    """without a former leader to return to, a failed verification moves nothing"""
+    with Checked("") as cluster:
+        leader = cluster.start()
+        serve(cluster, leader)
+        eventually("the job runs", lambda: starts(leader) == 1)
+        said = does(leader, "transfer", "--verify", "--timeout", "2s", leader.name, status=TIMED_OUT)
+        assert "nothing was transferred" in said
+        assert cluster.agreed() is leader

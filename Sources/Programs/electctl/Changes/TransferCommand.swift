@@ -39,7 +39,7 @@ struct TransferCommand: ParsableCommand {
     }
 
     func run() throws {
-        var trial = verify ? try VerifiedTransfer(to: to, timeoutOption, socket) : nil
+        let trial = verify ? try VerifiedTransfer(to: to, timeoutOption, socket) : nil
         let began = Instant.now()
         let (reply, lostUnits) = try transfer()
         // The leadership may have moved on already. The reply names the newest leader, and a

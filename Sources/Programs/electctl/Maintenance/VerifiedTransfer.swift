@@ -12,11 +12,9 @@ struct VerifiedTransfer {
     private let options: TimeoutOption
     private let socket: SocketOption
     private let before: Status
-    /// Whether this command has paused the automatic moves, and so must end the pause.
-    private var hasPaused = false
 
     /// The pause also turns failover off, so it is short, and renewed for as long as it is needed.
-    /// It therefore also ends by itself if this command is killed.
+    /// It is left to expire, because resuming would also end a pause that an operator began meanwhile.
     private static let pause = Span.seconds(6)
 
     /// Waits for the scheduled runs that the transfer would interrupt.
@@ -42,13 +40,12 @@ struct VerifiedTransfer {
 
     /// Watches the job on the new leader, and says what it has seen. If the job fails there, this
     /// transfers it back and throws.
-    mutating func verify(_ reply: TransferReply) throws(Failure) -> String {
+    func verify(_ reply: TransferReply) throws(Failure) -> String {
         var trial = JobTrial(on: reply.to, before: before)
         var verdict = Verdict.unknown("")
         let path = socket.path
         // `PreemptAfter=` counts from the start of the leadership.
         let preemptAt = preemptAfter.map { reply.from == reply.to ? .zero : Instant.now() + $0 }
-        defer { if hasPaused { try? make(.resume) } }
         do throws(Failure) {
             _ = try waitUntil(
                 "the job has run on \(reply.to) for \(JobTimeout.steadyRun.exactText)",
@@ -73,23 +70,23 @@ struct VerifiedTransfer {
     }
 
     /// Pauses the automatic moves if `PreemptAfter=` is about to take the job from `host`.
-    private mutating func holdOffPreemption(at time: Instant, from host: String, _ status: Status) {
+    private func holdOffPreemption(at time: Instant, from host: String, _ status: Status) {
         guard max(time, Instant(status.pausedUntil)) < .now() + Self.pause / 2,
             status.answer.leader == host,
             status.members.contains(where: { $0.mayLead && $0.priority > priority(of: host) })
         else { return }
-        hasPaused = true
         try? make(.pause(milliseconds: UInt64(Self.pause.wholeMilliseconds)))
     }
 
     /// Transfers the job back, and says how that went.
     private func undo(_ reply: TransferReply) -> String {
-        let former = reply.from == reply.to ? nil : reply.from
+        // No other host is known to run the job, so a move might only make things worse.
+        if reply.from == reply.to { return "\(reply.to) led already, so nothing was transferred" }
         let leader: String
         do throws(ClientError) {
             var electd = try Electd(socket: socket.path)
             let limit = TimeoutOption.standardLimit(at: socket.path)
-            leader = try electd.transfer(to: former, timeout: limit).to
+            leader = try electd.transfer(to: reply.from, timeout: limit).to
         } catch {
             return "it could not be transferred back: \(error.explanation)"
         }
