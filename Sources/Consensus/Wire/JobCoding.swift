@@ -2,6 +2,7 @@
 
 import ElectTypes
 import Election
+import Paxos
 
 /// The field `units` has one byte for each host, which is an index into this list.
 private let hasUnitsByCode: [Bool?] = [false, true, nil]
@@ -85,7 +86,8 @@ extension InventoryUpdate {
 extension Inventory.Item {
     fileprivate func encode(into row: inout FieldWriter) {
         row.put(ItemTag.name, name)
-        if time > 0 { row.put(ItemTag.time, number: time) }
+        // The time comes from a file, so it may exceed what a receiver accepts.
+        if time > 0 { row.put(ItemTag.time, number: min(time, Ballot.receivedNumberLimit - 1)) }
     }
 
     fileprivate init(from row: inout FieldReader) throws(FieldError) {

@@ -106,6 +106,14 @@ import Wire
         expect(encoded(1, ofLength: 256), is: .fields(.length(tag: 1)))
     }
 
+    @Test("an absurd time in a unit report neither traps the sender nor spoils the message")
+    func absurdTime() throws {
+        var update = InventoryUpdate(run: 1, topic: .timers, version: 1)
+        update.items = [.init("backup.timer", time: UInt64.max)]
+        let bytes = Message(cluster: nil, slot: 1, body: .inventory(update)).encoded
+        #expect(try body(bytes) != nil)
+    }
+
     @Test("a repeated field is an error")
     func twice() throws {
         let ack = try sample("ack")
