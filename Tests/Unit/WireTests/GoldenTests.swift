@@ -110,7 +110,7 @@ extension Layout {
 
     private static let job = Layout([
         1: Line("state", .text), 2: Line("since, ns", .number), 3: Line("unit", .text),
-        4: Line("reason", .text), 5: Line("moves at, ns", .number),
+        4: Line("reason", .text), 5: Line("moves at, ns", .number), 6: Line("run", .row(item)),
     ])
 
     private static let kinds = [

@@ -32,6 +32,7 @@ struct MessageSample: CustomTestStringConvertible {
 
     static let all: [MessageSample] =
         beforeStanding + phases + leases + asking + changing + joining + tables + inventories
+        + runs
 
     private static var inventories: [MessageSample] {
         let ack = InventoryUpdate(run: 7, topic: .timers, version: 3)
@@ -41,6 +42,22 @@ struct MessageSample: CustomTestStringConvertible {
             MessageSample("inventory", "A timer has run.", .inventory(update)),
             MessageSample("inventory-ack", "Version 3 has arrived.", .inventoryAck(ack)),
         ]
+    }
+
+    private static var runs: [MessageSample] {
+        var job = JobState(.running)
+        job.runs = [ScheduledRun(name: "backup.service", id: 60_000_000)]
+        let heartbeat = Heartbeat(
+            ballot: ballot,
+            slot: 1,
+            sentAt: sentAt,
+            lease: lease,
+            leaseLeft: .milliseconds(430),
+            table: [true, false, nil].map { .init(writeNumber: 12, isHeard: true, hasJob: $0) },
+            job: job
+        )
+        let story = "A timer's service is at work on the leader."
+        return [MessageSample("heartbeat-run", story, .heartbeat(heartbeat))]
     }
 
     private static var tables: [MessageSample] {
