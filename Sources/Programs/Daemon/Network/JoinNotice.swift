@@ -33,7 +33,7 @@ struct JoinNotice {
         warnAt = now + Self.interval
         if join.isEmpty {
             return
-                "this host belongs to no cluster: run 'electctl join' with the token of a member, "
+                "this electd belongs to no cluster: run 'electctl join' with the token of a member, "
                 + "or 'electctl leave' and 'electctl create' to start a new cluster"
         }
         return

@@ -185,7 +185,7 @@ extension Token {
         guard !addresses.isEmpty, let keys = try configuration.clusterKeys() else {
             throw Failure(
                 .refused,
-                "this host has no cluster, or not its key; run 'electctl token' on a member"
+                "this host is not in this cluster, or lacks its key; run 'electctl token' on a member"
             )
         }
         self.init(
