@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Election
 import GoldenFile
 import Paxos
 import Testing
+
+@testable import Election
 
 /// The canonical bytes of a decree.
 @Suite struct DecreeCodingTests {

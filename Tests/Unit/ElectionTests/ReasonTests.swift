@@ -59,6 +59,7 @@ import Testing
         var state = try #require(stage.newest)
         state.initiator = .policy(reason: "unready: \n" + String(repeating: "é", count: 200))
         #expect(state.initiatorText.utf8.count == 63 && state.initiatorText.hasSuffix("??...)"))
-        #expect(try ClusterState.decode(state.encoded).0 == state)
+        var row = FieldReader(state.encoded)
+        #expect(try ClusterState(from: &row) == state)
     }
 }
