@@ -134,6 +134,21 @@ def signals_reach_the_command(host):
 
 
 @pytest.mark.case
+def the_child_of_a_killed_script_keeps_the_lock(host):
+    """a signal ends only the shell, so its child keeps the lock and gets the next signal; a daemon keeps no lock"""
+    with started(host, "lock", "deploy", "--", "sh", "-c", "sh -c 'echo begun; exec cat'; true") as holder:
+        hears(holder, b"begun")
+        holder.terminate()
+        hears(holder, b"keeping the lock until process")
+        assert holders(host) == [("deploy", "n1", holder.pid)]
+        holder.terminate()
+        assert holder.wait(PATIENCE) == 128 + signal.SIGTERM
+    assert holders(host) == []
+    with started(host, "lock", "deploy", "--", "sh", "-c", "exec 3<&0; cat <&3 &") as holder:
+        assert holder.wait(PATIENCE) == 0
+
+
+@pytest.mark.case
 def elections_and_restarts_disturb_nothing(hosts):
     """the lock survives a change of leader and a crash of electd, and its release waits for electd"""
     leader, second, third = hosts

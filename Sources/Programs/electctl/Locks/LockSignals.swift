@@ -15,6 +15,8 @@ final class LockSignals {
     private(set) var hasSeenInterrupt = false
 
     private static let ending = [SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGALRM]
+    /// The exit statuses of a command that a signal has ended.
+    private static let statusesOfSignals: ClosedRange<Int32> = 129...192
 
     init() throws(Failure) {
         Signals.ignoreUntilExec(SIGPIPE)
@@ -45,6 +47,15 @@ final class LockSignals {
 
     /// Runs the command in this process group, forwards signals to it, and returns its exit status.
     func run(_ command: [[CChar]]) throws(SystemError) -> Int32 {
+        // A shell that has executed electctl may have left it children, such as the tee of a pipe.
+        let inherited = descendants
+        try Children.adoptOrphans()
+        let status = try waitForCommand(command)
+        if Self.statusesOfSignals.contains(status) { try waitForOrphans(except: inherited) }
+        return status
+    }
+
+    private func waitForCommand(_ command: [[CChar]]) throws(SystemError) -> Int32 {
         var group = GroupSignals()
         defer { group.close() }
         let process = try Launch(bytes: command).start()
@@ -64,5 +75,31 @@ final class LockSignals {
                 group.recordEnd(of: change.process)
             }
         }
+    }
+
+    /// A signal ends a shell script, but not the program that the script was waiting for, so that
+    /// program must keep the lock. Further signals go to all processes that are left.
+    private func waitForOrphans(except inherited: Set<Int32>) throws(SystemError) {
+        var noticeAt = Instant.now() + progressDelay
+        while true {
+            while (try? Children.next()) != nil {}
+            guard let first = descendants.subtracting(inherited).min() else { return }
+            if noticeAt <= .now() {
+                standardError("electctl: keeping the lock until process \(first) has ended too")
+                noticeAt = .never
+            }
+            sleep(for: progressDelay)
+            while let signal = try source.next() {
+                guard signal != SIGCHLD else { continue }
+                for orphan in descendants.subtracting(inherited) {
+                    Signals.send(signal, to: orphan)
+                }
+            }
+        }
+    }
+
+    private var descendants: Set<Int32> {
+        guard Children.areVisibleInProc else { return [] }
+        return Set(ProcessStatus.all(below: CurrentProcess.id).map(\.process))
     }
 }
