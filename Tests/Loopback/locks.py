@@ -2,8 +2,10 @@
 """`electctl lock` and `unlock`. `make lock-turns` adds random faults."""
 
 import contextlib
+import functools
 import json
 import os
+import pathlib
 import shutil
 import signal
 import subprocess
@@ -38,6 +40,14 @@ def host():
 
 def holders(host):
     return [(claim["name"], claim["host"], claim["pid"]) for claim in status(host).get("locks", [])]
+
+
+def is_connected(process):
+    for descriptor in pathlib.Path(f"/proc/{process.pid}/fd").iterdir():
+        with contextlib.suppress(FileNotFoundError):
+            if descriptor.readlink().name.startswith("socket:"):
+                return True
+    return False
 
 
 def finish(host, *words, **options):
@@ -131,6 +141,21 @@ def signals_reach_the_command(host):
         os.killpg(holder.pid, signal.SIGINT)
         assert result(holder)[0] == -signal.SIGINT
     assert holders(host) == []
+
+
+@pytest.mark.case
+def a_signal_during_the_claim_ends_the_caller(hosts):
+    """a caller that is interrupted while it waits for the leader's answer takes no lock and runs nothing"""
+    leader, host, _ = hosts
+    for command in ([], ["--", "echo", "ran"]):
+        leader.send(signal.SIGSTOP)
+        with started(host, "lock", "deploy", *command) as caller:
+            eventually("electctl calls electd", functools.partial(is_connected, caller))
+            caller.terminate()
+            leader.send(signal.SIGCONT)
+            code, said = result(caller)
+        assert code == -signal.SIGTERM and b"ran\n" not in said, said
+        assert holders(host) == []
 
 
 @pytest.mark.case

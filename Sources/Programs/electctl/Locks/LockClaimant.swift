@@ -77,7 +77,7 @@ struct LockClaimant {
                 }
                 if noticeAt <= .now() {
                     standardError(
-                        "electctl: waiting to release the lock \(name): \(error.explanation)"
+                        "electctl: waiting to release the lock \(name), which needs electd and a quorum"
                     )
                     noticeAt = .never
                 }
@@ -157,6 +157,8 @@ struct LockClaimant {
         guard rivals(in: after).isEmpty, after.locks.contains(where: { $0.key == label.key }) else {
             return try withdraw()
         }
+        // After Ctrl-C, the caller must not go on with its work.
+        if signals.interruption != nil { return try withdraw() }
         // If this fails, the host merely has two claims, and `unlock` removes both.
         if !older.isEmpty { try? change(older.map(\.key), on: after.selfName) }
         return .taken(token: after.answer.decree)
