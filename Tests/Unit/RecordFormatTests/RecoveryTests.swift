@@ -167,7 +167,8 @@ import Testing
         "a complete copy with impossible contents is rejected",
         arguments: [
             ([200, 0, 1, 1], "its field 200 has no meaning"),
-            ([8, 0, 1, 1], "its field 8 has a wrong length"),
+            ([9, 0, 2, 0, 1], "its field 9 has a wrong length"),
+            ([8, 0, 1, 1], "its field 8 out of order"),
         ]
     )
     func unreadableContent(field: [UInt8], reason: String) {
