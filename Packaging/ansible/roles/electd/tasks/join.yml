@@ -19,7 +19,9 @@
   changed_when: false
 
 # For a member whose electd is stopped, this only starts it. A reinstalled host times out, and is admitted below.
+# The first hosts to join get the votes, so they join one at a time, in the order of the inventory.
 - name: Join with the token
+  throttle: 1
   ansible.builtin.command:
     cmd: >-
       electctl join {{ electd_host.options }} {{ '' if electd_role == 'voter' else '--' ~ electd_role }}
