@@ -13,7 +13,9 @@
       changed_when: false
       failed_when: electd_leads.rc not in [0, 3]
 
+    # Hosts enter a group when their task ends, so the throttle keeps the order of the inventory.
     - name: Put the leader last, so that the job moves only once
+      throttle: 1
       ansible.builtin.group_by:
         key: electd_reboot_{{ 'last' if 'leader' in electd_leads.stdout_lines else 'first' }}
       changed_when: false

@@ -245,7 +245,7 @@ def reboots_all(site, ansible, third):
     ansible.reboots.clear()
     with site.watched("reboot all", starts=1):
         ansible.run_as_printed("reboot.yml")
-    assert [machine.name for machine in ansible.reboots] in (["db3", "db5", "db1"], ["db5", "db3", "db1"])
+    assert [machine.name for machine in ansible.reboots] == ["db3", "db5", "db1"]
 
 
 @pytest.mark.case
