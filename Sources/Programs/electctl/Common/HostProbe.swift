@@ -31,8 +31,7 @@ enum HostProbe {
     }
 
     static func mainProcess(of unit: String) -> Int32? {
-        let text = program("systemctl", "show", "-P", "MainPID", unit) ?? ""
-        return Int32(text.filter(\.isNumber)).flatMap { $0 > 0 ? $0 : nil }
+        property("MainPID", of: unit)?.first.flatMap { Int32($0) }.flatMap { $0 > 0 ? $0 : nil }
     }
 
     /// Looks up a user ID with getent(1). electctl is linked statically, so the NSS modules that
