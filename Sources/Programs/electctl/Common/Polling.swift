@@ -18,6 +18,14 @@ enum Verdict: Equatable {
     }
 }
 
+extension Instant {
+    /// When a `--timeout` that begins now ends. A missing one and 0 both mean never.
+    static func deadline(forTimeout timeout: Span?) -> Instant {
+        guard let timeout, timeout != .zero else { return .never }
+        return .now() + timeout
+    }
+}
+
 /// Repeats a question until the answer is yes. electd may not run yet, or restart meanwhile.
 ///
 /// - Parameter question: gets the time until which it may wait for a change.
@@ -28,7 +36,7 @@ func waitUntil(
     noticeAfter: Span = progressDelay,
     _ question: (Instant) throws(ClientError) -> Verdict
 ) throws(Failure) -> Verdict {
-    let deadline = timeout.flatMap { $0 == .zero ? nil : Instant.now() + $0 } ?? .never
+    let deadline = Instant.deadline(forTimeout: timeout)
     var noticeAt = Instant.now() + noticeAfter
     while true {
         let verdict: Verdict

@@ -45,7 +45,7 @@ struct LockCommand: ParsableCommand {
     }
 
     func run() throws {
-        let deadline = timeout.flatMap { $0 == .zero ? nil : Instant.now() + $0 } ?? .never
+        let deadline = Instant.deadline(forTimeout: timeout)
         var claimant = try LockClaimant(name, at: socket, isForCommand: !command.isEmpty)
         let token = try claimant.acquire(until: noWait ? nil : deadline)
         guard !command.isEmpty else {

@@ -73,7 +73,7 @@ struct WaitLeaderCommand: ParsableCommand {
     }
 
     func run() throws {
-        let end = timeout == .zero ? Instant.never : .now() + timeout
+        let end = Instant.deadline(forTimeout: timeout)
         if lost { return try waitForLoss(until: end) }
         if wantsAnotherHost, var page = try? LeasePageReader(beside: socket.path), page.leads() {
             standardError(
