@@ -219,6 +219,10 @@ struct DecreeChange {
         return text.count <= lengthMax ? text : text.prefix(lengthMax) + "…"
     }
 
+    private mutating func add(_ event: MemberEvent, of member: Election.Member) {
+        parts.append(event.text(of: member.id.name))
+    }
+
     private mutating func compare(_ old: ClusterState, _ new: ClusterState) {
         if old.leader.name != new.leader.name {
             parts.append("leader \(old.leader) to \(new.leader)")
@@ -227,13 +231,13 @@ struct DecreeChange {
             if let was = old.member(named: member.id.name) {
                 compare(was, member, hasStopped: new.cause == .down && new.initiator != .proposer)
             } else {
-                parts.append("\(member.id) joined as \(member.role)")
+                add(.joined(as: member.role.onSocket), of: member)
             }
         }
         for member in old.members where new.member(named: member.id.name) == nil {
             let isForgotten =
                 new.cause == .removed && new.initiator == .proposer && member.isEphemeral
-            parts.append("\(member.id) \(isForgotten ? "forgotten" : "removed")")
+            add(isForgotten ? .forgotten : .removed, of: member)
         }
         compare(old.settings, new.settings)
         for host in new.announced where !old.announced.contains(host) {
@@ -256,13 +260,11 @@ struct DecreeChange {
     {
         let name = new.id.name
         if old.id.key != new.id.key { parts.append("\(name) has a new identity") }
-        if old.role != new.role { parts.append("\(name) \(old.role) to \(new.role)") }
-        if old.isUp != new.isUp {
-            parts.append("\(name) \(new.isUp ? "up" : hasStopped ? "stopped" : "down")")
+        if old.role != new.role {
+            add(.changedRole(from: old.role.onSocket, to: new.role.onSocket), of: new)
         }
-        if old.isDrained != new.isDrained {
-            parts.append("\(name) \(new.isDrained ? "drained" : "undrained")")
-        }
+        if old.isUp != new.isUp { add(new.isUp ? .up : hasStopped ? .stopped : .down, of: new) }
+        if old.isDrained != new.isDrained { add(new.isDrained ? .drained : .undrained, of: new) }
         if old.priority != new.priority {
             parts.append("\(name) priority \(old.priority) to \(new.priority)")
         }

@@ -49,20 +49,20 @@ extension HistoryEntry {
 
     /// The change as a sentence, if it is a single event of one member, such as `db3 down`.
     private var memberEvent: String? {
-        let words = change.split(separator: " ", maxSplits: 1)
-        guard words.count == 2, Cause(name: cause) != .settings else { return nil }
-        let name = words[0]
-        let event = words[1]
+        guard Cause(name: cause) != .settings, let (name, event) = MemberEvent.parse(change)
+        else { return nil }
         return switch event {
-        case "down": "\(name) stopped answering"
-        case "stopped": "electd was stopped on \(name)"
-        case "up": "\(name) is up again"
-        case "removed" where Cause(name: cause) == .left: "\(name) left the cluster"
-        case "removed", "drained", "undrained": "\(name) was \(event)"
-        case "forgotten": "the ephemeral member \(name) was removed"
-        case "observer to voter": "\(name) became a voter"
-        case "joined as observer", "joined as voter", "joined as witness": change
-        default: nil
+        case .down: "\(name) stopped answering"
+        case .stopped: "electd was stopped on \(name)"
+        case .up: "\(name) is up again"
+        case .removed where Cause(name: cause) == .left: "\(name) left the cluster"
+        case .removed: "\(name) was removed"
+        case .drained: "\(name) was drained"
+        case .undrained: "\(name) was undrained"
+        case .forgotten: "the ephemeral member \(name) was removed"
+        case .changedRole(.observer, .voter): "\(name) became a voter"
+        case .changedRole: nil
+        case .joined: change
         }
     }
 
