@@ -108,6 +108,29 @@ struct DoctorHereTests {
         #expect(steps(milliseconds: 400).first?.hasPrefix("run 'electctl set lease=2s'") == true)
     }
 
+    @Test(
+        "each reason for not being ready has its own advice",
+        arguments: [
+            (
+                "it has just recovered, and must stay well for 5 s", "ready-recovering",
+                "wait, because"
+            ),
+            ("Command=true: no result from 'electctl check'", "not-ready", "run 'systemctl reload"),
+            ("Command=false: exit status 1", "not-ready", "run 'electctl check --once'"),
+            ("Program=app: no such program has reported", "not-ready", "start or repair"),
+            ("a.service kept failing (MoveAfter=)", "not-ready", "repair the unit"),
+            ("Unit=a.service: failed", "not-ready", "repair what has failed"),
+            ("a reason of a later release", "not-ready", "repair what has failed"),
+        ]
+    )
+    func unready(reason: String, code: String, advice: String) throws {
+        var status = FakeElectd.Samples.status()
+        status.unreadyReasons = [reason]
+        let found = try #require(examine(readinessOf: status, nil, nil))
+        #expect(codes(found) == [code])
+        #expect(found.findings[0].remedy.hasPrefix(advice))
+    }
+
     @Test("different releases are found")
     func versions() {
         var hosts = [host("db1"), host("db2"), host("db3", answered: false)]
@@ -331,16 +354,17 @@ struct DoctorHereTests {
 
     @Test("the page shows the faults first, then each part and the totals")
     func page() {
+        let paths = PathSnapshot(
+            selfName: "db1",
+            hosts: [host("db3", answered: false), host("db2", answered: false)],
+            lease: 500,
+            members: FakeElectd.Samples.status().members.filter { $0.name == "db2" },
+            port: 7377,
+            rules: "chain input {\ntype filter hook input\nudp dport 7377 drop\n}"
+        )
         let report = DoctorReport(examinations: [
             Examination("key", summary: "/etc/electd/cluster.key"),
-            Examination(
-                "ways",
-                summary: "2 network paths",
-                [
-                    PathFinding.silent("db3"),
-                    PathFinding.firewall(port: 7377, members: ["db2"], rule: "udp dport 7377 drop"),
-                ]
-            ),
+            Examination("ways", summary: "2 network paths", paths.examined().findings),
         ])
         #expect(
             report.page(TerminalColours(isOn: false)) == [

@@ -329,17 +329,28 @@ struct DoctorTests {
 
     @Test("an active firewall manager is named only for the ports that it does not open")
     func firewallManagers() {
-        func closed(_ outputs: [String: String]) -> [ClosedPort] {
+        func closed(_ outputs: [String: String]) -> [Finding] {
             ClosedPort.all(among: [7377, 7378], on: ["eth1"]) { outputs[$0.last ?? ""] }
+        }
+        func remark(_ manager: String, _ port: Int, _ command: String) -> Finding {
+            .remark(
+                "firewall-port",
+                "\(manager) is active, and may keep other hosts from reaching UDP port \(port)",
+                remedy: "to open it, run '\(command)'"
+            )
+        }
+        func remark(zone: String) -> Finding {
+            let command = "firewall-cmd --zone=\(zone) --add-port=7377/udp"
+            return remark("firewalld", 7377, "\(command) && \(command) --permanent")
         }
         #expect(closed([:]).isEmpty && closed(["status": "Status: inactive\n"]).isEmpty)
         let ufw = "Status: active\n\n7377/udp  ALLOW  Anywhere\n7378/tcp  ALLOW  Anywhere\n"
-        #expect(closed(["status": ufw]) == [ClosedPort(manager: .ufw, port: 7378)])
+        #expect(closed(["status": ufw]) == [remark("ufw", 7378, "ufw allow 7378/udp")])
         var firewalld = ["firewalld.service": "active", "--query-port=7378/udp": "yes"]
         firewalld["--get-default-zone"] = "public\n"
-        #expect(closed(firewalld) == [ClosedPort(manager: .firewalld(zone: "public"), port: 7377)])
+        #expect(closed(firewalld) == [remark(zone: "public")])
         firewalld["--get-zone-of-interface=eth1"] = "work\n"
-        #expect(closed(firewalld) == [ClosedPort(manager: .firewalld(zone: "work"), port: 7377)])
+        #expect(closed(firewalld) == [remark(zone: "work")])
     }
 
     @Test("a host that does not receive its own datagrams does not blame the others")

@@ -156,16 +156,15 @@ struct MaintenanceTests {
         var status = MaintenanceCheck.healthy.status
         status.settings = ClusterSettings()
         status.settings?.values = [.lease: 500, .maxVoters: 7]
-        func remarks(_ lines: String = "") throws -> [DefaultFinding] {
+        func remarks(_ lines: String = "") throws -> [Substring] {
             let file = try Configuration(text: "[Cluster]\nName=prod-db\n\(lines)", hostName: "db1")
-            return examine(.success(file), status: status).findings.compactMap {
-                $0 as? DefaultFinding
-            }
+            return examine(.success(file), status: status).findings
+                .filter { $0.code == "configuration-default" }.map { $0.message.prefix(9) }
         }
-        #expect(try remarks() == [.lease, .maxVoters, .moveAfter])
+        #expect(try remarks() == ["the lease", "max-voter", "MoveAfter"])
         #expect(try remarks("[Election]\nLease=500ms\nMaxVoters=7\n[Switch]\nMoveAfter=0") == [])
         status.settings?.values = [.lease: 2000, .maxVoters: 5]
-        #expect(try remarks() == [.moveAfter])
+        #expect(try remarks() == ["MoveAfter"])
         #expect(try remarks("[Node]\nRole=witness") == [])
     }
 }

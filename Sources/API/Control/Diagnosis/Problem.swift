@@ -4,7 +4,7 @@
 /// know, and what the operator can safely do.
 package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
     /// The raw values are also the codes of `electctl doctor`.
-    package enum Kind: String, Sendable, Decodable {
+    package enum Kind: String, Sendable, Decodable, CaseIterable {
         case notAdmitted = "cluster-not-admitted"
         case noQuorum = "no-quorum"
         case noLeader = "no-leader"

@@ -237,7 +237,7 @@ package struct Readiness {
         if phase == .ready {
             cause = nil
         } else {
-            reasons = ["\(UnreadyPhrase.recovering), and must stay well for \(wait.wholeSeconds) s"]
+            reasons = [UnreadyReason.recovering(seconds: Int(wait.wholeSeconds)).text]
         }
     }
 
@@ -326,9 +326,6 @@ package struct Readiness {
         let name = condition.name
         if reports.contains(where: { $0.name == name && $0.failure == nil }) { return nil }
         let reported = reports.filter { $0.name == name }.compactMap(\.failure).min()
-        let silence =
-            condition.kind == .program
-            ? "no such program has reported" : UnreadyPhrase.noResult
-        return "\(condition): \(reported ?? silence)"
+        return UnreadyReason.failing(condition, report: reported).text
     }
 }

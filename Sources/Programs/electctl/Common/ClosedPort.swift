@@ -3,43 +3,14 @@
 import Config
 import Linux
 
-/// A port of electd that an active firewalld or ufw does not open. Both reject new connections by
-/// default, so this is the most common reason why a host cannot join.
-struct ClosedPort: Finding, Equatable {
-    /// The firewall manager that is active on this host.
-    enum Manager: Equatable {
-        /// firewalld opens a port only in one zone, which must be that of the cluster's interface.
-        case firewalld(zone: String)
-        case ufw
-    }
-
-    let manager: Manager
-    let port: UInt16
-
-    var code: String { "firewall-port" }
-
-    /// This is only a remark, because other rules may admit the members, for example by address.
-    var isFault: Bool { false }
-
-    var message: String {
-        let name = manager == .ufw ? "ufw" : "firewalld"
-        return "\(name) is active, and may keep other hosts from reaching UDP port \(port)"
-    }
-
-    var remedy: String {
-        switch manager {
-        case .firewalld(let zone):
-            let command = "firewall-cmd --zone=\(zone) --add-port=\(port)/udp"
-            return "to open it, run '\(command) && \(command) --permanent'"
-        case .ufw: return "to open it, run 'ufw allow \(port)/udp'"
-        }
-    }
-
+/// Finds the ports of electd that an active firewalld or ufw does not open. Both reject new
+/// connections by default, so this is the most common reason why a host cannot join.
+enum ClosedPort {
     /// Asks the firewall managers. They answer only root, so the result is empty for other users.
     ///
     /// - Parameter addresses: where the other members reach this host.
     static func all(listeningOn endpoints: [Endpoint], reachedAt addresses: [Endpoint])
-        -> [ClosedPort]
+        -> [Finding]
     {
         let exposed = endpoints.filter { !$0.host.hasPrefix("127.") && $0.host != "::1" }
         guard !exposed.isEmpty, effectiveUser() == 0 else { return [] }
@@ -56,7 +27,7 @@ struct ClosedPort: Finding, Equatable {
 
     /// - Parameter run: Returns the output of a command; nil if it fails.
     static func all(among ports: [UInt16], on interfaces: Set<String>, run: ([String]) -> String?)
-        -> [ClosedPort]
+        -> [Finding]
     {
         if run(["systemctl", "is-active", "firewalld.service"]) != nil {
             let zones = interfaces.compactMap {
@@ -66,7 +37,15 @@ struct ClosedPort: Finding, Equatable {
             return Set(zones.map { $0.filter { !$0.isNewline } }).sorted().flatMap { zone in
                 ports.filter {
                     run(["firewall-cmd", "--zone=\(zone)", "--query-port=\($0)/udp"]) == nil
-                }.map { ClosedPort(manager: .firewalld(zone: zone), port: $0) }
+                }.map { port in
+                    // firewalld opens a port only in one zone, which must be that of the interface.
+                    let command = "firewall-cmd --zone=\(zone) --add-port=\(port)/udp"
+                    return finding(
+                        port,
+                        "firewalld",
+                        command: "\(command) && \(command) --permanent"
+                    )
+                }
             }
         }
         guard let status = run(["env", "LC_ALL=C", "ufw", "status"]),
@@ -75,6 +54,15 @@ struct ClosedPort: Finding, Equatable {
         let allowed = status.split(separator: "\n").map { $0.split(separator: " ") }
             .filter { $0.contains("ALLOW") && !$0.contains("OUT") }.joined()
         return ports.filter { !allowed.contains("\($0)/udp") && !allowed.contains("\($0)") }
-            .map { ClosedPort(manager: .ufw, port: $0) }
+            .map { finding($0, "ufw", command: "ufw allow \($0)/udp") }
+    }
+
+    /// This is only a remark, because other rules may admit the members, for example by address.
+    private static func finding(_ port: UInt16, _ manager: String, command: String) -> Finding {
+        .remark(
+            "firewall-port",
+            "\(manager) is active, and may keep other hosts from reaching UDP port \(port)",
+            remedy: "to open it, run '\(command)'"
+        )
     }
 }

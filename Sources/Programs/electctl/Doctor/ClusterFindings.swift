@@ -6,18 +6,15 @@
 import Control
 import ElectTypes
 
-/// A problem of the diagnosis, as the doctor reports it.
-struct DiagnosedProblem: Finding {
-    let problem: Problem
-
-    var code: String { problem.kind.rawValue }
-    var isFault: Bool { problem.isFault }
-    var message: String { problem.statement }
-    var remedy: String { problem.remedy + (problem.lastResort.map { "; \($0)" } ?? "") }
+extension Problem {
+    var finding: Finding {
+        let steps = remedy + (lastResort.map { "; \($0)" } ?? "")
+        return Finding(code: kind.rawValue, isFault: isFault, message: statement, remedy: steps)
+    }
 
     /// The `group` under which this problem appears in the doctor's JSON output.
     var group: String {
-        switch problem.kind {
+        switch kind {
         case .noQuorum: "ways"
         case .notReady: "ready"
         case .notAdmitted, .noLeader, .split, .voterDown, .paused, .noFailover, .applicant: "leader"
@@ -28,49 +25,21 @@ struct DiagnosedProblem: Finding {
     }
 }
 
-/// A sign of a second cluster or a second copy of the job, which the status does not show.
-enum ClusterFinding: Finding, Equatable {
-    case otherKey(address: String)
-    /// A leader unit runs here although this host does not lead. This happens when a package's
-    /// script runs `systemctl reenable`, which removes the link that `add-wants` has made.
-    case unitOnFollower(MissingUnit)
-
-    var code: String {
-        switch self {
-        case .otherKey: "cluster-other-key"
-        case .unitOnFollower: "job-unit-on-follower"
-        }
-    }
-
-    /// Another cluster key is only a remark, because anyone can send such a packet.
-    var isFault: Bool { if case .otherKey = self { false } else { true } }
-
-    var message: String {
-        switch self {
-        case .otherKey(let address):
-            "the host at \(address) contacts this host, but uses another cluster key"
-        case .unitOnFollower(let missing):
-            "\(missing.message), and runs here although this host does not lead"
-        }
-    }
-
-    var remedy: String {
-        switch self {
-        case .otherKey:
-            "run 'electctl status' on that host; if this host should belong to that cluster, "
-                + "run 'electctl leave' and 'electctl join' here"
-        case .unitOnFollower(let missing):
-            "stop it here, then run 'systemctl edit electd-leader.target' and add "
-                + "Wants=\(missing.unit) to [Unit], which survives package upgrades"
-        }
-    }
-}
-
 func examine(leaderOf status: Status, _ setup: Setup?) -> Examination {
     guard let leader = status.answer.leader else {
         return Examination("leader", summary: "not known to this host")
     }
-    let findings = setup?.otherKey.map { [ClusterFinding.otherKey(address: $0)] } ?? []
+    var findings: [Finding] = []
+    // Another cluster key is only a remark, because anyone can send such a packet.
+    if let address = setup?.otherKey {
+        findings.addRemark(
+            "cluster-other-key",
+            "the host at \(address) contacts this host, but uses another cluster key",
+            remedy:
+                "run 'electctl status' on that host; if this host should belong to that cluster, "
+                + "run 'electctl leave' and 'electctl join' here"
+        )
+    }
     return Examination("leader", summary: "\(leader), epoch \(status.answer.epoch)", findings)
 }
 
@@ -79,14 +48,20 @@ func examine(jobOf status: Status, isActive: (String) -> Bool = isActive(unit:))
     guard let job = status.job, let host = job.host,
         job.kind != .none || !status.missingUnits.isEmpty
     else { return nil }
+    // A leader unit runs on a follower when a package's script runs `systemctl reenable`, which
+    // removes the link that `add-wants` has made.
     let strays = status.missingUnits.filter {
         host != status.selfName && $0.hosts.contains(status.selfName) && isActive($0.unit)
     }
-    return Examination(
-        "job",
-        summary: "\(job.state) on \(host)",
-        strays.map(ClusterFinding.unitOnFollower)
-    )
+    let findings = strays.map {
+        Finding.fault(
+            "job-unit-on-follower",
+            "\($0.message), and runs here although this host does not lead",
+            remedy: "stop it here, then run 'systemctl edit electd-leader.target' and add "
+                + "Wants=\($0.unit) to [Unit], which survives package upgrades"
+        )
+    }
+    return Examination("job", summary: "\(job.state) on \(host)", findings)
 }
 
 func isActive(unit: String) -> Bool {

@@ -180,7 +180,7 @@ extension DoctorReport {
         let listen = setup?.listen.compactMap { try? Endpoint($0) } ?? configuration?.listen ?? []
         let stored = status.members.first { $0.name == status.selfName }?.addresses ?? []
         let own = (configuration?.addresses ?? []) + stored.compactMap { try? Endpoint($0) }
-        examination.findings += ClosedPort.all(listeningOn: listen, reachedAt: own) as [any Finding]
+        examination.findings += ClosedPort.all(listeningOn: listen, reachedAt: own)
         return examination
     }
 
@@ -222,8 +222,7 @@ extension DoctorReport {
         if let name = state.name, name != configuration.nodeName,
             configuration.places[.nodeName] != nil
         {
-            let renamed = ConfigurationFinding.renamed(file: configuration.nodeName, running: name)
-            examinations[0].findings.append(renamed)
+            examinations[0].findings.append(.renamed(file: configuration.nodeName, running: name))
         }
         examinations.append(state.examined())
         var addresses = AddressSnapshot(
@@ -259,27 +258,16 @@ extension DoctorReport {
     }
 }
 
-/// Something that the doctor reports. Findings are derived from snapshots, and never directly from
-/// the host, so that tests can supply any situation.
-protocol Finding: Sendable {
-    /// The identifier that scripts match, which must never change.
-    var code: String { get }
-    /// A fault makes the doctor exit with status 1. Any other finding is only a remark.
-    var isFault: Bool { get }
-    var message: String { get }
-    var remedy: String { get }
-}
-
 /// The result for one topic, such as the clocks: what was checked, and what is wrong.
 struct Examination: Sendable {
     var group: String
     var summary: String
-    var findings: [any Finding]
+    var findings: [Finding]
 
     /// The heading in the text output. It may differ from `group`, which is fixed by the JSON API.
     var title: String { group == "ways" ? "network" : group }
 
-    init(_ group: String, summary: String, _ findings: [any Finding] = []) {
+    init(_ group: String, summary: String, _ findings: [Finding] = []) {
         self.group = group
         self.summary = summary
         self.findings = findings
@@ -298,20 +286,22 @@ struct DoctorReport: JSONWritable {
     /// Adds each problem of the diagnosis to the examination of its topic.
     mutating func add(_ diagnosis: Diagnosis) {
         self.diagnosis = diagnosis
-        for finding in diagnosis.problems.reversed().map(DiagnosedProblem.init) {
-            if let index = examinations.firstIndex(where: { $0.group == finding.group }) {
-                examinations[index].findings.insert(finding, at: 0)
+        for problem in diagnosis.problems.reversed() {
+            if let index = examinations.firstIndex(where: { $0.group == problem.group }) {
+                examinations[index].findings.insert(problem.finding, at: 0)
             } else {
-                examinations.append(Examination(finding.group, summary: "checked", [finding]))
+                examinations.append(
+                    Examination(problem.group, summary: "checked", [problem.finding])
+                )
             }
         }
     }
 
     /// The report as text: faults first, then remarks, and then what was checked.
     func page(_ paint: TerminalColours) -> [String] {
-        let diagnosed: [any Finding] = diagnosis?.problems.map(DiagnosedProblem.init) ?? []
+        let diagnosed = diagnosis?.problems.map(\.finding) ?? []
         let findings =
-            diagnosed + examinations.flatMap(\.findings).filter { !($0 is DiagnosedProblem) }
+            diagnosed + examinations.flatMap(\.findings).filter { !diagnosed.contains($0) }
         var lines: [String] = []
         // Leave out the headline if it is a fault, because the first finding would repeat it.
         if let diagnosis, diagnosis.mainProblem?.isFault != true {
@@ -351,7 +341,7 @@ struct DoctorReport: JSONWritable {
         }
     }
 
-    private func writeFinding(_ writer: inout JSONWriter, _ finding: any Finding) {
+    private func writeFinding(_ writer: inout JSONWriter, _ finding: Finding) {
         writer.object { writer in
             writer.field("word", finding.code)
             writer.field("fault", finding.isFault)

@@ -6,54 +6,6 @@ import Election
 import Glibc
 import Linux
 
-/// A clock that could make a host act on an expired lease.
-enum ClockFinding: Finding, Equatable {
-    case rateMismatch(host: String, ppm: Int, allowed: UInt64)
-    case slewed(ppm: Int64, allowed: UInt64)
-    /// The clock does not run while the machine is paused from outside.
-    case stoppable(source: String)
-
-    var code: String {
-        switch self {
-        case .rateMismatch: "clock-apart"
-        case .slewed: "clock-turned"
-        case .stoppable: "clock-stoppable"
-        }
-    }
-
-    var isFault: Bool {
-        if case .stoppable = self { false } else { true }
-    }
-
-    var message: String {
-        switch self {
-        case .rateMismatch(let host, let ppm, let allowed):
-            "the clock of \(host) runs \(abs(ppm)) ppm \(ppm > 0 ? "faster" : "slower") than this "
-                + "host's, but the lease allows only \(allowed) ppm each"
-        case .slewed(let ppm, let allowed):
-            "this host's clock runs \(abs(ppm)) ppm \(ppm > 0 ? "faster" : "slower") than its hardware "
-                + "counts, but the lease allows only \(allowed) ppm"
-        case .stoppable(let source):
-            "the clock source is \(source): a virtual machine does not count the time while it is "
-                + "paused or moved, so it may act on a lease that has expired"
-        }
-    }
-
-    var remedy: String {
-        switch self {
-        case .rateMismatch:
-            "a lease is safe only if clocks run at similar rates, so make the time daemons of "
-                + "both hosts slew more slowly (chrony: maxslewrate)"
-        case .slewed:
-            "a lease is safe only if clocks run at similar rates, so make the time daemon slew "
-                + "more slowly (chrony: maxslewrate)"
-        case .stoppable:
-            "use the epoch as a fencing token, so that your storage rejects a former leader; "
-                + "see FENCING in electd(7)"
-        }
-    }
-}
-
 /// The source and rate of this host's clock, and the rates of the other members' clocks.
 struct ClockSnapshot {
     var hosts: [MeasuredHost]
@@ -67,8 +19,9 @@ struct ClockSnapshot {
     /// Clock sources that a hypervisor provides, or the kernel's own ticks.
     private static let stoppable = ["kvm-clock", "xen", "hyperv_clocksource", "jiffies"]
 
+    /// Looks for a clock that could make a host act on an expired lease.
     func examined() -> Examination {
-        var findings: [ClockFinding] = []
+        var findings: [Finding] = []
         var worst = (ppm: 0, error: 0)
         for host in hosts {
             guard let ppm = host.clockPPM else { continue }
@@ -76,17 +29,38 @@ struct ClockSnapshot {
             // Allow for the error of the measurement, and for the permitted drift of both clocks.
             let sure = abs(ppm) - (host.clockErrorPPM ?? 0)
             if sure > 2 * Int(clamping: drift) {
-                findings.append(.rateMismatch(host: host.name, ppm: ppm, allowed: drift))
+                findings.addFault(
+                    "clock-apart",
+                    "the clock of \(host.name) runs \(abs(ppm)) ppm \(ppm > 0 ? "faster" : "slower") than this "
+                        + "host's, but the lease allows only \(drift) ppm each",
+                    remedy:
+                        "a lease is safe only if clocks run at similar rates, so make the time daemons of "
+                        + "both hosts slew more slowly (chrony: maxslewrate)"
+                )
             }
         }
         if UInt64(abs(rate)) > drift * 1000 {
-            findings.append(.slewed(ppm: rate / 1000, allowed: drift))
+            findings.addFault(
+                "clock-turned",
+                "this host's clock runs \(abs(rate / 1000)) ppm \(rate > 0 ? "faster" : "slower") than its hardware "
+                    + "counts, but the lease allows only \(drift) ppm",
+                remedy:
+                    "a lease is safe only if clocks run at similar rates, so make the time daemon slew "
+                    + "more slowly (chrony: maxslewrate)"
+            )
         }
         if let source,
             Self.stoppable.contains(where: source.hasPrefix)
                 || isGuest && source == "arch_sys_counter"
         {
-            findings.append(.stoppable(source: source))
+            findings.addRemark(
+                "clock-stoppable",
+                "the clock source is \(source): a virtual machine does not count the time while it is "
+                    + "paused or moved, so it may act on a lease that has expired",
+                remedy:
+                    "use the epoch as a fencing token, so that your storage rejects a former leader; "
+                    + "see FENCING in electd(7)"
+            )
         }
         let others = hosts.count { $0.clockPPM != nil }
         let beside =
@@ -139,45 +113,6 @@ enum ClockRate {
     }
 }
 
-/// A disk or a scheduler that is too slow for the lease.
-enum TimingFinding: Finding, Equatable {
-    case slowDisk(worst: UInt64, lease: UInt64)
-    case late(worst: UInt64, heartbeat: UInt64)
-
-    var code: String {
-        switch self {
-        case .slowDisk: "slow-disk"
-        case .late: "late-loop"
-        }
-    }
-
-    var isFault: Bool { true }
-
-    var message: String {
-        switch self {
-        case .slowDisk(let worst, let lease):
-            "a disk sync in the state directory took \(roundedText(nanoseconds: worst)), more "
-                + "than a quarter of the lease of \(exactText(milliseconds: lease)); this delays a "
-                + "failover, because an election needs four syncs"
-        case .late(let worst, let heartbeat):
-            "electd had to wait \(roundedText(nanoseconds: worst)) for the CPU, more than the "
-                + "\(exactText(milliseconds: heartbeat)) between two heartbeats; such stalls can "
-                + "cause a needless failover"
-        }
-    }
-
-    var remedy: String {
-        switch self {
-        case .slowDisk(let worst, _):
-            "move the state directory to a faster disk, or run 'electctl set "
-                + "lease=\(worst * 5 / 1_000_000)ms'"
-        case .late:
-            "reduce the load of this host, or give electd a real-time priority with the drop-in in "
-                + "/usr/share/doc/electd/examples, or set a longer lease"
-        }
-    }
-}
-
 /// The measured delays, and the settings in milliseconds with which they are compared.
 struct TimingSnapshot {
     var lease: UInt64
@@ -188,12 +123,27 @@ struct TimingSnapshot {
 
     func examined() -> Examination {
         func worst(_ name: String) -> UInt64? { measured.first { $0.name == name }?.worst }
-        var findings: [TimingFinding] = []
+        var findings: [Finding] = []
         if let sync = worst("sync"), sync > lease * 1_000_000 / 4 {
-            findings.append(.slowDisk(worst: sync, lease: lease))
+            findings.addFault(
+                "slow-disk",
+                "a disk sync in the state directory took \(roundedText(nanoseconds: sync)), more "
+                    + "than a quarter of the lease of \(exactText(milliseconds: lease)); this delays a "
+                    + "failover, because an election needs four syncs",
+                remedy: "move the state directory to a faster disk, or run 'electctl set "
+                    + "lease=\(sync * 5 / 1_000_000)ms'"
+            )
         }
         if let late = worst("lateness"), late > heartbeat * 1_000_000 {
-            findings.append(.late(worst: late, heartbeat: heartbeat))
+            findings.addFault(
+                "late-loop",
+                "electd had to wait \(roundedText(nanoseconds: late)) for the CPU, more than the "
+                    + "\(exactText(milliseconds: heartbeat)) between two heartbeats; such stalls can "
+                    + "cause a needless failover",
+                remedy:
+                    "reduce the load of this host, or give electd a real-time priority with the drop-in in "
+                    + "/usr/share/doc/electd/examples, or set a longer lease"
+            )
         }
         let summary = measured.filter { $0.name != "round_trip" }.compactMap { one in
             one.worst.map {
@@ -232,60 +182,6 @@ struct TimingSnapshot {
     }
 }
 
-/// A privilege or resource limit of the daemon that is unsuitable for production.
-enum ProcessFinding: Finding, Equatable {
-    case isRoot
-    case mayGainPrivileges
-    case fewFiles(Int)
-    case swappable
-    case preferredByOOMKiller
-
-    var code: String {
-        switch self {
-        case .isRoot: "process-root"
-        case .mayGainPrivileges: "process-privileges"
-        case .fewFiles: "process-files"
-        case .swappable: "process-swappable"
-        case .preferredByOOMKiller: "process-expendable"
-        }
-    }
-
-    /// Missing hardening is only a remark, because it is normal for a daemon that was started by
-    /// hand.
-    var isFault: Bool {
-        switch self {
-        case .fewFiles, .swappable: true
-        case .isRoot, .mayGainPrivileges, .preferredByOOMKiller: false
-        }
-    }
-
-    var message: String {
-        switch self {
-        case .isRoot: "electd runs as root, but does not need these privileges"
-        case .mayGainPrivileges: "electd runs without a sandbox and may gain privileges"
-        case .fewFiles(let count):
-            "electd may open only \(count) files, but needs \(SocketLimit.openFiles) to serve "
-                + "\(SocketLimit.connections) programs at once"
-        case .swappable:
-            "electd has a real-time priority, but its memory is not locked, so swapping can "
-                + "still delay its heartbeats"
-        case .preferredByOOMKiller:
-            "when memory runs out, the kernel's OOM killer prefers electd to other processes"
-        }
-    }
-
-    var remedy: String {
-        switch self {
-        case .isRoot, .mayGainPrivileges, .preferredByOOMKiller:
-            "in production, use the packaged service, which prevents this: 'systemctl enable "
-                + "--now electd'"
-        case .fewFiles:
-            "run 'systemctl edit electd', add LimitNOFILE=8192 to [Service], and restart electd"
-        case .swappable: "set LimitMEMLOCK=infinity beside CPUSchedulingPolicy= in the same drop-in"
-        }
-    }
-}
-
 /// What /proc says about the daemon's process.
 struct ProcessSnapshot {
     var status: String
@@ -294,17 +190,53 @@ struct ProcessSnapshot {
     /// The scheduling policy from /proc/PID/stat, where 1 is SCHED_FIFO and 2 is SCHED_RR.
     var policy: Int
 
+    /// Looks for privileges and resource limits that are unsuitable for production. Missing hardening
+    /// is only a remark, because it is normal for a daemon that was started by hand.
     func examined() -> Examination {
-        var findings: [ProcessFinding] = []
+        let useService =
+            "in production, use the packaged service, which prevents this: 'systemctl enable "
+            + "--now electd'"
+        var findings: [Finding] = []
         let users = HostProbe.value("Uid", in: status)?.split(separator: "\t") ?? []
-        if users.contains("0") { findings.append(.isRoot) }
-        if HostProbe.value("NoNewPrivs", in: status) == "0" { findings.append(.mayGainPrivileges) }
+        if users.contains("0") {
+            findings.addRemark(
+                "process-root",
+                "electd runs as root, but does not need these privileges",
+                remedy: useService
+            )
+        }
+        if HostProbe.value("NoNewPrivs", in: status) == "0" {
+            findings.addRemark(
+                "process-privileges",
+                "electd runs without a sandbox and may gain privileges",
+                remedy: useService
+            )
+        }
         if let files = openFiles, files < SocketLimit.openFiles {
-            findings.append(.fewFiles(files))
+            findings.addFault(
+                "process-files",
+                "electd may open only \(files) files, but needs \(SocketLimit.openFiles) to serve "
+                    + "\(SocketLimit.connections) programs at once",
+                remedy:
+                    "run 'systemctl edit electd', add LimitNOFILE=8192 to [Service], and restart electd"
+            )
         }
         let locked = HostProbe.value("VmLck", in: status)?.split(separator: " ").first
-        if policy == 1 || policy == 2, locked == "0" { findings.append(.swappable) }
-        if oomScoreAdjustment > 0 { findings.append(.preferredByOOMKiller) }
+        if policy == 1 || policy == 2, locked == "0" {
+            findings.addFault(
+                "process-swappable",
+                "electd has a real-time priority, but its memory is not locked, so swapping can "
+                    + "still delay its heartbeats",
+                remedy: "set LimitMEMLOCK=infinity beside CPUSchedulingPolicy= in the same drop-in"
+            )
+        }
+        if oomScoreAdjustment > 0 {
+            findings.addRemark(
+                "process-expendable",
+                "when memory runs out, the kernel's OOM killer prefers electd to other processes",
+                remedy: useService
+            )
+        }
         let user = users.first.map { "electd runs as user \($0)" } ?? "unknown user"
         return Examination("process", summary: user, findings)
     }

@@ -5,25 +5,6 @@ import ElectTypes
 import Linux
 import VirtualIP
 
-/// A process that must end a job in time, and has not locked its memory.
-struct UnlockedProcess: Finding, Equatable {
-    var name: String
-    var process: Int32
-
-    var code: String { "memory-not-locked" }
-    var isFault: Bool { false }
-
-    var message: String {
-        "\(name) (process \(process)) has not locked its memory, so it can freeze if the "
-            + "root disk hangs; the job may then still run when another host takes over"
-    }
-
-    var remedy: String {
-        "start it with LimitMEMLOCK=infinity in its unit, or after 'ulimit -l unlimited'; a container "
-            + "needs that limit too"
-    }
-}
-
 /// The processes that must keep working while the root disk hangs.
 struct MemorySnapshot {
     /// `status` is the text of /proc/PID/status.
@@ -35,13 +16,23 @@ struct MemorySnapshot {
         let unlocked = processes.filter {
             HostProbe.value("VmLck", in: $0.status)?.split(separator: " ").first == "0"
         }
+        let findings = unlocked.map {
+            Finding.remark(
+                "memory-not-locked",
+                "\($0.name) (process \($0.process)) has not locked its memory, so it can freeze if the "
+                    + "root disk hangs; the job may then still run when another host takes over",
+                remedy:
+                    "start it with LimitMEMLOCK=infinity in its unit, or after 'ulimit -l unlimited'; a container "
+                    + "needs that limit too"
+            )
+        }
         let subject = processes.count == 1 ? "\(processes[0].name) is" : "electd's processes are"
         return Examination(
             "memory",
             summary: unlocked.isEmpty
                 ? "\(subject) locked in RAM, in case the disk hangs"
                 : "not locked in RAM: \(unlocked.map(\.name).joined(separator: ", "))",
-            unlocked.map { UnlockedProcess(name: $0.name, process: $0.process) }
+            findings
         )
     }
 

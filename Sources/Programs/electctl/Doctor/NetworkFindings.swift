@@ -7,77 +7,6 @@ import JobRules
 import Linux
 import SystemPackage
 
-/// An address that other hosts cannot use, or that is on the wrong host.
-enum AddressFinding: Finding, Equatable {
-    case unknown(member: String, address: String)
-    case loopback(member: String, address: String)
-    case none(member: String)
-    case different(member: String, file: [String], agreed: [String])
-    case unbindable(address: String, reason: String)
-    case outdated(member: String, address: String)
-    case absent(member: String, host: String)
-    case strayVirtualIP(host: String, interface: String)
-
-    var code: String {
-        switch self {
-        case .unknown: "address-unknown"
-        case .loopback: "address-loopback"
-        case .none: "address-none"
-        case .different: "address-different"
-        case .unbindable: "address-unbindable"
-        case .outdated: "address-outdated"
-        case .absent: "address-absent"
-        case .strayVirtualIP: "address-floating"
-        }
-    }
-
-    var isFault: Bool {
-        switch self {
-        case .different, .absent: false
-        default: true
-        }
-    }
-
-    var message: String {
-        switch self {
-        case .unknown(let member, let address):
-            "this host cannot resolve \(address), the address of \(member)"
-        case .loopback(let member, let address):
-            "\(member) has the loopback address \(address), which no other host can reach"
-        case .none(let member): "\(member) has no address, so other hosts cannot contact it"
-        case .different(_, let file, let agreed):
-            "Address= is \(file.joined(separator: " ")), but the cluster uses "
-                + "\(agreed.joined(separator: " "))"
-        case .unbindable(let address, let reason):
-            "electd cannot listen on \(address): \(reason)"
-        case .outdated(_, let address):
-            "the cluster has the address \(address) for this host, but electd does not listen there"
-        case .absent(_, let host):
-            "the cluster has the address \(host) for this host, but no interface has it"
-        case .strayVirtualIP(let host, let interface):
-            "the virtual IP \(host) is on \(interface) although this host does not lead, so "
-                + "clients may reach the wrong host"
-        }
-    }
-
-    var remedy: String {
-        switch self {
-        case .unknown(_, let address):
-            "add \(address) to DNS or /etc/hosts here, or set a numeric address with 'electctl set'"
-        case .loopback(let member, _), .none(let member), .outdated(let member, _):
-            "run 'electctl set \(member) address=HOST:PORT' with an address that all members can reach"
-        case .different(let member, let file, _):
-            "if the file is right, run 'electctl set \(member) address=\(file.joined(separator: ","))'"
-        case .absent(let member, _):
-            "unless a router forwards it (NAT), run 'electctl set \(member) address=HOST:PORT'"
-        case .strayVirtualIP:
-            "take it out of keepalived or the network configuration, then remove it with 'ip address delete'"
-        case .unbindable:
-            "run 'ss -ulpn' to see which program uses it, and 'ip address' for the addresses of this host"
-        }
-    }
-}
-
 /// The members' addresses, and how they compare with this host's interfaces and resolver.
 struct AddressSnapshot {
     var members: [Member]
@@ -93,38 +22,95 @@ struct AddressSnapshot {
     var virtualIPs: [InterfaceAddress] = []
 
     func examined() -> Examination {
-        var findings: [AddressFinding] = unbindable.map {
-            .unbindable(address: $0.address, reason: $0.reason)
+        let summary =
+            listen.isEmpty
+            ? "checked for \(counted(members.count, "member"))"
+            : "listening on \(listen.joined(separator: " "))"
+        return Examination("addresses", summary: summary, ownFindings + memberFindings)
+    }
+
+    private var ownFindings: [Finding] {
+        var findings: [Finding] = []
+        for (address, reason) in unbindable {
+            findings.addFault(
+                "address-unbindable",
+                "electd cannot listen on \(address): \(reason)",
+                remedy:
+                    "run 'ss -ulpn' to see which program uses it, and 'ip address' for the addresses of this host"
+            )
         }
-        findings += outdated.map { .outdated(member: selfName, address: $0) }
-        findings += absent.map { .absent(member: selfName, host: $0) }
-        findings += virtualIPs.map {
-            .strayVirtualIP(host: $0.address.host, interface: $0.interface)
+        for address in outdated {
+            findings.addFault(
+                "address-outdated",
+                "the cluster has the address \(address) for this host, but electd does not listen there",
+                remedy: advice(toSetAddressOf: selfName)
+            )
         }
+        for host in absent {
+            findings.addRemark(
+                "address-absent",
+                "the cluster has the address \(host) for this host, but no interface has it",
+                remedy:
+                    "unless a router forwards it (NAT), run 'electctl set \(selfName) address=HOST:PORT'"
+            )
+        }
+        for stray in virtualIPs {
+            findings.addFault(
+                "address-floating",
+                "the virtual IP \(stray.address.host) is on \(stray.interface) although this host does not lead, so "
+                    + "clients may reach the wrong host",
+                remedy:
+                    "take it out of keepalived or the network configuration, then remove it with 'ip address delete'"
+            )
+        }
+        return findings
+    }
+
+    private var memberFindings: [Finding] {
+        var findings: [Finding] = []
         // Loopback addresses are fine if all members use them, as in a test on one machine.
         let isOneMachine = members.allSatisfy { $0.addresses.allSatisfy(isLoopback) }
         for member in members {
             if member.addresses.isEmpty, members.count > 1 {
-                findings.append(.none(member: member.name))
+                findings.addFault(
+                    "address-none",
+                    "\(member.name) has no address, so other hosts cannot contact it",
+                    remedy: advice(toSetAddressOf: member.name)
+                )
             }
             for address in member.addresses {
                 if unknown.contains(address) {
-                    findings.append(.unknown(member: member.name, address: address))
+                    findings.addFault(
+                        "address-unknown",
+                        "this host cannot resolve \(address), the address of \(member.name)",
+                        remedy:
+                            "add \(address) to DNS or /etc/hosts here, or set a numeric address with 'electctl set'"
+                    )
                 } else if !isOneMachine, isLoopback(address) {
-                    findings.append(.loopback(member: member.name, address: address))
+                    findings.addFault(
+                        "address-loopback",
+                        "\(member.name) has the loopback address \(address), which no other host can reach",
+                        remedy: advice(toSetAddressOf: member.name)
+                    )
                 }
             }
         }
         if let own = members.first(where: { $0.name == selfName }), !configured.isEmpty,
             Set(own.addresses) != Set(configured)
         {
-            findings.append(.different(member: selfName, file: configured, agreed: own.addresses))
+            findings.addRemark(
+                "address-different",
+                "Address= is \(configured.joined(separator: " ")), but the cluster uses "
+                    + own.addresses.joined(separator: " "),
+                remedy:
+                    "if the file is right, run 'electctl set \(selfName) address=\(configured.joined(separator: ","))'"
+            )
         }
-        let summary =
-            listen.isEmpty
-            ? "checked for \(counted(members.count, "member"))"
-            : "listening on \(listen.joined(separator: " "))"
-        return Examination("addresses", summary: summary, findings)
+        return findings
+    }
+
+    private func advice(toSetAddressOf member: String) -> String {
+        "run 'electctl set \(member) address=HOST:PORT' with an address that all members can reach"
     }
 
     private func isLoopback(_ address: String) -> Bool {
@@ -205,90 +191,6 @@ extension Setup {
     }
 }
 
-/// A network path between two members that is broken, slow or filtered.
-enum PathFinding: Finding, Equatable {
-    case silent(String)
-    case partitioned(from: String, to: String)
-    case slow(from: String, to: String, trip: UInt64, lease: UInt64)
-    /// Datagrams that this host sends to its own address do not arrive.
-    case notReceiving(address: String)
-    case firewall(port: UInt16, members: [String], rule: String)
-    /// A member answers, but not at this address.
-    case deadAddress(member: String, address: String, hasAnswered: Bool)
-    case lowMTU(member: String, address: String)
-    case behind(member: String, decree: UInt64)
-
-    var code: String {
-        switch self {
-        case .silent: "way-silent"
-        case .partitioned: "way-parted"
-        case .slow: "way-long"
-        case .notReceiving: "way-deaf"
-        case .firewall: "firewall"
-        case .deadAddress: "way-dead-address"
-        case .lowMTU: "way-narrow"
-        case .behind: "way-behind"
-        }
-    }
-
-    /// An address that has never answered is only a remark, because it may be in a network to which
-    /// this host does not belong.
-    var isFault: Bool {
-        if case .deadAddress(_, _, let hasAnswered) = self { hasAnswered } else { true }
-    }
-
-    var message: String {
-        switch self {
-        case .silent(let name): "\(name) does not answer this host"
-        case .partitioned(let from, let to): "\(to) does not answer \(from)"
-        case .slow(let from, let to, let trip, let lease):
-            "the round trip from \(from) to \(to) takes \(roundedText(nanoseconds: trip)), "
-                + "more than a fifth of the lease of \(exactText(milliseconds: lease)), so renewals "
-                + "may come too late"
-        case .notReceiving(let address):
-            "this host does not receive packets sent to its address \(address), not even its "
-                + "own"
-        case .firewall(let port, let members, let rule):
-            "the firewall of this host drops what \(members.joined(separator: ", ")) sends to UDP port "
-                + "\(port): \(rule)"
-        case .deadAddress(let member, let address, let hasAnswered):
-            "\(member) \(hasAnswered ? "no longer answers" : "does not answer") this host at "
-                + "\(address), only at another address"
-        case .lowMTU(let member, let address):
-            "the network path to \(member) at \(address) drops large packets, so changes to "
-                + "the cluster may not arrive; often a tunnel has a smaller MTU than its interface "
-                + "claims"
-        case .behind(let member, let decree):
-            "\(member) answers, but cannot vote until it has received and stored the latest "
-                + "cluster state (decree \(decree))"
-        }
-    }
-
-    var remedy: String {
-        switch self {
-        case .silent(let name):
-            "run 'electctl doctor' on \(name); if electd runs there, check that the firewalls "
-                + "in between allow UDP, and search 'journalctl -u electd' for another cluster key"
-        case .partitioned(let from, let to):
-            "allow UDP between \(from) and \(to), in both directions; run 'electctl doctor' on \(to)"
-        case .slow(_, _, let trip, _):
-            "run 'electctl set lease=\(max(1, trip * 10 / 1_000_000))ms' or longer, or find out why the "
-                + "network is slow"
-        case .notReceiving:
-            "allow UDP to that port; 'nft list ruleset' shows the rules of this host's firewall"
-        case .firewall(let port, _, _): "allow UDP port \(port) from the other members"
-        case .deadAddress(let member, _, _):
-            "repair that network, or remove the address with 'electctl set \(member) address=…'"
-        case .lowMTU:
-            "give that path an MTU of at least 1280, or allow the ICMP messages that report "
-                + "its MTU; 'tracepath' shows the MTU"
-        case .behind(let member, _):
-            "check the network path to \(member), and its disk; on a slow network, fewer "
-                + "labels help, because they are part of the cluster state"
-        }
-    }
-}
-
 /// The results of probing all network paths, and the firewall rules that may explain a failure.
 struct PathSnapshot {
     var selfName: String
@@ -300,38 +202,72 @@ struct PathSnapshot {
     var rules: String?
 
     func examined() -> Examination {
-        var findings: [PathFinding] = []
         let answering = hosts.filter(\.answered)
-        findings += explainUnreachable(hosts.filter { !$0.answered }.map(\.name))
+        var findings = explainUnreachable(hosts.filter { !$0.answered }.map(\.name))
         for host in answering where host.name != selfName {
-            for other in answering where other.name != host.name {
-                if !host.ways.contains(where: { $0.to == other.name }) {
-                    findings.append(.partitioned(from: host.name, to: other.name))
-                }
+            let reached = host.ways.map(\.to) + [host.name]
+            for other in answering.map(\.name) where !reached.contains(other) {
+                findings.addFault(
+                    "way-parted",
+                    "\(other) does not answer \(host.name)",
+                    remedy:
+                        "allow UDP between \(host.name) and \(other), in both directions; run 'electctl doctor' on \(other)"
+                )
             }
         }
         findings += answering.flatMap(Self.reception)
         let paths = answering.flatMap { host in host.ways.map { (host.name, $0) } }
         for (from, path) in paths where path.roundTrip > lease * 1_000_000 / 5 {
-            let trip = path.roundTrip
-            findings.append(.slow(from: from, to: path.to, trip: trip, lease: lease))
+            findings.addFault(
+                "way-long",
+                "the round trip from \(from) to \(path.to) takes \(roundedText(nanoseconds: path.roundTrip)), "
+                    + "more than a fifth of the lease of \(exactText(milliseconds: lease)), so renewals "
+                    + "may come too late",
+                remedy:
+                    "run 'electctl set lease=\(max(1, path.roundTrip * 10 / 1_000_000))ms' or longer, or find out why the "
+                    + "network is slow"
+            )
         }
         return Examination("ways", summary: Self.summary(paths.map(\.1.roundTrip)), findings)
     }
 
     /// Returns findings about the probes and decrees that do not reach a member that answers.
-    private static func reception(of host: MeasuredHost) -> [PathFinding] {
-        let findings = (host.addresses ?? []).filter { !$0.answersFullSize }.map { one in
-            one.answers
-                ? PathFinding.lowMTU(member: host.name, address: one.address)
-                : .deadAddress(
-                    member: host.name,
-                    address: one.address,
-                    hasAnswered: one.hasAnswered
+    private static func reception(of host: MeasuredHost) -> [Finding] {
+        let name = host.name
+        var findings = (host.addresses ?? []).filter { !$0.answersFullSize }.map { path in
+            guard path.answers else {
+                // An address that has never answered is only a remark, because it may be in a
+                // network to which this host does not belong.
+                return Finding(
+                    code: "way-dead-address",
+                    isFault: path.hasAnswered,
+                    message:
+                        "\(name) \(path.hasAnswered ? "no longer answers" : "does not answer") this host at "
+                        + "\(path.address), only at another address",
+                    remedy:
+                        "repair that network, or remove the address with 'electctl set \(name) address=…'"
                 )
+            }
+            return Finding.fault(
+                "way-narrow",
+                "the network path to \(name) at \(path.address) drops large packets, so changes to "
+                    + "the cluster may not arrive; often a tunnel has a smaller MTU than its interface "
+                    + "claims",
+                remedy:
+                    "give that path an MTU of at least 1280, or allow the ICMP messages that report "
+                    + "its MTU; 'tracepath' shows the MTU"
+            )
+        }
+        if let decree = host.missingDecree {
+            findings.addFault(
+                "way-behind",
+                "\(name) answers, but cannot vote until it has received and stored the latest "
+                    + "cluster state (decree \(decree))",
+                remedy: "check the network path to \(name), and its disk; on a slow network, fewer "
+                    + "labels help, because they are part of the cluster state"
+            )
         }
         return findings
-            + (host.missingDecree.map { [.behind(member: host.name, decree: $0)] } ?? [])
     }
 
     private static func summary(_ trips: [UInt64]) -> String {
@@ -345,16 +281,22 @@ struct PathSnapshot {
     }
 
     /// Explains why members do not answer. The cause may be on this host, such as its firewall.
-    private func explainUnreachable(_ silent: [String]) -> [PathFinding] {
+    private func explainUnreachable(_ silent: [String]) -> [Finding] {
         let firewall = Firewall(rules ?? "")
-        let unheard = own.filter { !$0.heard }
+        let unheard = own.filter { !$0.heard }.map {
+            Finding.fault(
+                "way-deaf",
+                "this host does not receive packets sent to its address \($0.address), not even its "
+                    + "own",
+                remedy:
+                    "allow UDP to that port; 'nft list ruleset' shows the rules of this host's firewall"
+            )
+        }
         if !unheard.isEmpty {
             let rule = firewall.rule(dropping: nil, port: port)
-            return unheard.map { .notReceiving(address: $0.address) }
-                + (rule.map { [.firewall(port: port, members: ["every host"], rule: $0)] } ?? [])
+            return unheard + (rule.map { [dropped(from: "every host", by: $0)] } ?? [])
         }
-        var findings: [PathFinding] = []
-        for name in silent {
+        return silent.map { name in
             let addresses = members.first { $0.name == name }?.addresses ?? []
             let rule = addresses.lazy.compactMap { address in
                 let source = (try? Endpoint(address)).flatMap {
@@ -362,10 +304,22 @@ struct PathSnapshot {
                 }
                 return source.flatMap { firewall.rule(dropping: $0, port: port) }
             }.first
-            findings.append(
-                rule.map { .firewall(port: port, members: [name], rule: $0) } ?? .silent(name)
+            if let rule { return dropped(from: name, by: rule) }
+            return .fault(
+                "way-silent",
+                "\(name) does not answer this host",
+                remedy:
+                    "run 'electctl doctor' on \(name); if electd runs there, check that the firewalls "
+                    + "in between allow UDP, and search 'journalctl -u electd' for another cluster key"
             )
         }
-        return findings
+    }
+
+    private func dropped(from sender: String, by rule: String) -> Finding {
+        .fault(
+            "firewall",
+            "the firewall of this host drops what \(sender) sends to UDP port \(port): \(rule)",
+            remedy: "allow UDP port \(port) from the other members"
+        )
     }
 }

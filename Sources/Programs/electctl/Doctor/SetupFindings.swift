@@ -6,139 +6,78 @@ import ElectTypes
 import Linux
 import SystemPackage
 
-/// An electd.conf that is invalid, or contradicts the running cluster.
-enum ConfigurationFinding: Finding, Equatable {
-    case wrong(String)
-    case renamed(file: String, running: String)
-    case hidden(path: String)
-    case otherCluster(file: String, running: String)
-    case ignored(IgnoredLine)
-
-    var code: String {
-        switch self {
-        case .wrong: "configuration-wrong"
-        case .renamed: "configuration-renamed"
-        case .hidden: "configuration-hidden"
-        case .otherCluster: "configuration-cluster"
-        case .ignored(let line) where line.key == .label: "configuration-label"
-        case .ignored: "configuration-ignored"
-        }
-    }
-
-    /// An ignored line is only a remark, because `electctl set` may have overridden it on purpose.
-    var isFault: Bool {
-        switch self {
-        case .hidden, .ignored: false
-        case .wrong, .renamed, .otherCluster: true
-        }
-    }
-
-    var message: String {
-        switch self {
-        case .ignored(let line): line.message
-        case .wrong(let message): message
-        case .renamed(let file, let running):
-            "Name= in [Node] is \(file), but this host is \(running) in its cluster"
-        case .hidden(let path): "this user cannot read \(path)"
-        case .otherCluster(let file, let running):
-            "Name= in [Cluster] is \(file), but the cluster of this host is \(running)"
-        }
-    }
-
-    var remedy: String {
-        switch self {
-        case .ignored(let line): line.remedy
-        case .wrong: "correct it, run 'electd --check-config', then 'systemctl reload electd'"
-        case .renamed: "restore the old name, or electd will not start again"
-        case .hidden: "run 'electctl doctor' as root to check it"
-        case .otherCluster(_, let running):
-            "write Name=\(running); if this host is in the wrong cluster, check Key=, Join= and the "
-                + "members that were given to 'electctl init'"
-        }
-    }
-}
-
+/// Examines whether electd.conf is valid, and agrees with the running cluster.
 func examine(
     _ configuration: Result<Configuration, ConfigurationError>,
     status: Status?
 ) -> Examination {
     switch configuration {
+    case .success(let file): return examine(file, status: status)
     case .failure(let error):
-        let problems = error.problems.map { problem in
-            let isHidden = FileSystem.deniesReading(problem.place.file)
-            return isHidden
-                ? ConfigurationFinding.hidden(path: problem.place.file)
-                : .wrong(problem.description)
+        let findings = error.problems.map { problem -> Finding in
+            FileSystem.deniesReading(problem.place.file)
+                ? .remark(
+                    "configuration-hidden",
+                    "this user cannot read \(problem.place.file)",
+                    remedy: "run 'electctl doctor' as root to check it"
+                )
+                : .fault(
+                    "configuration-wrong",
+                    problem.description,
+                    remedy:
+                        "correct it, run 'electd --check-config', then 'systemctl reload electd'"
+                )
         }
-        return Examination("configuration", summary: "cannot be used", problems)
-    case .success(let file):
-        var findings: [ConfigurationFinding] = []
-        // Only an explicit Name= can conflict. Without it, electd keeps the name stored on disk.
-        if let status, status.selfName != file.nodeName, file.places[.nodeName] != nil {
-            findings.append(.renamed(file: file.nodeName, running: status.selfName))
-        }
-        if let status, !status.clusterID.isEmpty, status.cluster != file.clusterName {
-            findings.append(.otherCluster(file: file.clusterName, running: status.cluster))
-        }
-        var role = file.role.rawValue
-        if let status, let own = status.members.first(where: { $0.name == status.selfName }) {
-            role = own.role.rawValue
-            let lines = file.ignoredLines(
-                of: own.name,
-                role: (own.waitsFor ?? own.role).rawValue,
-                priority: own.priority,
-                label: { own.labels[$0] },
-                settings: status.settings?.values ?? [:]
-            )
-            findings += lines.map { .ignored($0) }
-        }
-        let summary = "\(file.nodeName), \(role) of \(file.clusterName)"
-        let defaults: [any Finding] = status.map { DefaultFinding.all(in: file, of: $0) } ?? []
-        return Examination("configuration", summary: summary, findings + defaults)
+        return Examination("configuration", summary: "cannot be used", findings)
     }
 }
 
-/// A cluster key file that is unusable, exposed, or not the one in use.
-enum KeyFinding: Finding, Equatable {
-    case unusable(String)
-    case foreign(path: String, user: UInt32)
-    case hidden(path: String)
-    case changed(path: String)
-
-    var code: String {
-        switch self {
-        case .unusable: "key-unusable"
-        case .foreign: "key-owner"
-        case .hidden: "key-hidden"
-        case .changed: "key-changed"
+private func examine(_ file: Configuration, status: Status?) -> Examination {
+    var findings: [Finding] = []
+    // Only an explicit Name= can conflict. Without it, electd keeps the name stored on disk.
+    if let status, status.selfName != file.nodeName, file.places[.nodeName] != nil {
+        findings.append(.renamed(file: file.nodeName, running: status.selfName))
+    }
+    if let status, !status.clusterID.isEmpty, status.cluster != file.clusterName {
+        findings.addFault(
+            "configuration-cluster",
+            "Name= in [Cluster] is \(file.clusterName), but the cluster of this host is \(status.cluster)",
+            remedy:
+                "write Name=\(status.cluster); if this host is in the wrong cluster, check Key=, Join= and the "
+                + "members that were given to 'electctl init'"
+        )
+    }
+    var role = file.role.rawValue
+    if let status, let own = status.members.first(where: { $0.name == status.selfName }) {
+        role = own.role.rawValue
+        let lines = file.ignoredLines(
+            of: own.name,
+            role: (own.waitsFor ?? own.role).rawValue,
+            priority: own.priority,
+            label: { own.labels[$0] },
+            settings: status.settings?.values ?? [:]
+        )
+        // An ignored line is only a remark, because `electctl set` may have overridden it on purpose.
+        for line in lines {
+            findings.addRemark(
+                line.key == .label ? "configuration-label" : "configuration-ignored",
+                line.message,
+                remedy: line.remedy
+            )
         }
     }
+    if let status { findings += UnchosenDefault.all(in: file, of: status).map(\.finding) }
+    let summary = "\(file.nodeName), \(role) of \(file.clusterName)"
+    return Examination("configuration", summary: summary, findings)
+}
 
-    var isFault: Bool {
-        if case .hidden = self { false } else { true }
-    }
-
-    var message: String {
-        switch self {
-        case .unusable(let message): message
-        case .foreign(let path, let user):
-            "\(path) belongs to user \(user), which is neither root nor the user of electd"
-        case .hidden(let path):
-            "the key was not checked, because this user cannot read \(path); that is as it "
-                + "should be"
-        case .changed(let path):
-            "electd was started with another cluster key than the one in \(path)"
-        }
-    }
-
-    var remedy: String {
-        switch self {
-        case .unusable: "correct it on this host; all hosts of the cluster need the same key"
-        case .foreign(let path, _):
-            "run 'chown root \(path)'; if that user must not know the key, run 'electctl key rotate'"
-        case .hidden: "run 'electctl doctor' as root to check the key"
-        case .changed: "run 'systemctl restart electd'; all hosts of the cluster need the same key"
-        }
+extension Finding {
+    static func renamed(file: String, running: String) -> Finding {
+        .fault(
+            "configuration-renamed",
+            "Name= in [Node] is \(file), but this host is \(running) in its cluster",
+            remedy: "restore the old name, or electd will not start again"
+        )
     }
 }
 
@@ -152,14 +91,38 @@ struct KeySnapshot {
     var isChanged = false
 
     func examined() -> Examination {
+        var findings: [Finding] = []
         if isHidden {
-            return Examination("key", summary: path, [KeyFinding.hidden(path: path)])
+            findings.addRemark(
+                "key-hidden",
+                "the key was not checked, because this user cannot read \(path); that is as it "
+                    + "should be",
+                remedy: "run 'electctl doctor' as root to check the key"
+            )
+            return Examination("key", summary: path, findings)
         }
-        var findings: [KeyFinding] = readError.map { [.unusable($0)] } ?? []
+        if let readError {
+            findings.addFault(
+                "key-unusable",
+                readError,
+                remedy: "correct it on this host; all hosts of the cluster need the same key"
+            )
+        }
         if let owner, !allowedOwners.contains(owner) {
-            findings.append(.foreign(path: path, user: owner))
+            findings.addFault(
+                "key-owner",
+                "\(path) belongs to user \(owner), which is neither root nor the user of electd",
+                remedy:
+                    "run 'chown root \(path)'; if that user must not know the key, run 'electctl key rotate'"
+            )
         }
-        if isChanged { findings.append(.changed(path: path)) }
+        if isChanged {
+            findings.addFault(
+                "key-changed",
+                "electd was started with another cluster key than the one in \(path)",
+                remedy: "run 'systemctl restart electd'; all hosts of the cluster need the same key"
+            )
+        }
         return Examination("key", summary: path, findings)
     }
 }
@@ -193,46 +156,24 @@ extension KeySnapshot {
     }
 }
 
-/// An upgrade that has not been completed, on this host or in the cluster.
-enum VersionFinding: Finding, Equatable {
-    case daemon(running: String, installed: String)
-    case members([String])
-
-    var code: String {
-        switch self {
-        case .daemon: "version-daemon"
-        case .members: "version-members"
-        }
-    }
-
-    /// A cluster is upgraded host by host, so different releases are not a fault.
-    var isFault: Bool { false }
-
-    var message: String {
-        switch self {
-        case .daemon(let running, let installed):
-            "electd runs release \(running), but \(installed) is installed"
-        case .members(let each):
-            "the members run different releases: \(each.joined(separator: ", "))"
-        }
-    }
-
-    var remedy: String {
-        switch self {
-        case .daemon: "run 'systemctl restart electd', which keeps the leader and the epoch"
-        case .members: "upgrade the older ones, one host after another"
-        }
-    }
-}
-
+/// Looks for an upgrade that has not been completed. A cluster is upgraded host by host, so different
+/// releases are not a fault.
 func examine(versions hosts: [MeasuredHost], daemon: String, program: String) -> Examination {
-    var findings: [VersionFinding] = []
+    var findings: [Finding] = []
     if daemon != program {
-        findings.append(.daemon(running: daemon, installed: program))
+        findings.addRemark(
+            "version-daemon",
+            "electd runs release \(daemon), but \(program) is installed",
+            remedy: "run 'systemctl restart electd', which keeps the leader and the epoch"
+        )
     }
-    let known = hosts.filter { $0.release != nil }
-    if Set(known.compactMap(\.release)).count > 1 {
-        findings.append(.members(known.map { "\($0.name) \($0.release ?? "")" }))
+    if Set(hosts.compactMap(\.release)).count > 1 {
+        let releases = hosts.compactMap { host in host.release.map { "\(host.name) \($0)" } }
+        findings.addRemark(
+            "version-members",
+            "the members run different releases: \(releases.listed)",
+            remedy: "upgrade the older ones, one host after another"
+        )
     }
     return Examination("versions", summary: daemon, findings)
 }

@@ -7,73 +7,6 @@ import Linux
 import StateStore
 import SystemPackage
 
-/// Why the daemon does not answer, or cannot use its state directory.
-enum StateFinding: Finding, Equatable {
-    case unreachable(String)
-    case forbidden(String)
-    /// The daemon has replied with an error, usually because it is too old to know the method.
-    case unable(String)
-    case held(path: String, by: Int32)
-    case removed(String)
-    case copied(String)
-    case unreadable(String)
-    case unwritable(String)
-    case gone(path: String)
-    case open(path: String, mode: UInt32)
-
-    var code: String {
-        switch self {
-        case .unreachable: "daemon-unreachable"
-        case .forbidden: "daemon-forbidden"
-        case .unable: "daemon-unable"
-        case .held: "state-held"
-        case .removed: "removed"
-        case .copied: "state-copied"
-        case .unreadable: "state-unreadable"
-        case .unwritable: "state-unwritable"
-        case .gone: "state-gone"
-        case .open: "state-open"
-        }
-    }
-
-    var isFault: Bool { true }
-
-    var message: String {
-        switch self {
-        case .unreachable(let message), .forbidden(let message), .unable(let message): message
-        case .held(let path, let holder):
-            "process \(holder) uses \(path), but does not answer"
-        case .removed(let message), .unreadable(let message), .unwritable(let message): message
-        case .copied(let message): message
-        case .gone(let path): "\(path) was removed while electd runs"
-        case .open(let path, let mode):
-            "the mode of \(path) is 0\(String(mode, radix: 8)), so others can read this host's private key"
-        }
-    }
-
-    var remedy: String {
-        switch self {
-        case .unreachable:
-            "run 'systemctl start electd'; if it stops again, run 'journalctl -u electd'"
-        case .forbidden: "run 'electctl doctor' as root, or as a member of the group of the socket"
-        case .unable:
-            "if electd is of an older release, run 'systemctl restart electd'; otherwise run "
-                + "'journalctl -u electd'"
-        case .held: "wait until it has started, or run 'journalctl -u electd'"
-        case .copied: "follow the advice above: electd does not start until then"
-        case .removed: "keep electd stopped, or follow the advice above"
-        case .unreadable:
-            "run 'electctl doctor' as root; if the files are lost, see 'A disk is lost' in "
-                + "electd-troubleshooting(7)"
-        case .unwritable: "check the disk, its mount, and the owner of the directory"
-        case .gone: "run 'journalctl -u electd' before you restart electd: it says what is lost"
-        case .open(let path, _):
-            "run 'chmod 700 \(path)'; if another user may have read the key, see 'A key has "
-                + "leaked' in electd-troubleshooting(7)"
-        }
-    }
-}
-
 /// The contents of the state directory, which the doctor reads if the daemon does not answer.
 struct StateSnapshot {
     var path: String
@@ -89,23 +22,89 @@ struct StateSnapshot {
     var name: String?
 
     func examined() -> Examination {
-        let message = daemon.description
         let isSilent = daemon.exitCode == .unreachable
-        var findings: [StateFinding] =
-            switch daemon.exitCode {
-            case .unreachable: [.unreachable(message)]
-            case .refused: [.forbidden(message)]
-            default: [.unable(message)]
-            }
+        var findings: [Finding] = []
         // Do not advise starting electd on a host that was removed, or is a clone of another.
-        if let end = tombstone.map(StateFinding.removed) ?? copy.map(StateFinding.copied) {
-            findings = isSilent ? [end] : findings + [end]
+        if !isSilent || (tombstone == nil && copy == nil) { findings.append(daemonFinding) }
+        if let tombstone {
+            findings.addFault(
+                "removed",
+                tombstone,
+                remedy: "keep electd stopped, or follow the advice above"
+            )
+        } else if let copy {
+            findings.append(.copied(copy))
         }
-        if let holder, isSilent { findings.append(.held(path: path, by: holder)) }
-        if let readError { findings.append(.unreadable(readError)) }
-        if let writeError { findings.append(.unwritable(writeError)) }
-        if let mode, mode & 0o077 != 0 { findings.append(.open(path: path, mode: mode)) }
+        if let holder, isSilent {
+            findings.addFault(
+                "state-held",
+                "process \(holder) uses \(path), but does not answer",
+                remedy: "wait until it has started, or run 'journalctl -u electd'"
+            )
+        }
+        if let readError {
+            findings.addFault(
+                "state-unreadable",
+                readError,
+                remedy:
+                    "run 'electctl doctor' as root; if the files are lost, see 'A disk is lost' in "
+                    + "electd-troubleshooting(7)"
+            )
+        }
+        if let writeError {
+            findings.addFault(
+                "state-unwritable",
+                writeError,
+                remedy: "check the disk, its mount, and the owner of the directory"
+            )
+        }
+        if let mode, mode & 0o077 != 0 {
+            findings.addFault(
+                "state-open",
+                "the mode of \(path) is 0\(String(mode, radix: 8)), so others can read this host's private key",
+                remedy:
+                    "run 'chmod 700 \(path)'; if another user may have read the key, see 'A key has "
+                    + "leaked' in electd-troubleshooting(7)"
+            )
+        }
         return Examination("daemon", summary: record ?? "no state in \(path)", findings)
+    }
+
+    private var daemonFinding: Finding {
+        switch daemon.exitCode {
+        case .unreachable:
+            .fault(
+                "daemon-unreachable",
+                daemon.description,
+                remedy:
+                    "run 'systemctl start electd'; if it stops again, run 'journalctl -u electd'"
+            )
+        case .refused:
+            .fault(
+                "daemon-forbidden",
+                daemon.description,
+                remedy: "run 'electctl doctor' as root, or as a member of the group of the socket"
+            )
+        default:
+            // The daemon has replied with an error, usually because it is too old to know the method.
+            .fault(
+                "daemon-unable",
+                daemon.description,
+                remedy:
+                    "if electd is of an older release, run 'systemctl restart electd'; otherwise run "
+                    + "'journalctl -u electd'"
+            )
+        }
+    }
+}
+
+extension Finding {
+    fileprivate static func copied(_ objection: String) -> Finding {
+        .fault(
+            "state-copied",
+            objection,
+            remedy: "follow the advice above: electd does not start until then"
+        )
     }
 }
 
@@ -115,7 +114,13 @@ func examine(filesOf setup: Setup) -> Examination {
         "\(setup.stateDirectory)/record", RuntimeFile.lease.path(in: setup.runtimeDirectory),
     ]
     let gone = paths.filter { FileSystem.lookupError($0) == .noSuchFileOrDirectory }
-    var findings = gone.map { StateFinding.gone(path: $0) }
+    var findings = gone.map {
+        Finding.fault(
+            "state-gone",
+            "\($0) was removed while electd runs",
+            remedy: "run 'journalctl -u electd' before you restart electd: it says what is lost"
+        )
+    }
     // /etc/machine-id may have changed while electd runs, which would prevent its next start.
     if let directory = try? Directory.open(setup.stateDirectory),
         let objection = MachineBinding.objection(to: directory)
