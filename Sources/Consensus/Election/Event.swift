@@ -105,7 +105,7 @@ extension Event: CustomStringConvertible {
                 + "'electctl doctor', otherwise check its Join= and the addresses of its members"
         case .joinRefused(let node, let why): "join refused (\(node)): \(why)"
         case .chosenTwice(let node, let slot):
-            "two decrees were chosen in slot \(slot), and \(node) continues from another one than "
+            "two different decrees have the number \(slot), and \(node) continues from another one than "
                 + "this host had; look for a state directory that was copied, or restored from a backup"
         case .contradiction(let node, let what): "refused a message from \(node): \(what)"
         case .leaseAdapted(let lease, let set) where lease > set:

@@ -137,14 +137,14 @@ import Testing
         for case .accept(let request) in candidate.said {
             #expect(request.accept.value.epoch >= 3)
         }
-        let said = "epoch 2 after 3 in slot 6"
+        let said = "epoch 2 after 3 in decree 6"
         #expect(candidate.events.contains(.contradiction(ThreeVoters.n3, said)))
     }
 
     @Test("an Accept with an older epoch, or of another cluster, is refused and reported (R11)")
     func oddAccept() {
         for (epoch, cluster, said) in [
-            (2, 1, "epoch 2 after 3 in slot 6"), (3, 2, "decree 6 is of another cluster"),
+            (2, 1, "epoch 2 after 3 in decree 6"), (3, 2, "decree 6 is of another cluster"),
         ] as [(UInt64, UInt8, String)] {
             var state = ThreeVoters.decree(6, after: ThreeVoters.decree()).state
             state.epoch = epoch

@@ -73,11 +73,11 @@ extension Replica {
         if decree.epoch > ours.epoch {
             let isJump = decree.epoch - ours.epoch > decree.slot - ours.slot
             return isJump
-                ? "epoch \(decree.epoch) in slot \(decree.slot), after \(ours.epoch) in \(ours.slot)"
+                ? "epoch \(decree.epoch) in decree \(decree.slot), after \(ours.epoch) in \(ours.slot)"
                 : nil
         }
         guard decree.epoch == ours.epoch else {
-            return "epoch \(decree.epoch) after \(ours.epoch) in slot \(decree.slot)"
+            return "epoch \(decree.epoch) after \(ours.epoch) in decree \(decree.slot)"
         }
         guard decree.leader != ours.leader else { return nil }
         return "epoch \(decree.epoch) is led by \(decree.leader) and by \(ours.leader)"

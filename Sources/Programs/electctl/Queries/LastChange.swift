@@ -14,11 +14,9 @@ extension HistoryEntry {
     }
 
     private var reasonForNewLeader: String? {
-        switch Cause(name: cause) {
-        case .expired: "the previous leader's lease expired"
-        case .stop: "electd was stopped on the previous leader"
-        case .unhealthy: "the previous leader's disk failed or was too slow"
-        case .recovered: "the cluster was recovered without a quorum"
+        let known = Cause(name: cause)
+        return switch known {
+        case .expired, .stop, .unhealthy, .recovered: known?.explanation
         case .transfer: reasonForTransfer
         default: nil
         }
@@ -27,7 +25,7 @@ extension HistoryEntry {
     private var reasonForTransfer: String {
         guard let reason else {
             return askedBy.isEmpty
-                ? "the previous leader was not ready, or had a lower priority"
+                ? Cause.transfer.explanation
                 : "a transfer was requested on \(askedBy)"
         }
         var detail = String(reason.drop { $0 != ":" })
