@@ -175,7 +175,7 @@ extension ProcessTests {
             let program = try Program("electd", ["--config", wiped.configuration])
             wiped.program = program
             #expect(try program.says("has lost its memory"))
-            #expect(try program.says("started: slot=0"))
+            #expect(try program.says("started: decree=0"))
             let aside = "\(wiped.state)/identity.lost.1"
             #expect(FileManager.default.fileExists(atPath: aside))
             let leader = try cluster[before.leader ?? ""].leader()

@@ -100,8 +100,19 @@ struct JournalLines: ~Copyable {
 }
 
 extension Event {
-    func message(on me: NodeID) -> String {
-        switch self {
+    /// The line for the journal.
+    ///
+    /// - Parameter command: the command that an `answered` event is about, if it is still known.
+    func message(on me: NodeID, command: String? = nil) -> String {
+        let subject = command.map { "command '\($0)'" } ?? "a command"
+        return switch self {
+        case .started(let slot, let epoch, let promised):
+            "started: decree=\(slot) epoch=\(epoch) promised=\(promised)"
+        case .decided(let decree):
+            "decided decree=\(decree.slot) leader=\(decree.leader) epoch=\(decree.epoch) "
+                + "cause=\(decree.state.cause)"
+        case .answered(_, .done(let slot)): "\(subject): done, by decree \(slot)"
+        case .answered(_, let outcome): "\(subject): \(outcome.text)"
         case .leads(let epoch): "leader elected: \(me.name) (this host), epoch=\(epoch)"
         case .follows(let leader, let epoch): "leader elected: \(leader.name), epoch=\(epoch)"
         case .ceased(_, .expired): "quorum lost: \(me.name) \(self)"

@@ -15,6 +15,7 @@ struct Reporter: ~Copyable {
     var history: History
     var counters = Counters()
     var problems = ProblemLog()
+    var commands = OpenCommands()
     var readiness = ReportedReadiness()
     var lateness = Measurements()
     var renewals = RenewalDelays()
@@ -165,7 +166,8 @@ extension Node {
             reporter.successorDue = .now() + max(lease, .seconds(2))
             log(.info, "\(me.name) waits for the next leader", event.fields)
         } else {
-            log(event.priority, event.message(on: me) + change, event.fields)
+            let command = reporter.commands.take(answeredBy: event)
+            log(event.priority, event.message(on: me, command: command) + change, event.fields)
         }
         emit(kind: event.kind, cause: event.cause, text: event.description + change)
         switch event {

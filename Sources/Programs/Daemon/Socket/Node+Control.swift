@@ -119,5 +119,8 @@ extension Node: ControlHost {
 
     func warn(_ text: String) { log(.warning, text) }
 
-    func ask(_ request: Election.Request) { step(.asked(request), at: .now()) }
+    func ask(_ request: Election.Request) {
+        if case .command(let ask, _) = request { reporter.commands.add(ask) }
+        step(.asked(request), at: .now())
+    }
 }

@@ -85,8 +85,8 @@ struct HistoryCommand: ParsableCommand {
         commandName: "history",
         abstract: "Show what has changed in the cluster, and why.",
         discussion:
-            "Each line is one decree, a numbered revision of the cluster state; the journal "
-            + "calls its number 'slot'. The oldest is first, and electd keeps the last 1,024."
+            "Each line is one decree, a numbered revision of the cluster state. The oldest is "
+            + "first, and electd keeps the last 1,024."
     )
 
     @OptionGroup var socket: SocketOption

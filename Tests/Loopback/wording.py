@@ -1,0 +1,27 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What people read on a terminal and in the journal. Scripts get other output, which scripts.py checks."""
+
+import re
+import shlex
+import signal
+
+import pytest
+
+from harness.electctl import does
+from harness.hosts import LONG_LEASE, Cluster
+from harness.paths import PROGRAMS
+from harness.waiting import eventually
+
+
+@pytest.mark.case
+def journal_names_commands():
+    """the journal says which command was done or refused, and never speaks of a slot"""
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
+        host = cluster.others(cluster.start())[0]
+        does(host, "set", "n1", "label=a=1", "label=b=2")
+        does(host, "set", "n1", "label=a=")
+        does(host, "drain", "nobody", status=5)
+        decree = host.status()["decree"]
+        assert f"command 'set n1 label=a=': done, by decree {decree}\n" in host.journal
+        assert "command 'drain nobody': refused: " in host.journal
+        assert f"decided decree={decree} " in host.journal and "slot" not in host.journal
