@@ -89,18 +89,19 @@ def the_page_shows_each_outage():
             return one.run("return getComputedStyle(document.querySelector('#top')).backgroundColor")
 
         one.open(address)
-        colours = {shows("healthy", f"{host.name} leads", "all 3 voters", ["leads", "up", "up"], "Every link")}
+        colours = {shows("healthy", f"{host.name} leads", "is healthy", ["leads", "up", "up"], "Every link")}
         assert "does not run" not in one.text("#hosts"), "a cluster without a job has a warning"
         third.kill()
         eventually("since when", lambda: "Down for" in one.text("#hosts"))
         colours.add(shows("down", f"{host.name} leads", "no other host may", ["down", "leads", "up"], "Dotted"))
         second.kill()
-        colours.add(shows("no-quorum", "No leader known here", "may still have", ["down", "silent", "up"], "Dotted"))
+        colours.add(shows("no-quorum", "No leader known here", "no quorum", ["down", "silent", "up"], "Dotted"))
+        assert "may still have" in one.text("#advice"), one.text("#top")
         assert len(colours) == 3, f"the head has the colours {colours}"
         second.start()
         third.start()
         eventually("the transfer", lambda: host.electctl("transfer", "--to", host.name)[0] == 0)
-        eventually("health", lambda: f"{host.name} leadsHealthy" in one.text("#top"))
+        eventually("health", lambda: f"{host.name} leadsthe cluster is healthy" in one.text("#top"))
         host.send(signal.SIGSTOP)
         shows("hung", "Leader unknown", "electd does not answer", ["unknown"] * 3, "Dotted")
         assert "leads" not in one.text("main") + one.text("title"), one.text("main")
@@ -118,12 +119,12 @@ def the_page_shows_readiness():
         assert not electd.set_ready("other", socket=host.socket), "any name counts"
         asyncio.run(electd.aio.set_ready("app", False, reason="the cache is cold", duration=600, socket=host.socket))
         one.open(f"http://127.0.0.1:{site.port(host)}/")
-        eventually("the verdict", lambda: f"but {host.name} is not ready" in one.text("#verdict"))
+        eventually("the verdict", lambda: f"{host.name} is not ready" in one.text("#verdict"))
         eventually("the reason", lambda: "the cache is cold" in one.text("#hosts"))
         assert "\nelectd_ready 0\n" in site.ask(host, "/metrics")[2], "no metric"
         pictures(one, "unready")
         electd.set_ready("app", duration=600, socket=host.socket)
-        eventually("health", lambda: "Healthy" in one.text("#verdict"))
+        eventually("health", lambda: "is healthy" in one.text("#verdict"))
 
 
 @pytest.mark.case

@@ -25,6 +25,7 @@ from harness.waiting import eventually
 NAMES = ["db1", "db2", "db3"]
 SHORT_LEASE = "Lease=3s\nHeartbeat=200ms"
 NO_DAEMON = 69
+HEALTHY = "the cluster is healthy"
 TRANSCRIPTS = os.environ.get("ELECTD_TRANSCRIPTS")
 
 
@@ -50,23 +51,32 @@ def await_line(host, pattern):
     raise AssertionError(f"{host.name} says '{line()}' instead of '{pattern}'")
 
 
+def doctor_says(text, pattern):
+    """The doctor begins with health or the main fault. A remark or a risk may follow other findings."""
+    lines = text.replace("\n  ", "; ").splitlines()
+    _, _, risk = pattern.partition(", but ")
+    later = f"*: {risk}; *" if risk else f"remark: {pattern}"
+    return fnmatchcase(lines[0].removeprefix("fault: "), pattern) or any(fnmatchcase(line, later) for line in lines)
+
+
 def check(cluster, situation):
     expected = rows(situation)
     for host in cluster.hosts:
         status, _, pattern = expected[host.name]
         if status != NO_DAEMON:
-            await_line(host, pattern)
+            await_line(host, pattern.split("; ")[0])
 
     def ask(host):
         status, job, pattern = expected[host.name]
         outputs = {command: host.electctl(command) for command in ("status", "job")}
         assert (outputs["status"][0], outputs["job"][0]) == (status, job), outputs
-        assert all(fnmatchcase(text.splitlines()[0], pattern) for _, text in outputs.values()), outputs
+        page = outputs["status"][1].replace("\nNote     ", "; ").replace("\nNext     ", "; ")
+        assert fnmatchcase(page.splitlines()[0], pattern), outputs
+        assert fnmatchcase(outputs["job"][1], "there is no job *" if pattern == HEALTHY else pattern), outputs
         # The doctor is expensive, so it is usually asked only on the first host of the table.
         if TRANSCRIPTS or host.name == next(iter(expected)):
             code, text = outputs["doctor"] = host.electctl("doctor", "--config", host.configuration)
-            opening = text.removeprefix("fault: ").replace("\n  ", "; ").splitlines()[0]
-            assert status == NO_DAEMON or fnmatchcase(opening, pattern), text
+            assert status == NO_DAEMON or doctor_says(text, pattern), text
             assert code != 0 or published(host)["diagnosis"]["severity"] != "fault", text
         for _, text in outputs.values():
             assert "electctl recover" not in text or ("only if" in text and "split brain" in text), text
@@ -109,7 +119,7 @@ def a_new_cluster_with_a_cron_job():
                 assert "\nelectd_job_permanent 0\n" in db1.electctl("metrics")[1]
                 run.stdin.close()
                 assert run.wait() == 0
-            await_line(db2, "the leader is db1*")
+            await_line(db2, HEALTHY)
         check(cluster, "between two runs of a cron job")
         assert not any("the job did not run" in host.journal for host in cluster.hosts)
 
@@ -200,7 +210,7 @@ def dying_hosts():
         db1, db2, db3 = lead_on_db1(cluster)
         command(db1, "pause 10min")
         for host in db2, db3:
-            await_line(host, "*, but failover is paused")
+            await_line(host, "failover is paused")
         db1.kill()
         check(cluster, "the leader has died during a pause")
         eventually("the journal", lambda: "failover is paused" in db3.journal)

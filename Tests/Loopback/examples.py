@@ -7,6 +7,7 @@ Other suites run the examples that need them; Tests/Lint/examples.py checks that
 import json
 import pathlib
 import re
+import shlex
 import sqlite3
 import subprocess
 import time
@@ -14,6 +15,7 @@ import time
 import pytest
 
 from harness import pages, swift_program, world
+from harness.electctl import on_terminal
 from harness.pages import example as text
 from harness.paths import PROGRAMS, ROOT
 from harness.waiting import eventually
@@ -350,7 +352,7 @@ def watched_events():
 
 
 @pytest.mark.case
-@pytest.mark.example("electctl.1", "Settings ", "  MEMBER ", "the leader is ", "fault: ")
+@pytest.mark.example("electctl.1", "Settings ", "  MEMBER ", "db3 is down ", "fault: ")
 def members_and_status():
     """members, status, timing and doctor print the lines of the pages, with other numbers"""
     db1, db2, db3 = hosts
@@ -366,7 +368,7 @@ def members_and_status():
     eventually("db3 is up", lambda: "down" not in db1.run("electctl members")[1])
     db3.stop()
     eventually("db3 is down", lambda: "down" in db1.run("electctl members")[1])
-    expect_fit(text("electctl.1", "the leader is "), db1.does("electctl status"))
+    expect_fit(text("electctl.1", "db3 is down "), db1.does(shlex.join(on_terminal("electctl status"))))
     clock = pathlib.Path("/sys/devices/system/clocksource/clocksource0/current_clocksource").read_text()
     example = text("electctl.1", "fault: ").replace("tsc", clock.strip())
     expect_fit(example, db1.run("electctl doctor")[1])

@@ -119,7 +119,8 @@ def stopped_and_removed_hosts_say_so():
             status = published(host)
             assert (status["role"], status["cause"], status["job"]["state"]) == ("unsure", cause, "unknown")
             assert cause in status["text"]
-            assert status["diagnosis"]["text"] == status["text"]
+            diagnosis = status["diagnosis"]
+            assert f"{diagnosis['text']}; {diagnosis['problems'][0]['remedy']}" == status["text"]
             for command in ("status", "leader", "is-leader", "members", "job", "history", "transfer"):
                 assert does(host, command, status=69) == f"electctl: {status['text']}"
             for command in (["wait-leader"], ["job", "--wait"], ["wait-ready"]):
@@ -140,7 +141,7 @@ def epoch_keeps_its_start():
         host.ended()
         host.start()
         does(host, "wait-leader")
-        assert f"\nEpoch    {host.page().epoch} since {start}\n" in does(host, "status")
+        assert f"\nEpoch    {host.page().epoch} since {start} (" in does(host, "status")
         hand_over(leader, host)
         assert host.status()["epoch_since"] > start
 

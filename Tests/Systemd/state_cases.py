@@ -15,10 +15,10 @@ pytestmark = pytest.mark.order(90)
 
 
 def all_say(state, words="", machines=None):
-    """Waits for the state on each machine, and for the words in the first line of its status."""
+    """Waits for the state on each machine, and for the words in the headline of its status, or in its advice."""
     for machine in machines or fleet.machines:
         eventually(f"{machine.name} says {state}", lambda: status(machine)["job"]["state"] == state)
-        line = machine.run("electctl", "status").stdout.splitlines()[0]
+        line = machine.run("electctl", "status").stdout.replace("\nNext     ", "; ").splitlines()[0]
         assert words in line, f"{machine.name} says: {line}"
 
 

@@ -290,6 +290,20 @@ public func timestamp(unixSeconds seconds: Int) -> String {
     return date.joined(separator: "-") + "T" + clock.joined(separator: ":") + "Z"
 }
 
+/// The inverse of `timestamp(unixSeconds:)`; nil for any other text.
+package func unixSeconds(timestamp text: String) -> Int? {
+    let numbers = text.split { !$0.isNumber }.compactMap { Int32($0) }
+    guard numbers.count == 6 else { return nil }
+    var parts = unsafe tm()
+    unsafe parts.tm_year = numbers[0] - 1900
+    unsafe parts.tm_mon = numbers[1] - 1
+    unsafe parts.tm_mday = numbers[2]
+    unsafe parts.tm_hour = numbers[3]
+    unsafe parts.tm_min = numbers[4]
+    unsafe parts.tm_sec = numbers[5]
+    return unsafe timegm(&parts)
+}
+
 private func digits(_ number: Int32, _ count: Int) -> String {
     let text = String(number)
     return String(repeating: "0", count: max(0, count - text.count)) + text

@@ -24,6 +24,11 @@ def does(host, *words, status=0, **options):
     return text
 
 
+def on_terminal(line):
+    """The words that run a shell line on a terminal of 80 columns, without colours and carriage returns."""
+    return ["script", "-qec", f"stty cols 80 -onlcr; NO_COLOR=1 {line}", "/dev/null"]
+
+
 def findings(host, **options):
     """The words of the doctor's findings."""
     text = host.electctl("doctor", "--json", "--config", str(host.configuration), **options)[1]

@@ -39,7 +39,8 @@ extension ProcessTests {
             let start = "no quorum on this host: n2, n3 do not answer; the others may still have"
             #expect(status.text.hasPrefix(start), "\(status.text)")
             let page = try left.run("electctl", ["status"])
-            #expect(page.status == 4 && page.text.contains(start), "\(page.text)")
+            let lines = start.replacing("; ", with: "\nNote     ")
+            #expect(page.status == 4 && page.text.contains(lines), "\(page.text)")
             #expect(try left.run("electctl", ["members"]).status == 0)
             #expect(try left.run("electctl", ["history"]).status == 0)
             let refused = try left.run("electctl", ["remove", "n2"])

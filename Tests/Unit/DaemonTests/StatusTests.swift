@@ -161,8 +161,8 @@ struct StatusReportTests {
         #expect(seen(from: SocketAddress(ipv4: (192, 0, 2, 66), port: 7377)) == alone.text)
         #expect(
             alone.text == """
-                no quorum on this host: db3 does not answer; the others may still have a leader that \
-                runs the job; next: check with 'electctl status' there, then start them or repair the network
+                no quorum on this host: db3 does not answer; the others may still have a leader; \
+                next: check with 'electctl status' there, then start them or repair the network
                 """
         )
 

@@ -24,14 +24,15 @@ struct JobTests {
     }
 
     private func line(_ job: JobState?, _ change: (inout Status) -> Void = { _ in }) -> String {
-        status(job, change).page(at: UInt64(now), TerminalColours(isOn: false))[0]
+        let page = status(job, change).page(at: UInt64(now), TerminalColours(isOn: false))
+        return page[0] + (page[1].hasPrefix("Next     ") ? "; \(page[1].dropFirst(9))" : "")
     }
 
     private func problems(_ status: Status, after time: Span = .zero) -> [Problem] {
         Diagnosis(of: status, at: now + time).problems
     }
 
-    @Test("the first line says where the job has failed, why, and what happens next")
+    @Test("the first lines say where the job has failed, why, and what happens next")
     func failure() {
         var job = JobState(.failed, unit: "app.service", reason: "signal")
         func failed(_ next: String) -> String {
@@ -62,11 +63,11 @@ struct JobTests {
     func withoutJob() {
         var status = status(JobState(.none))
         let paint = TerminalColours(isOn: true)
-        let healthy = "the leader is db2, and all 3 voters are reachable (electd runs no job)"
+        let healthy = "the cluster is healthy"
         #expect(status.page(at: UInt64(now), paint)[0] == paint.good(healthy))
-        #expect(!status.page(at: status.answer.validUntil, paint)[0].contains("the leader is"))
+        #expect(!status.page(at: status.answer.validUntil, paint)[0].contains(healthy))
         status.members[2].reachable = false
-        #expect(status.page(at: UInt64(now), paint)[0].contains(", but db3 is down"))
+        #expect(status.page(at: UInt64(now), paint)[0].contains("db3 is down"))
     }
 
     @Test("the doctor's faults are a job that is down unasked, and a silent electd-switch")

@@ -32,12 +32,13 @@ struct StatusPageTests {
         let (status, now) = status()
         #expect(
             page(status, at: now) == """
+                db3 is down or cut off, so no other host may fail
+                Repair   start db3 or repair its network; if it is lost, run 'electctl join' on a new host
                 Cluster  prod-db
                 Host     db1, follower
                 Leader   db2, epoch 418, the lease has 412ms left
                 Quorum   2 of 3 voters reachable, 2 needed; no host may fail
                 Since    2026-11-21T01:20:01Z (3min): db2 leads under epoch 418: the lease of db3 expired
-                Repair   db3 is down or cut off, so no other host may fail: start db3 or repair its network; if it is lost, run 'electctl join' on a new host
 
                   MEMBER  ROLE     STATE                     PRIORITY  ADDRESSES
                   db1     voter    up, this host                  100  10.0.0.1:7377
@@ -45,6 +46,56 @@ struct StatusPageTests {
                   db3     witness  down, silent for 3min 1s         0  10.0.0.3:7377 [fd00::3]:7377
                 """
         )
+    }
+
+    @Test("a terminal gets each fact once, with the time for which the leader has led")
+    func forPeople() {
+        var (status, now) = status()
+        var entry = Samples.history[1]
+        entry.decree = status.answer.decree
+        entry.cause = "down"
+        status.epochSince = "2026-11-20T09:30:12Z"
+        func page() -> String {
+            status.page(at: now, TerminalColours(isOn: false), width: 80, newest: entry).joined(
+                separator: "\n"
+            )
+        }
+        #expect(
+            page() == """
+                db3 is down or cut off, so no other host may fail
+                Repair   start db3 or repair its network; if it is lost, run 'electctl join' on a new host
+                Cluster  prod-db
+                Leader   db2 for 15h 52min, epoch 418
+                Quorum   2 of 3 voters reachable, 2 needed
+
+                  MEMBER  ROLE     STATE                     ADDRESSES
+                  db1     voter    up, this host             10.0.0.1:7377
+                * db2     voter    up                        10.0.0.2:7377
+                  db3     witness  down, silent for 3min 1s  10.0.0.3:7377 [fd00::3]:7377
+                """
+        )
+        entry.cause = "drain"
+        entry.change = "db1 drained"
+        status.lastOutage = Outage(
+            of: "leader",
+            milliseconds: 1,
+            ended: "",
+            endedBoottime: now - 5 * second,
+            text: "why"
+        )
+        #expect(
+            page().contains("\nChanged  3min ago: db1 was drained\nOutage   ended 5s ago: why\n")
+        )
+        status.answer = Samples.answer(.unsure)
+        #expect(page().contains("\nLeader   unknown for 3min\n"))
+    }
+
+    @Test("a timestamp is read back, and other text is not taken for one")
+    func timestamps() {
+        for time in [0, 1_795_224_001] {
+            #expect(unixSeconds(timestamp: timestamp(unixSeconds: time)) == time)
+        }
+        #expect(unixSeconds(timestamp: "2026-11-21") == nil)
     }
 
     @Test("an isolated host is unsure, says why, and names no leader")
@@ -56,11 +107,14 @@ struct StatusPageTests {
         status.members[1].reachable = false
         #expect(
             page(status, at: now) == """
+                1 of 3 voters is heard from, 2 are needed
+                Note     other hosts may still have a leader
+                Next     run 'electctl status' there
                 Cluster  prod-db
                 Host     db1, unsure
                 Leader   unsure, epoch 418 at least
                 Quorum   none: 1 of 3 voters reachable, 2 needed
-                Since    2026-11-21T01:20:01Z (3min): 1 of 3 voters is heard from, 2 are needed
+                Since    2026-11-21T01:20:01Z (3min): this host knows no leader
 
                   MEMBER  ROLE     STATE                     PRIORITY  ADDRESSES
                   db1     voter    up, this host                  100  10.0.0.1:7377
@@ -108,14 +162,15 @@ struct StatusPageTests {
         entry.change = change
         entry.reason = reason.isEmpty ? nil : reason
         func line() -> String {
-            status.page(at: now, TerminalColours(isOn: false), newest: entry)[4]
+            status.page(at: now, TerminalColours(isOn: false), newest: entry)
+                .first { $0.hasPrefix("Since") } ?? ""
         }
         entry.time = "2026-11-20T09:00:00Z"
         #expect(line().hasSuffix("\(sentence) (at 2026-11-20T09:00:00Z)"))
         entry.time = status.since
         #expect(line() == "Since    2026-11-21T01:20:01Z (3min): \(sentence)")
         status.applicants = ["db4"]
-        #expect(page(status, at: now).contains("db4 asks to join: run 'electctl add db4'"))
+        #expect(page(status, at: now).contains("db4 asks to join\nRepair   run 'electctl add db4'"))
         entry.decree += 1
         #expect(line().hasSuffix(status.text), "the history is ahead of the status")
     }
@@ -142,11 +197,11 @@ struct StatusPageTests {
         status.members[0].drained = true
         let lines = status.page(at: now, TerminalColours(isOn: false))
         #expect(
-            lines[5]
+            lines[9]
                 == "Paused   for another 1min 1s: no other member becomes leader automatically; see 'electctl resume --help'"
         )
-        #expect(lines[8] == "")
-        #expect(lines[10].hasPrefix("  db1     voter    up, drained, this host "))
+        #expect(lines[10] == "")
+        #expect(lines[12].hasPrefix("  db1     voter    up, drained, this host "))
         let later = status.page(at: now + 61 * second, TerminalColours(isOn: false))
         #expect(!later.contains { $0.hasPrefix("Paused") })
     }
@@ -157,9 +212,9 @@ struct StatusPageTests {
         status.answer = Samples.answer(.leader, leader: "db1")
         now = status.answer.validUntil
         let lines = status.page(at: now, TerminalColours(isOn: false))
-        #expect(lines[1] == "Host     db1, unsure")
+        #expect(lines[4] == "Host     db1, unsure")
         #expect(
-            lines[2]
+            lines[5]
                 == "Leader   unsure, epoch 418 at least: the lease has expired, and electd has reported nothing since"
         )
         #expect(!lines.contains { $0.hasPrefix("*") })
@@ -175,11 +230,14 @@ struct StatusPageTests {
         status.text = "waiting for db2, to found the cluster together"
         #expect(
             page(status, at: now) == """
+                waiting for db2, to found the cluster together
+                Note     other hosts may still have a leader
+                Next     run 'electctl status' there
                 Cluster  prod-db
                 Host     db1, unsure
                 Leader   unsure, and no cluster yet
                 Quorum   none: no voter is known yet
-                Since    2026-11-21T01:20:01Z (3min): waiting for db2, to found the cluster together
+                Since    2026-11-21T01:20:01Z (3min): this host knows no leader
 
                 This host is not a member of a cluster yet.
                 """
@@ -194,13 +252,13 @@ struct StatusPageTests {
         let folds = lines.flatMap { folded($0, width: 50) }
         #expect(folds.allSatisfy { $0.count <= 50 })
         #expect(
-            folds[5...7] == [
+            folds[8...10] == [
                 "Since    2026-11-21T01:20:01Z (3min): db3 silent",
                 "         for 41 s; next: start it, or mend the",
                 "         network to it",
             ]
         )
-        #expect(folds[0...2] == lines[0...2], "what fits is left as it is")
+        #expect(folds[3...5] == lines[2...4], "what fits is left as it is")
         let told = { (text: String) in text.split(separator: " ").joined(separator: " ") }
         #expect(told(folds.joined(separator: " ")) == told(lines.joined(separator: " ")))
         // Colour takes no column, and a label has to leave room for a text.
@@ -208,7 +266,7 @@ struct StatusPageTests {
             folded($0, width: 50)
         }
         #expect(coloured.map { $0.replacing(#/\u{1B}\[[0-9]*m/#, with: "") } == folds)
-        #expect(folded(lines[4], width: 20) == [lines[4]])
+        #expect(folded(lines[6], width: 20) == [lines[6]])
         #expect(
             folded("Host     db1.frankfurt.example, up", width: 30).first
                 == "Host     db1.frankfurt.example,"
@@ -225,8 +283,8 @@ struct StatusPageTests {
     func terminal() throws {
         let directory = try TemporaryDirectory()
         var status = status().0
-        status.text = String(repeating: "word ", count: 60) + "end"
-        let text = status.text
+        let text = String(repeating: "word ", count: 60) + "end"
+        status.unreadyReasons = [text]
         let reply = StatusReply(status: status).reply()
         let daemon = try FakeDaemon(in: directory.path) { _, _ in [.send(reply)] }
         let call = "status --socket \(daemon.socket)"
@@ -291,6 +349,17 @@ struct LookingTests {
         )
         let json = String(decoding: none.json, as: UTF8.self)
         #expect(try run("members --json", none) == "\(json)\nexit 0\n")
+    }
+
+    @Test("on a terminal, members leaves out columns that are empty or do not fit")
+    func membersOnTerminal() {
+        var reply = Samples.members
+        func page(width: Int) -> [String] { reply.page(TerminalColours(isOn: false), width: width) }
+        #expect(page(width: 80).allSatisfy { $0.count <= 80 })
+        #expect(page(width: 80)[0] == "  MEMBER  ROLE      STATE         PRIORITY  ADDRESSES")
+        #expect(page(width: 120)[0].contains("ROUND TRIP  IDENTITY"))
+        reply.members[1].roundTrip = nil
+        #expect(page(width: 120)[0].contains("PRIORITY  IDENTITY"))
     }
 
     @Test("history prints one decree per line, the oldest first")

@@ -14,20 +14,23 @@ package struct Diagnosis: Hashable, Sendable, Decodable, JSONWritable {
     }
 
     package let severity: Severity
-    /// The line that an operator reads first.
+    /// The headline, which states the most urgent problem without its advice.
     package private(set) var text: String
     /// The most urgent one comes first.
     package private(set) var problems: [Problem]
 
-    /// The problem that `text` states in full; nil if the cluster is in service.
+    /// Why the cluster is not in service; nil if it is.
     package var mainProblem: Problem? { problems.first { $0.kind.impact == .service } }
+
+    /// The headline with the advice for the main problem, for the views that have only one line.
+    package var line: String { mainProblem?.text ?? text }
 
     /// Makes a diagnosis from the daemon's reason for having no leader. That reason cannot be
     /// derived from the other fields, so the status stores it, and later diagnoses of that status
     /// use it as their main problem.
     package init(_ noLeader: Problem) {
         severity = noLeader.isFault ? .fault : .warning
-        text = noLeader.text
+        text = noLeader.message
         problems = [noLeader]
     }
 
@@ -36,13 +39,13 @@ package struct Diagnosis: Hashable, Sendable, Decodable, JSONWritable {
         problems = status.problems(at: now, showsTimes: showsTimes)
         if let main = problems.first(where: { $0.kind.impact == .service }) {
             severity = main.isFault || main.kind == .jobAbsent ? .fault : .warning
-            text = main.text
+            text = main.message
             return
         }
-        let risks = problems.filter { $0.kind.impact == .failover }.map(\.message)
-        severity = risks.isEmpty ? .ok : .warning
-        text =
-            status.serviceSummary + (risks.isEmpty ? "" : ", but " + risks.joined(separator: "; "))
+        let risk = problems.first { $0.kind.impact == .failover }?.message
+        severity = risk == nil ? .ok : .warning
+        let clauses = [status.runningJob, risk].compactMap(\.self)
+        text = clauses.isEmpty ? "the cluster is healthy" : clauses.joined(separator: ", but ")
     }
 
     /// Rewrites the commands in the advice, so that they address this instance.
@@ -65,18 +68,13 @@ package struct Diagnosis: Hashable, Sendable, Decodable, JSONWritable {
 }
 
 extension Status {
-    /// Describes a cluster that is in service.
-    fileprivate var serviceSummary: String {
-        let leader = answer.leader ?? ""
-        let lacking = missingUnits.filter { $0.hosts.contains(leader) }.map(\.unit)
-        let difference =
-            lacking.isEmpty ? "" : " (without \(lacking.listed), which only other hosts have)"
-        if let job, job.kind == .running { return job.text + difference }
-        // Many clusters are used only to ask who leads, so having no job is not a problem.
-        let areAllReachable = quorum.voters > 1 && quorum.reachable == quorum.voters
-        let voters = areAllReachable ? ", and all \(quorum.voters) voters are reachable" : ""
-        return "the leader is \(leader)\(difference)\(voters)"
-            + (job == nil ? "" : " (electd runs no job)")
+    /// Where the job runs. Many clusters are used only to ask who leads, so nothing is said if there
+    /// is no job.
+    fileprivate var runningJob: String? {
+        guard let job, job.kind == .running else { return nil }
+        let lacking = missingUnits.filter { $0.hosts.contains(answer.leader ?? "") }.map(\.unit)
+        return job.text
+            + (lacking.isEmpty ? "" : " (without \(lacking.listed), which only other hosts have)")
     }
 }
 

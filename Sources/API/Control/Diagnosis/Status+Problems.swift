@@ -61,7 +61,7 @@ extension Status {
             .split,
             isFault: true,
             "\(inOtherCluster.subject("is", "are")) in another cluster, as after a recovery",
-            caveat: "if both clusters have a leader, the job runs twice (split brain)",
+            caveat: "both clusters may have a leader (split brain)",
             remedy:
                 "decide which side has the current data; to keep the old cluster, run 'electctl leave "
                 + "--force' and 'electctl join' on the recovered host; to keep the recovered one, run "
@@ -146,7 +146,7 @@ extension Status {
         let place = others.isEmpty || others == names ? "there" : "on \(others.listed)"
         return Problem(
             .notReady,
-            "\(names.subject("is", "are")) not ready to run the job",
+            "\(names.subject("is", "are")) not ready to lead",
             remedy: "'electctl status' \(place) says why"
         )
     }

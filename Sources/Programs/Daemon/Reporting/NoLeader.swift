@@ -140,12 +140,12 @@ struct NoLeader {
         var explanation = NoLeader(
             .noQuorum,
             "no quorum on this host: \(names.subject("does", "do")) not answer\(direction)",
-            caveat: "the others may still have a leader that runs the job",
+            caveat: "the others may still have a leader",
             remedy: "check with 'electctl status' there, then start them or repair the network"
         )
         explanation.problem.lastResort =
             "only if \(names.subject("is", "are")) powered off and cannot be started, see 'electctl "
-            + "recover --help'; recovering while they run causes split brain, so that the job runs twice"
+            + "recover --help'; recovering while they run causes split brain, with two leaders"
         return explanation
     }
 }

@@ -65,6 +65,6 @@ extension Status {
             + (unreadyReasons.isEmpty ? "" : " ready=no")
         // The fields above already show what a mere warning is about.
         guard let diagnosis, diagnosis.severity == .fault else { return line }
-        return "\(line): \(diagnosis.text.printable)"
+        return "\(line): \(diagnosis.line.printable)"
     }
 }

@@ -241,7 +241,7 @@ extension Status {
         if wanted == .thisHost, let reason = reasonNotToLead(selfName) { return reason }
         if case .host(let name) = wanted, let reason = reasonNotToLead(name) { return reason }
         let diagnosis = Diagnosis(of: self, at: .now())
-        guard let leader = answer.leader else { return diagnosis.text }
+        guard let leader = answer.leader else { return diagnosis.line }
         // Do not count the reachable voters: one that has just failed still seems reachable.
         let problem = diagnosis.problems.first.map { "; \($0.message)" } ?? ""
         return "\(leader) leads under epoch \(answer.epoch)\(problem)"

@@ -44,6 +44,11 @@ func standardError(_ line: String) {
 /// Whether a person, and not a script, reads standard output.
 var isOutputTerminal: Bool { FileDescriptor.standardOutput.isTerminal }
 
+/// The width of the terminal on standard output; nil if a script may read the output.
+var terminalWidth: Int? {
+    isOutputTerminal ? FileDescriptor.standardOutput.terminalWidth ?? 80 : nil
+}
+
 /// Whether to colour the output: only on a terminal, and not with NO_COLOR (no-color.org).
 func wantsColour() -> Bool {
     isOutputTerminal && variable("NO_COLOR").isEmpty && variable("TERM") != "dumb"
@@ -94,8 +99,8 @@ private func write(_ bytes: [UInt8], to descriptor: FileDescriptor) {
 
 /// Breaks a line at spaces. A word that is longer than `width` stays whole.
 ///
-///      Since    2026-11-21T21:15:48Z (4s): needed 2, reachable 1: db2,
-///               db3 silent for 41s; next: start them, …
+///      Repair   start db3 or repair its network; if it is lost, run
+///               'electctl join' on a new host
 func folded(_ line: String, width: Int) -> [String] {
     guard visibleWidth(line) > width else { return [line] }
     let indent = hangingIndent(of: visible(line))
@@ -131,7 +136,7 @@ private func words(of line: String) -> [(blanks: Int, text: String)] {
 }
 
 /// The indent for the continuation of a wrapped line. It aligns with the text after a label such as
-/// `Since    `, or else is two more than the line's own indent, including the leader's `* `.
+/// `Repair   `, or else is two more than the line's own indent, including the leader's `* `.
 private func hangingIndent(of line: String) -> Int {
     let words = words(of: line.hasPrefix("* ") ? "  " + line.dropFirst(2) : line)
     let own = words.first?.blanks ?? 0
@@ -157,13 +162,25 @@ private func visible(_ text: String) -> String {
 }
 
 /// Formats rows as aligned columns. The columns listed in `isNumber` are aligned right.
-func table(_ rows: [[String]], isNumber: Set<Int>) -> [String] {
+///
+/// - Parameter dispensable: the columns that a terminal of this `width` does without, in this order,
+///   if they are empty or the table is too wide. A script always gets all columns.
+func table(_ rows: [[String]], isNumber: Set<Int>, dispensable: [Int] = [], width: Int? = nil)
+    -> [String]
+{
     let rows = rows.map { $0.map(\.printable) }
     let widths = (rows.first ?? []).indices.map { column in
         rows.map { $0[column].count }.max() ?? 0
     }
+    var columns = Array(widths.indices)
+    for column in dispensable {
+        guard let width else { break }
+        let isEmpty = rows.dropFirst().allSatisfy { $0[column] == "-" }
+        let needed = columns.map { widths[$0] + 2 }.reduce(-2, +)
+        if isEmpty || needed > width { columns.removeAll { $0 == column } }
+    }
     return rows.map { row in
-        var line = row.indices.map { column in
+        var line = columns.map { column in
             let space = String(repeating: " ", count: widths[column] - row[column].count)
             return isNumber.contains(column) ? space + row[column] : row[column] + space
         }.joined(separator: "  ")

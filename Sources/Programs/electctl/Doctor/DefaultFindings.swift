@@ -17,7 +17,7 @@ struct UnchosenDefault: Equatable {
     }
 
     private static let lease = UnchosenDefault(
-        "the lease has its built-in default of 500ms, so a brief stall stops the job",
+        "the lease has its built-in default of 500ms, so a brief stall interrupts the leader's work",
         recommending: "Lease=2s and Heartbeat=200ms in [Election]",
         remedy:
             "run 'electctl set lease=2s heartbeat=200ms', or write Lease=500ms in [Election] to keep it"

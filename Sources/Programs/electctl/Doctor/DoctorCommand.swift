@@ -303,8 +303,8 @@ struct DoctorReport: JSONWritable {
         let findings =
             diagnosed + examinations.flatMap(\.findings).filter { !diagnosed.contains($0) }
         var lines: [String] = []
-        // Leave out the headline if it is a fault, because the first finding would repeat it.
-        if let diagnosis, diagnosis.mainProblem?.isFault != true {
+        // Leave out a headline that states a problem, because a finding would repeat it.
+        if let diagnosis, diagnosis.severity == .ok {
             lines += [paint.headline(of: diagnosis), ""]
         }
         for finding in findings.filter(\.isFault) + findings.filter({ !$0.isFault }) {

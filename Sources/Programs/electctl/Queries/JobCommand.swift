@@ -39,10 +39,12 @@ struct JobCommand: ParsableCommand {
         var job: JobStatus?
         func judge(_ status: Status) throws(ClientError) -> Verdict {
             job = status.job
-            guard let kind = job?.kind else {
+            guard let job else {
                 throw .answered(.unsure("this electd is too old to know the job; restart it"))
             }
-            let line = Diagnosis(of: status, at: .now()).text
+            let kind = job.kind
+            // The diagnosis does not mention a job that does not exist.
+            let line = kind == .none ? job.text : Diagnosis(of: status, at: .now()).line
             return kind == .running ? .yes(line) : kind == .unknown ? .unknown(line) : .no(line)
         }
 

@@ -20,7 +20,8 @@ struct MembersCommand: ParsableCommand {
 
     @OptionGroup var socket: SocketOption
     @Flag(help: "Print only the members that are up.") var up = false
-    @Flag(help: "Print only the members that are up and ready.") var ready = false
+    @Flag(help: "Print only the members that are up and pass their health checks.")
+    var ready = false
     @Option(
         help: ArgumentHelp(
             "Print only the members with this label, and its value.",
@@ -59,9 +60,8 @@ struct MembersCommand: ParsableCommand {
         }
         let isOld = reply.membersUntil.map { $0 <= UInt64(.now()) } ?? false
         guard isFiltered else {
-            standardOutput(
-                data: json ? [reply.line] : reply.page(TerminalColours(isOn: wantsColour()))
-            )
+            let paint = TerminalColours(isOn: wantsColour())
+            standardOutput(data: json ? [reply.line] : reply.page(paint, width: terminalWidth))
             if isOld, !json, !reply.members.isEmpty { standardError("electctl: \(Self.oldList)") }
             return
         }
@@ -102,7 +102,7 @@ extension MembersReply {
 
     fileprivate var line: String { String(decoding: json, as: UTF8.self) }
 
-    func page(_ paint: TerminalColours) -> [String] {
+    func page(_ paint: TerminalColours, width: Int?) -> [String] {
         if members.isEmpty { return ["This host is not a member of a cluster yet."] }
         var rows = [
             ["  MEMBER", "ROLE", "STATE", "PRIORITY", "ROUND TRIP", "IDENTITY", "ADDRESSES"]
@@ -130,7 +130,7 @@ extension MembersReply {
             }
             rows = zip(rows, ["LABELS"] + labels + announced.map { _ in "" }).map { $0 + [$1] }
         }
-        let lines = table(rows, isNumber: [3, 4])
+        let lines = table(rows, isNumber: [3, 4], dispensable: [4, 5, 3], width: width)
         let pause = pauseLeft.map { left in
             let time = Span.milliseconds(left).roundedText
             return ["", "Paused for another \(time): \(Status.pauseEffect)"]

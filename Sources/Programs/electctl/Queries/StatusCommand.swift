@@ -5,6 +5,7 @@ import Config
 import Control
 import ElectClient
 import ElectTypes
+import Election
 import JobRules
 import Linux
 
@@ -12,7 +13,7 @@ import Linux
 struct StatusCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
-        abstract: "Show whether the job runs, who leads, the quorum and the members.",
+        abstract: "Show who leads, the quorum, the members, and any problem.",
         discussion: "Exits with status 4 if this host does not know who leads."
     )
 
@@ -21,7 +22,7 @@ struct StatusCommand: ParsableCommand {
 
     func run() throws {
         // Fetch the history first, so that the status is fresh when it is printed.
-        let newest = json ? nil : newestDecree()
+        let newest = json ? nil : recentHistory(at: socket.path).last
         let status: Status
         do { status = try Electd.status(at: socket.path) } catch { throw Failure(error) }
         let now = UInt64(.now())
@@ -30,41 +31,48 @@ struct StatusCommand: ParsableCommand {
         } else {
             let units = UnitReport(besideSocket: socket.path)
             let paint = TerminalColours(isOn: wantsColour())
-            standardOutput(page: status.page(at: now, paint, units: units, newest: newest))
+            let page = status.page(
+                at: now,
+                paint,
+                width: terminalWidth,
+                units: units,
+                newest: newest
+            )
+            standardOutput(page: page)
         }
         if status.answer.role(at: now) == .unsure { throw Failure(.unknown) }
     }
+}
 
-    /// The newest history entry. Errors are ignored, because the status is useful without it.
-    private func newestDecree() -> HistoryEntry? {
-        guard var electd = try? Electd(socket: socket.path) else { return nil }
-        electd.timeout = .seconds(1)
-        return try? electd.history(limit: 1).last
-    }
+/// The newest history entries. Errors are ignored, because the callers can do without them.
+func recentHistory(at socket: String) -> [HistoryEntry] {
+    guard var electd = try? Electd(socket: socket) else { return [] }
+    electd.timeout = .seconds(1)
+    return (try? electd.history(limit: 8)) ?? []
 }
 
 extension Status {
+    /// - Parameter width: that of the terminal; nil if a script may read the page.
     func page(
         at now: UInt64,
         _ paint: TerminalColours,
+        width: Int? = nil,
         units: UnitReport = UnitReport([]),
         newest: HistoryEntry? = nil
     ) -> [String] {
         let diagnosis = Diagnosis(of: self, at: Instant(now))
-        // The headline has no label, because scripts treat a line starting with `Job` as a fault.
-        let headline = job == nil ? [] : [paint.headline(of: diagnosis)]
-        let head = [
-            "Cluster  \(cluster.printable)",
-            "Host     \(selfName.printable), \(standing(at: now, paint))",
-            "Leader   \(leadership(at: now, paint))",
-            "Quorum   \(majority(paint))",
-            "Since    \(since) (\(brief(now, minus: sinceBoottime))): \(lastChange(newest))"
-                .printable,
-        ]
+        let change = newest?.decree == answer.decree ? newest : nil
+        // The last outage is left out during a problem, or a reader would take it for the present one.
+        let outage = diagnosis.mainProblem == nil ? lastOutage : nil
         let parts: [[String]] = [
-            headline, head, epochAge(at: now), outage(diagnosis, at: now), pause(at: now, paint),
-            locks.map { "Lock     \(holder(of: $0))" }, keyChange(paint), readiness(paint),
-            wait(at: now), advice(diagnosis), units.page(paint), [""], memberTable(at: now, paint),
+            // The headline has no label, because scripts treat a line starting with `Job` as a fault.
+            [paint.headline(of: diagnosis)], advice(diagnosis), ["Cluster  \(cluster.printable)"],
+            width == nil
+                ? factsForScripts(change, outage, at: now, paint)
+                : factsForPeople(change, outage, at: now, paint),
+            pause(at: now, paint), locks.map { "Lock     \(holder(of: $0))" }, keyChange(paint),
+            readiness(paint), wait(at: now), units.page(paint), [""],
+            memberTable(at: now, paint, width: width),
         ]
         return Array(parts.joined())
     }
@@ -76,27 +84,69 @@ extension Status {
         return "\(leader); \(quorum.reachable) of \(quorum.voters) voters reachable\(work)"
     }
 
-    /// Describes the last change from the history. If the history and the status are at different
-    /// decrees, the status text is used instead.
-    private func lastChange(_ newest: HistoryEntry?) -> String {
-        if answer.role == .unsure { return job == nil ? text : "this host knows no leader" }
-        guard let newest, newest.decree == answer.decree else { return text }
+    /// The lines that say what neither the headline nor the table says.
+    private func factsForPeople(
+        _ change: HistoryEntry?,
+        _ outage: Outage?,
+        at now: UInt64,
+        _ paint: TerminalColours
+    ) -> [String] {
+        let tolerance = spare > 0 ? "; \(counted(spare, "host")) may fail" : ""
+        let quorum = "Quorum   \(majority(paint, adding: tolerance))"
+        guard answer.role(at: now) != .unsure, let leader = answer.leader else {
+            let lost = answer.role == .unsure ? sinceBoottime : answer.validUntil
+            return ["Leader   \(paint.bad("unknown")) for \(brief(now, minus: lost))", quorum]
+        }
+        let tenure = epochSince.map { " for \(age(of: $0, at: now))" } ?? ""
+        var lines = [
+            "Leader   \(paint.good(leader.printable))\(tenure), epoch \(answer.epoch)", quorum,
+        ]
+        if let change, Cause(name: change.cause) != .down {
+            lines.append(
+                "Changed  \(age(of: change.time, at: now)) ago: \(change.message)".printable
+            )
+        }
+        if let outage {
+            let age = brief(now, minus: outage.endedBoottime)
+            lines.append("Outage   ended \(age) ago: \(outage.text)".printable)
+        }
+        return lines
+    }
+
+    /// The same facts in the form that earlier releases have printed, which scripts may parse.
+    private func factsForScripts(
+        _ change: HistoryEntry?,
+        _ outage: Outage?,
+        at now: UInt64,
+        _ paint: TerminalColours
+    ) -> [String] {
         // Add the time of the change if it precedes `since`, which is also reset by a restart or a
         // loss of the quorum.
-        return newest.message + (newest.time < since ? " (at \(newest.time))" : "")
+        let event = change.map { $0.message + ($0.time < since ? " (at \($0.time))" : "") }
+        let reason = answer.role == .unsure ? "this host knows no leader" : event ?? text
+        var lines = [
+            "Host     \(selfName.printable), \(standing(at: now, paint))",
+            "Leader   \(leadership(at: now, paint))",
+            "Quorum   \(majority(paint, adding: "; \(counted(spare, "host")) may fail"))",
+            "Since    \(since) (\(brief(now, minus: sinceBoottime))): \(reason)".printable,
+        ]
+        if answer.role(at: now) != .unsure, let epochSince {
+            let age = age(of: epochSince, at: now)
+            lines.append("Epoch    \(answer.epoch) since \(epochSince.printable) (\(age))")
+        }
+        if let outage {
+            let age = brief(now, minus: outage.endedBoottime)
+            lines.append("Outage   \(outage.ended) (\(age)): \(outage.text)".printable)
+        }
+        return lines
     }
 
-    private func epochAge(at now: UInt64) -> [String] {
-        guard answer.role(at: now) != .unsure, let epochSince else { return [] }
-        return ["Epoch    \(answer.epoch) since \(epochSince.printable)"]
-    }
-
-    /// The line about the last outage. It is left out while there is a problem, because a reader
-    /// would mistake it for the present outage.
-    private func outage(_ diagnosis: Diagnosis, at now: UInt64) -> [String] {
-        guard diagnosis.mainProblem == nil, let last = lastOutage else { return [] }
-        let age = brief(now, minus: last.endedBoottime)
-        return ["Outage   \(last.ended) (\(age)): \(last.text)".printable]
+    /// The age of a timestamp in whole seconds. `since` is known on both clocks, and connects them.
+    private func age(of time: String, at now: UInt64) -> String {
+        guard let known = unixSeconds(timestamp: since), let then = unixSeconds(timestamp: time)
+        else { return "some time" }
+        let seconds = known - then + Int((Instant(now) - Instant(sinceBoottime)).wholeSeconds)
+        return Span.seconds(max(1, seconds)).roundedText
     }
 
     private func standing(at now: UInt64, _ paint: TerminalColours) -> String {
@@ -157,33 +207,39 @@ extension Status {
         ]
     }
 
-    /// The lines for the problems and warnings that the headline does not mention.
+    /// The advice for the problem in the headline, and then the other problems with theirs.
     private func advice(_ diagnosis: Diagnosis) -> [String] {
-        diagnosis.problems.compactMap { problem -> String? in
-            if problem == diagnosis.mainProblem {
-                return problem.lastResort.map { "Warning  \($0)" }
-            }
+        let inHeadline = diagnosis.severity == .ok ? nil : diagnosis.problems.first
+        return diagnosis.problems.flatMap { problem -> [String?] in
             switch problem.kind {
-            case .paused: return nil
-            case .notReady where unready == [selfName]: return nil
-            case .unitMissing: return "Differs  \(problem.message)"
-            default: return "Repair   \(problem.statement): \(problem.remedy)"
+            // These have a line of their own.
+            case .paused: return []
+            case .notReady where unready == [selfName]: return []
+            case .unitMissing: return ["Differs  \(problem.message)"]
+            default:
+                // The main problem may pass by itself, as when the job is starting.
+                let label = problem == diagnosis.mainProblem ? "Next     " : "Repair   "
+                return [
+                    problem == inHeadline ? nil : "Problem  \(problem.message)",
+                    problem.caveat.map { "Note     \($0)" }, label + problem.remedy,
+                    problem.lastResort.map { "Warning  \($0)" },
+                ]
             }
-        }.map(\.printable)
+        }.compactMap { $0?.printable }
     }
 
     static let pauseEffect =
         "no other member becomes leader automatically; see 'electctl resume --help'"
 
-    private func majority(_ paint: TerminalColours) -> String {
+    private func majority(_ paint: TerminalColours, adding tolerance: String) -> String {
         if quorum.voters == 0 { return paint.bad("none: no voter is known yet") }
         let count =
             "\(quorum.reachable) of \(quorum.voters) voters reachable, \(quorum.needed) needed"
         guard quorum.reachable >= quorum.needed else { return paint.bad("none: \(count)") }
-        return "\(count); \(counted(spare, "host")) may fail"
+        return count + tolerance
     }
 
-    private func memberTable(at now: UInt64, _ paint: TerminalColours) -> [String] {
+    private func memberTable(at now: UInt64, _ paint: TerminalColours, width: Int?) -> [String] {
         if members.isEmpty { return ["This host is not a member of a cluster yet."] }
         var rows = [["  MEMBER", "ROLE", "STATE", "PRIORITY", "ADDRESSES"]]
         for member in members {
@@ -196,7 +252,7 @@ extension Status {
                 member.addresses.joined(separator: " "),
             ])
         }
-        let lines = table(rows, isNumber: [3])
+        let lines = table(rows, isNumber: [3], dispensable: [3], width: width)
         return [paint.head(lines[0])]
             + zip(members, lines.dropFirst()).map { member, line in
                 member.up && member.reachable && !unready.contains(member.name)
@@ -204,7 +260,7 @@ extension Status {
             }
     }
 
-    private func state(of member: Member, at now: UInt64) -> String {
+    private func state(of member: Control.Member, at now: UInt64) -> String {
         var agreed = member.up ? "up" : "down"
         if member.drained { agreed += ", drained" }
         if unready.contains(member.name) { agreed += ", not ready" }

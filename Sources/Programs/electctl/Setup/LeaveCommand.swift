@@ -50,7 +50,7 @@ struct LeaveCommand: ParsableCommand {
                 mayStillBeListed = !isRemoved && !state.isOnlyVoter
             } else if service != nil, files.isInUse, !yes {
                 try ask(
-                    "\(state.name) is the only member, so its cluster and its job end.",
+                    "\(state.name) is the only member, so its cluster ends.",
                     "leave"
                 )
             }
