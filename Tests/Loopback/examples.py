@@ -337,14 +337,14 @@ def fence_in_a_shell():
 
 
 @pytest.mark.case
-@pytest.mark.example("electctl.1", "7 snapshot: ")
+@pytest.mark.example("electctl.1", "2026-11-21T02:14:51Z ")
 def watched_events():
     """watch prints the events of a transfer as on the page"""
-    example = text("electctl.1", "7 snapshot: ")
-    process = world.begin(hosts[0].words("timeout", "60", "electctl", "watch"), stdout=subprocess.PIPE)
+    example = text("electctl.1", "2026-11-21T02:14:51Z ")
+    process = world.begin(hosts[0].words("timeout", "60", *on_terminal("electctl watch")), stdout=subprocess.PIPE)
     lines = [process.stdout.readline()]
     hosts[1].leads()
-    while lines[-1] and " follows: " not in lines[-1]:
+    while lines[-1] and " follows " not in lines[-1]:
         lines.append(process.stdout.readline())
     world.end(process)
     expect_fit(example, "".join(lines))

@@ -2,6 +2,7 @@
 
 import ArgumentParser
 import Control
+import ElectClient
 import FakeElectd
 import FoundationEssentials
 import Testing
@@ -181,6 +182,21 @@ struct CommandTests {
 
                 """
         )
+    }
+
+    @Test("for people, watch has the sentences of the history, and no steps of an election")
+    func sentences() {
+        var status = Samples.status()
+        status.answer.decree = Samples.history[1].decree
+        func sentence(_ kind: String, history: [HistoryEntry] = Samples.history) -> String? {
+            let reply = WatchReply(sequence: 1, kind: kind, cause: "", text: "text", status: status)
+            return Notice.event(reply).sentence(history: history)
+        }
+        #expect(sentence("decided") == "db2 took over because a transfer was requested on db3")
+        #expect(sentence("decided", history: []) == "decree 421 is in force")
+        #expect(sentence("follows") == "this host follows db2 under epoch 418")
+        #expect(sentence("canvassing") == nil)
+        #expect(sentence("of_a_later_release") == "text")
     }
 
     @Test("a command that waits reports after a while what it waits for")

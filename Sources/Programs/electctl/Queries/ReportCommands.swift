@@ -5,6 +5,7 @@ import Config
 import Control
 import ElectClient
 import ElectTypes
+import Linux
 
 /// `electctl watch` streams the daemon's events, and reconnects after its restart.
 struct WatchCommand: ParsableCommand {
@@ -12,8 +13,8 @@ struct WatchCommand: ParsableCommand {
         commandName: "watch",
         abstract: "Print what happens, one line for each event.",
         discussion: """
-            The first line is the current state. After a restart of electd there is a line "gap", and \
-            then the current state again. With --json each line is an object.
+            The first line is the current state. In a pipe, each line has a number and a kind, and \
+            "gap" means that events may have been missed. With --json each line is an object.
             """
     )
 
@@ -38,7 +39,18 @@ struct WatchCommand: ParsableCommand {
                 // write for days.
                 endIfOutputIsClosed()
                 guard let notice = try watch.next(timeout: .seconds(1)) else { continue }
-                if json { standardOutput(notice.json) } else { standardOutput(notice.line) }
+                if json {
+                    standardOutput(notice.json)
+                } else if isOutputTerminal {
+                    guard let text = notice.sentence(history: recentHistory(at: socket.path)) else {
+                        continue
+                    }
+                    standardOutput(
+                        "\(timestamp(unixSeconds: WallClock.seconds))  \(text.printable)"
+                    )
+                } else {
+                    standardOutput(notice.line)
+                }
                 lines += 1
             }
         } catch {
@@ -53,6 +65,28 @@ extension Notice {
         case .snapshot(let status): "\(status.sequence) snapshot: \(status.summary)"
         case .event(let reply): "\(reply.sequence) \(reply.kind): \(reply.detail)"
         case .gap(let reason): "- gap: \(reason)"
+        }
+    }
+
+    /// The notice for people; nil for a step whose result has an event of its own.
+    func sentence(history: @autoclosure () -> [HistoryEntry]) -> String? {
+        switch self {
+        case .snapshot(let status): return status.summary
+        case .gap(let reason): return "events may have been missed: \(reason)"
+        case .event(let reply):
+            let answer = reply.status.answer
+            return switch reply.kind {
+            case "canvassing", "standing", "withdrawn", "answered": nil
+            case "decided":
+                history().first { $0.decree == answer.decree }?.message
+                    ?? "decree \(answer.decree) is in force"
+            case "leads": "this host leads under epoch \(answer.epoch)"
+            case "follows":
+                "this host follows \(answer.leader ?? "the leader") under epoch \(answer.epoch)"
+            case "ceased": "this host \(reply.text)"
+            case "unsure": "this host hears no leader"
+            default: reply.text
+            }
         }
     }
 }
