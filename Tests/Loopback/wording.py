@@ -1,10 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """What people read on a terminal and in the journal. Scripts get other output, which scripts.py checks."""
 
-import re
-import shlex
-import signal
-
 import pytest
 
 from harness.electctl import does
@@ -25,3 +21,17 @@ def journal_names_commands():
         assert f"command 'set n1 label=a=': done, by decree {decree}\n" in host.journal
         assert "command 'drain nobody': refused: " in host.journal
         assert f"decided decree={decree} " in host.journal and "slot" not in host.journal
+
+
+@pytest.mark.case
+def a_short_wait_says_why():
+    """wait-leader gives the reason even if it times out before it would report its progress"""
+    with Cluster(PROGRAMS, election="Lease=2s") as cluster:
+        host, *others = cluster.hosts
+        cluster.start()
+        said = does(host, "wait-leader", "--host", "db9", "--timeout", "100ms", status=124)
+        assert "no matching leader in time: there is no member db9" in said
+        for other in others:
+            other.kill()
+        eventually("no quorum", lambda: "no quorum on this host" in host.electctl("status")[1])
+        assert "in time: no quorum on this host" in does(host, "wait-leader", "--timeout", "100ms", status=124)

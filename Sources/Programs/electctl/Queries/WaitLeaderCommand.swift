@@ -154,7 +154,9 @@ struct WaitLeaderCommand: ParsableCommand {
                 throw .answered(refusal)
             }
             guard .now() < end else {
-                let reason = status?.reasonToWait(for: wait.wanted) ?? follower.obstacle.explanation
+                let reason =
+                    status?.reasonToWait(for: wait.wanted, at: .now())
+                    ?? follower.obstacle.explanation
                 throw .answered(.timedOut("\(Self.timedOut): \(reason.printable)"))
             }
             // Nothing announces a renewal, after which the validity is longest. If only that is
