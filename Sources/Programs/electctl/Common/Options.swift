@@ -119,6 +119,18 @@ extension Failure {
     do { return try Span(timeSpan: text) } catch { throw ValidationError(error.description) }
 }
 
+/// `--timeout`, for the commands that otherwise wait forever.
+struct WaitOption: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "Exit with status 124 after waiting for this time; 0 is never. Default: 0.",
+            valueName: "time"
+        ),
+        transform: timeSpan
+    )
+    var timeout: Span?
+}
+
 /// `--timeout`, for the commands that may have to wait for a hand-over.
 struct TimeoutOption: ParsableArguments {
     @Option(

@@ -21,21 +21,14 @@ struct LockCommand: ParsableCommand {
 
     @Argument(help: "The name of the lock.", transform: lockName) var name: String
     @Flag(help: "If the lock is held, exit with status 3.") var noWait = false
-    @Option(
-        help: ArgumentHelp(
-            "Exit with status 124 after waiting for this time; 0 is never. Default: 0.",
-            valueName: "time"
-        ),
-        transform: timeSpan
-    )
-    var timeout: Span?
+    @OptionGroup var waiting: WaitOption
     @Flag(name: .shortAndLong, help: "Do not print the answer.") var quiet = false
     @OptionGroup var socket: SocketOption
     @Argument(parsing: .postTerminator, help: "The command and its arguments, after '--'.")
     var command: [String] = []
 
     func validate() throws {
-        if noWait, timeout != nil {
+        if noWait, waiting.timeout != nil {
             throw ValidationError("--no-wait and --timeout exclude each other")
         }
         // With an empty variable in `lock NAME -- $COMMAND`, the host would keep the lock.
@@ -45,7 +38,7 @@ struct LockCommand: ParsableCommand {
     }
 
     func run() throws {
-        let deadline = Instant.deadline(forTimeout: timeout)
+        let deadline = Instant.deadline(forTimeout: waiting.timeout)
         var claimant = try LockClaimant(name, at: socket, isForCommand: !command.isEmpty)
         let token = try claimant.acquire(until: noWait ? nil : deadline)
         guard !command.isEmpty else {

@@ -21,18 +21,11 @@ struct OkToStopCommand: ParsableCommand {
 
     @OptionGroup var socket: SocketOption
     @Flag(help: "Wait until this host may be stopped.") var wait = false
-    @Option(
-        help: ArgumentHelp(
-            "With --wait: exit with status 124 after this time; 0 is never. Default: 0.",
-            valueName: "time"
-        ),
-        transform: timeSpan
-    )
-    var timeout: Span?
+    @OptionGroup var waiting: WaitOption
     @Flag(name: .shortAndLong, help: "Do not print the answer.") var quiet = false
 
     func validate() throws {
-        if timeout != nil, !wait { throw ValidationError("--timeout needs --wait") }
+        if waiting.timeout != nil, !wait { throw ValidationError("--timeout needs --wait") }
     }
 
     func run() throws {
@@ -51,7 +44,7 @@ struct OkToStopCommand: ParsableCommand {
     private func verdict() throws(Failure) -> Verdict {
         var runs = RunWait()
         if wait {
-            return try waitUntil("this host may be stopped", timeout: timeout) {
+            return try waitUntil("this host may be stopped", timeout: waiting.timeout) {
                 _ throws(ClientError) in try ask(&runs)
             }
         }
@@ -82,19 +75,12 @@ struct WaitReadyCommand: ParsableCommand {
     )
 
     @OptionGroup var socket: SocketOption
-    @Option(
-        help: ArgumentHelp(
-            "Exit with status 124 after this time; 0 is never. Default: 0.",
-            valueName: "time"
-        ),
-        transform: timeSpan
-    )
-    var timeout: Span?
+    @OptionGroup var waiting: WaitOption
     @Flag(name: .shortAndLong, help: "Do not print the answer.") var quiet = false
 
     func run() throws {
         let goal = "this host is ready and the job runs"
-        let verdict = try waitUntil(goal, timeout: timeout) { _ throws(ClientError) in
+        let verdict = try waitUntil(goal, timeout: waiting.timeout) { _ throws(ClientError) in
             try MaintenanceCheck(socket: socket.path).isBack()
         }
         if !quiet { standardOutput(verdict.reason) }

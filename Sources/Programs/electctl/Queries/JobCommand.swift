@@ -20,19 +20,12 @@ struct JobCommand: ParsableCommand {
 
     @OptionGroup var socket: SocketOption
     @Flag(help: "Wait until the job runs.") var wait = false
-    @Option(
-        help: ArgumentHelp(
-            "With --wait: exit with status 124 after this time; 0 is never. Default: 0.",
-            valueName: "time"
-        ),
-        transform: timeSpan
-    )
-    var timeout: Span?
+    @OptionGroup var waiting: WaitOption
     @Flag(name: .shortAndLong, help: "Print nothing.") var quiet = false
     @Flag(help: "Print the state as JSON.") var json = false
 
     func validate() throws {
-        if timeout != nil, !wait { throw ValidationError("--timeout needs --wait") }
+        if waiting.timeout != nil, !wait { throw ValidationError("--timeout needs --wait") }
     }
 
     func run() throws {
@@ -53,7 +46,7 @@ struct JobCommand: ParsableCommand {
             var follower = try socket.follow(bridgingRestarts: false)
             // Always wait for the first reply, so that a short timeout does not hide a running job.
             var earliestEnd = Instant.now() + .seconds(1)
-            verdict = try waitUntil("the job runs", timeout: timeout, interval: .zero) {
+            verdict = try waitUntil("the job runs", timeout: waiting.timeout, interval: .zero) {
                 end throws(ClientError) in
                 defer { earliestEnd = .zero }
                 guard let status = try follower.next(until: max(end, earliestEnd)) else {

@@ -23,14 +23,7 @@ struct WaitLeaderCommand: ParsableCommand {
     )
 
     @OptionGroup var socket: SocketOption
-    @Option(
-        help: ArgumentHelp(
-            "Exit with status 124 after this time; 0 is never. Default: 0.",
-            valueName: "time"
-        ),
-        transform: timeSpan
-    )
-    var timeout: Span = .zero
+    @OptionGroup var waiting: WaitOption
     @Flag(name: .customLong("self"), help: "Wait until this host leads.") var wantsThisHost = false
     @Flag(name: .customLong("not-self"), help: "Wait until another host leads.")
     var wantsAnotherHost = false
@@ -73,7 +66,7 @@ struct WaitLeaderCommand: ParsableCommand {
     }
 
     func run() throws {
-        let end = Instant.deadline(forTimeout: timeout)
+        let end = Instant.deadline(forTimeout: waiting.timeout)
         if lost { return try waitForLoss(until: end) }
         if wantsAnotherHost, var page = try? LeasePageReader(beside: socket.path), page.leads() {
             standardError(
