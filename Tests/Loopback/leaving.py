@@ -44,7 +44,7 @@ def leave_undoes_create():
             refused(host, step, "", "stop it, and repeat this command")
             host.kill()
             before = {file.read_bytes() for file in host.directory.rglob("*") if file.is_file()}
-            run(host, step)
+            assert run(host, step).stderr.count(".left.1") <= 2, "each renamed file has a line"
             assert before <= {file.read_bytes() for file in host.directory.rglob("*") if file.is_file()}
             assert all(file.name.endswith(".left.1") for file in host.state.iterdir()), list(host.state.iterdir())
             assert "Priority=7" in host.configuration.read_text()

@@ -54,15 +54,15 @@ def three_commands_make_a_cluster():
 
 @pytest.mark.case
 def new_hosts_move_a_failing_job():
-    """create and join write MoveAfter= and say so, unless the host has that key or is already set up"""
+    """create and join write MoveAfter= without speaking of a job, unless the host has that key or is already set up"""
     with new_hosts() as (first, second, third):
         created = run(first, "create prod")
         third.configuration.write_text("[Switch]\nMoveAfter=0\n")
         for host, done in ((first, created), (second, run(second, "join", created.stdout))):
-            assert "MoveAfter=30s" in done.stderr and "MoveAfter=30s" in host.configuration.read_text(), done
+            assert "job" not in done.stderr and "MoveAfter=30s" in host.configuration.read_text(), done
         second.configuration.write_text(second.configuration.read_text().replace("MoveAfter=30s", ""))
         for host in (second, third):
-            assert "MoveAfter" not in run(host, "join", created.stdout).stderr
+            run(host, "join", created.stdout)
             assert not any(b"MoveAfter=30s" in text for text, *_ in files(host).values())
 
 

@@ -109,6 +109,14 @@ extension Electctl {
             let end = message[start...].firstIndex(of: "'")
         else { return "" }
         let value = String(message[start..<end])
+        // Other cluster managers take the address of a host here.
+        if verb == "add", MemberRole(rawValue: value) == nil {
+            return " (give only a name: the host reports its address when it joins)"
+        }
+        if verb == "join", !FileSystem.exists(value) {
+            return
+                " (join takes no host: run 'electctl token' on a member, and paste the token here)"
+        }
         let isTimeout = verb == "wait-leader" && (try? timeSpan(value)) != nil
         return " (did you mean '\(isTimeout ? "--timeout" : option) \(value)'?)"
     }

@@ -3,6 +3,7 @@
 import ArgumentParser
 import Control
 import ElectClient
+import ElectTypes
 import FakeElectd
 import FoundationEssentials
 import Testing
@@ -269,6 +270,33 @@ struct CommandTests {
         let wait = try electctl("wait-leader db2")
         #expect(wait.contains("(did you mean '--host db2'?)") && wait.hasSuffix("exit 2\n"))
         #expect(try electctl("wait-leader 30").contains("(did you mean '--timeout 30'?)"))
+    }
+
+    @Test("a host or an address in the wrong place gets the hint that fits")
+    func hints() throws {
+        #expect(try electctl("join db2").contains("(join takes no host: run 'electctl token' on"))
+        #expect(try electctl("join /dev/null").contains("(did you mean '--token-file /dev/null'?)"))
+        #expect(try electctl("add db4 10.0.0.4").contains("(give only a name: "))
+        #expect(try electctl("add db4 witness").contains("(did you mean '--role witness'?)"))
+        let reply = ChangeReply(decree: 7, epoch: 1).reply()
+        #expect(try run("add db4", reply) == "db4 may join as voter, by decree 7\nexit 0\n")
+        let said = try run("add 10.0.0.4", reply)
+        #expect(said.contains("10.0.0.4 was taken as a name") && said.hasSuffix("exit 0\n"))
+    }
+
+    @Test("settings that do nothing are listed only for scripts")
+    func idleSettings() throws {
+        var status = Samples.status()
+        status.settings = ClusterSettings()
+        status.settings?.values = [.lease: 2000, .drift: 1000, .protocolVersion: 1]
+        let reply = StatusReply(status: status).reply()
+        let daemon = try FakeDaemon(in: directory.path) { _, _ in [.send(reply)] }
+        let call = "settings --socket \(daemon.socket)"
+        #expect(try electctl(call) == "lease=2s\ndrift=1000ppm\nprotocol=1\nexit 0\n")
+        let shown = try electctl(call, typing: "") + electctl("set --help")
+        #expect(
+            shown.contains("lease=2s") && !shown.contains("drift=") && !shown.contains("protocol=")
+        )
     }
 
     @Test("transfer prints the new leader, or why it was refused")

@@ -5,6 +5,7 @@ import Config
 import Control
 import ElectClient
 import ElectTypes
+import Linux
 
 /// `electctl add` approves a host before it joins.
 struct AddCommand: ParsableCommand {
@@ -34,6 +35,13 @@ struct AddCommand: ParsableCommand {
             .addMember(name: name, role: role),
             done: "\(name) may join as \(role.rawValue)"
         )
+        // An IP address is a valid name, so it cannot be refused.
+        if SocketAddress(numericHost: name, port: 0) != nil {
+            standardError(
+                "electctl: warning: \(name) was taken as a name, and no host was contacted; to add a host, "
+                    + "run 'electctl join' on it, and to undo this, run 'electctl remove \(name)'"
+            )
+        }
     }
 }
 

@@ -70,7 +70,7 @@ struct OkToStopCommand: ParsableCommand {
 struct WaitReadyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "wait-ready",
-        abstract: "Wait until this host is up and ready, and the job runs on any host.",
+        abstract: "Wait until this host is up and passes its health checks, and any job runs.",
         discussion: "Run it after maintenance, before you go on to the next host."
     )
 

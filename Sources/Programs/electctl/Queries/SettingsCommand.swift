@@ -25,8 +25,8 @@ struct SettingsCommand: ParsableCommand {
             throw Failure.olderDaemon(cannot: "read the settings")
         }
         if json { return standardOutput(settings.json) }
-        // drift= has no effect, but scripts may expect its line.
-        let shown = Setting.allCases.filter { $0 != .drift || !isOutputTerminal }
+        // Scripts may expect the lines of the settings that do nothing.
+        let shown = Setting.allCases.filter { $0.purpose != nil || !isOutputTerminal }
         standardOutput(
             lines: shown.compactMap { settings.values[$0].map($0.assignment) }
         )

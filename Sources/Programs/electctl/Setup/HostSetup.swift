@@ -182,9 +182,6 @@ struct HostSetup: ~Copyable {
     mutating func planMoveAfter() {
         guard keys == nil, usesFiles, configuration.places[.moveAfter] == nil else { return }
         additions.append((.moveAfter, "30s"))
-        standardError(
-            "configuring MoveAfter=30s: if a leader unit keeps failing that long, the job moves"
-        )
     }
 
     /// Plans to add a setting if the configuration lacks it. If the configuration already `has` a

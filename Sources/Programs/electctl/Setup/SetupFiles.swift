@@ -119,11 +119,13 @@ struct SetupFiles {
             }
             for path in all where try FileIdentity(path) != nil { found.append(path) }
             for path in found { try rename(path, "left.\(count)") }
-            var hasChanged = !found.isEmpty
             for path in own where try removeOwnLines(from: path, "left.\(count)") {
-                hasChanged = true
+                found.append(path)
             }
-            return hasChanged
+            guard !found.isEmpty else { return false }
+            let places = Set(found.map { FilePath($0).removingLastComponent().string }).sorted()
+            standardError("the old files in \(places.listed) now end in .left.\(count)")
+            return true
         } catch {
             throw Failure(error)
         }
@@ -155,7 +157,6 @@ struct SetupFiles {
         let name = Self.name(of: path)
         try directory.rename(name, to: "\(name).\(ending)")
         try directory.sync()
-        standardError("renamed \(path) to \(name).\(ending)")
     }
 
     static func write(_ lines: [String], to path: String, mode: UInt32) throws(SystemError) {
