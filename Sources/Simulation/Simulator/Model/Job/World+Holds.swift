@@ -108,7 +108,8 @@ extension World {
             facts.timers = machine.timerRuns
         }
         facts.switchConnection = setup.usesUnits ? Self.holdConnection : nil
-        facts.survivableOutage = silence()
+        let agreed = hosts[host].page.decree?.state.settings ?? Settings()
+        facts.survivableOutage = JobMargin(lease: agreed.lease, heartbeat: agreed.heartbeat).silence
         facts.moveAfter = setup.moveAfter
         facts.missingPart = process.jobs.missingPart(
             virtualIP: process.inspect { $0.missingVirtualIP },
