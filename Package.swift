@@ -60,11 +60,7 @@ let consensus = modules(
     in: "Consensus",
     [
         .target(name: "Paxos", swiftSettings: pure),
-        .target(
-            name: "Election",
-            dependencies: ["ElectTypes", "Paxos", "Placement"],
-            swiftSettings: pure
-        ),
+        .target(name: "Election", dependencies: ["ElectTypes", "Paxos"], swiftSettings: pure),
         .target(
             name: "Wire",
             dependencies: ["Election", "ElectTypes", "Paxos"],
@@ -87,8 +83,13 @@ let consensus = modules(
 let job = modules(
     in: "Job",
     [
-        .target(name: "Placement", dependencies: ["ElectTypes", "Paxos"], swiftSettings: pure),
+        .target(name: "Placement", dependencies: ["Election", "Paxos"], swiftSettings: pure),
         .target(name: "JobRules", dependencies: ["ElectTypes", "Paxos"], swiftSettings: pure),
+        .target(
+            name: "JobHost",
+            dependencies: ["Election", "JobRules", "Placement"],
+            swiftSettings: pure
+        ),
         .target(
             name: "HealthChecks",
             dependencies: ["Config", "Control", "ElectClient", "ElectTypes", "Linux", system],
@@ -163,8 +164,9 @@ let programs = modules(
         .target(
             name: "Daemon",
             dependencies: [
-                "Config", "Control", "Election", "ElectTypes", "JobRules", "Linux", "Paxos",
-                "RecordFormat", "Session", "StateStore", "Systemd", "Wire", system,
+                "Config", "Control", "Election", "ElectTypes", "JobHost", "JobRules", "Linux",
+                "Paxos", "Placement", "RecordFormat", "Session", "StateStore", "Systemd", "Wire",
+                system,
             ],
             swiftSettings: strict
         ),
@@ -204,13 +206,14 @@ let simulation = modules(
         .target(
             name: "Simulator",
             dependencies: [
-                "Election", "ElectTypes", "JobRules", "Paxos", "RecordFormat", "Session", "Wire",
+                "Election", "ElectTypes", "JobHost", "JobRules", "Paxos", "Placement",
+                "RecordFormat", "Session", "Wire",
             ],
             swiftSettings: pure
         ),
         .target(
             name: "Scenarios",
-            dependencies: ["Election", "ElectTypes", "Paxos"],
+            dependencies: ["Election", "ElectTypes", "Paxos", "Placement"],
             swiftSettings: pure
         ),
         .target(
@@ -240,7 +243,7 @@ let fuzzing: [Target] = [
         dependencies: [
             "CLeasePage", "Config", "Control", "ElectClient", "ElectTypes", "Election",
             "GoldenFile",
-            "Linux", "Paxos", "Session", "RecordFormat", "Wire",
+            "Linux", "Paxos", "Placement", "Session", "RecordFormat", "Wire",
         ],
         path: "Tests/Search/Fuzz",
         exclude: ["CLeasePage", "electfuzz", "run.sh"],
@@ -272,7 +275,7 @@ let tests: [Target] = [
     // The exhaustive check of `Placement`.
     .executableTarget(
         name: "placements",
-        dependencies: ["ElectTypes", "Paxos", "Placement"],
+        dependencies: ["Election", "Paxos", "Placement"],
         path: "Tests/Search/Placements",
         swiftSettings: strict
     ),
@@ -301,7 +304,7 @@ let tests: [Target] = [
     ),
 
     unitTests("PaxosTests", dependencies: ["Paxos"]),
-    unitTests("PlacementTests", dependencies: ["ElectTypes", "Paxos", "Placement"]),
+    unitTests("PlacementTests", dependencies: ["Election", "Paxos", "Placement"]),
     unitTests(
         "ElectionTests",
         dependencies: ["ElectTypes", "Paxos", "Placement", "Election", "Scenarios", "GoldenFile"],
@@ -319,7 +322,7 @@ let tests: [Target] = [
     ),
     unitTests(
         "WireTests",
-        dependencies: ["ElectTypes", "Wire", "Election", "Paxos", "GoldenFile"],
+        dependencies: ["ElectTypes", "Wire", "Election", "Paxos", "Placement", "GoldenFile"],
         exclude: ["testdata"]
     ),
     unitTests(

@@ -46,6 +46,13 @@ public struct Inventory: Hashable, Sendable {
         self[.failedChecks] = checks.map { Item($0, time: job.failures.ended.contains($0) ? 1 : 0) }
     }
 
+    /// The failing checks, as far as the lists carry them.
+    package var failures: Failures {
+        var failures = Failures(checks: self[.failedChecks].map(\.name))
+        failures.ended = self[.failedChecks].filter { $0.time > 0 }.map(\.name)
+        return failures
+    }
+
     /// The list for a topic. A list that exceeds a limit is stored as empty, because a truncated
     /// list would look as if this host lacked some items.
     public subscript(topic: Topic) -> [Item] {

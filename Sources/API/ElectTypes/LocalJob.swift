@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Everything that the election knows about the job on this host. The job's rules compute it, and pass
-/// it to the replica as a whole.
+/// What a host reports about its job. The job's rules compute it and pass it to the replica, which
+/// sends parts of it to the other hosts, and shows all of it to its policy.
 public struct LocalJob: Hashable, Sendable {
     /// Whether programs or units may act as the leader. While they may, a planned hand-over waits,
     /// and the voters are not released. This is the only field on which safety depends.
@@ -25,6 +25,12 @@ public struct LocalJob: Hashable, Sendable {
     public var timers: [Inventory.Item] = []
 
     public init() {}
+
+    /// Whether a hand-over may have become necessary or possible since the older report.
+    package func mayAffectHandover(since old: LocalJob) -> Bool {
+        (isHeld, unreadyReason == nil, isIdle, fault)
+            != (old.isHeld, old.unreadyReason == nil, old.isIdle, old.fault)
+    }
 }
 
 /// A failure of the job or of its host that electd itself has found. Unlike a failing health check,
@@ -72,36 +78,4 @@ public struct Failures: Hashable, Sendable {
     package func isSubset(of other: Failures) -> Bool {
         checks.allSatisfy(other.checks.contains) && (other.preventsJob || !preventsJob)
     }
-}
-
-/// What the job's rules ask of the election.
-public enum JobRequest: Hashable, Sendable {
-    case update(LocalJob)
-    /// The job has not ended, so this host stays the leader. Each command that waits for the hand-over
-    /// is refused with this reason.
-    case abort(String)
-    /// The job has not ended, but the guard will end it with the lease. So the commands are refused as
-    /// well, this host stops renewing its lease, and the voters hold an election when it has run out.
-    case stepDown(String)
-    /// The daemon has got SIGTERM, and waits no longer for the job. A leader first hands over.
-    case stop
-}
-
-/// What the job's rules need to know about the election, apart from the lease.
-package struct ElectionFacts: Equatable, Sendable {
-    /// Whether a hand-over needs the job to end.
-    package var handsOver = false
-    /// Whether a chosen decree has not taken effect yet. It cannot be refused, so a hand-over that it
-    /// needs is tried again after each abort, even if this host is ready.
-    package var isInTransition = false
-    /// Whether the cluster has agreed on `jobs=off`.
-    package var isOff = false
-    /// Whether elections are paused.
-    package var isPaused = false
-    /// Whether any member has units for the leader.
-    package var jobExists = false
-    /// Whether this host has only addresses or mounts, and another voter has a service.
-    package var lacksService = false
-
-    package init() {}
 }

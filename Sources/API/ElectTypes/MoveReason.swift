@@ -1,23 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Why a leader hands over without a command. A decree stores the raw value, optionally followed by
-/// a colon and details, and `electctl history` shows that text.
-package enum MoveReason: String {
-    case priority = "priority"
-    case noJob = "no job"
-    case lostUnit = "lost unit"
-    case unready = "unready"
-    case steppedDown = "abdicated"
+/// Why a leader hands over without a command. A decree stores its `text`, and `electctl history`
+/// shows it.
+public enum MoveReason: Hashable, Sendable {
+    case priority
+    case noJob
+    case lostUnit
+    /// The leader is not ready, for the given reason.
+    case unready(String)
+    /// The leader is not ready because its host will reboot. Its job has not failed.
+    case shutdown
+    case steppedDown(String)
+    /// A reason that only a newer release knows.
+    case other(String)
 
-    /// The detail of `unready` with which a host hands over before a reboot. Its job has not failed.
-    package static let shutdown = "this host is shutting down"
+    /// What electd-switch reports as the reason for being unready before a reboot.
+    package static let shutdownDetail = "this host is shutting down"
 
-    /// Returns nil for a reason that only a newer release knows.
-    package init?(text: String) {
-        self.init(rawValue: String(text.prefix { $0 != ":" }))
+    package var text: String {
+        switch self {
+        case .priority: "priority"
+        case .noJob: "no job"
+        case .lostUnit: "lost unit"
+        case .unready(let detail): detail.isEmpty ? "unready" : "unready: \(detail)"
+        case .shutdown: Self.unready(Self.shutdownDetail).text
+        case .steppedDown(let detail): detail.isEmpty ? "abdicated" : "abdicated: \(detail)"
+        case .other(let text): text
+        }
     }
 
-    package func text(detail: String = "") -> String {
-        detail.isEmpty ? rawValue : "\(rawValue): \(detail)"
+    package init(text: String) {
+        let detail = String(text.drop { $0 != ":" }.dropFirst(2))
+        let known: [Self] = [
+            .priority, .noJob, .lostUnit, .shutdown, .unready(detail), .steppedDown(detail),
+        ]
+        self = known.first { $0.text == text } ?? .other(text)
     }
 }

@@ -47,8 +47,8 @@ public struct Recovered: Sendable {
     public var outlived: [NodeID] = []
     /// The value of `Replica.hasAskedToLeave` that the previous process saved.
     public var hasAskedToLeave = false
-    /// The text of `Replica.jobMemory`, if a previous process has saved it since the host booted.
-    package var jobMemory = ""
+    /// What the `LeaderPolicy` of a previous process has saved since the host booted.
+    public var savedPolicy = ""
     public var versions = ProtocolVersion.supported
     /// The simulator changes `abilities` and `clocks` to imitate older releases.
     package var abilities = Abilities.all
@@ -82,7 +82,16 @@ public enum Request: Hashable, Sendable {
     /// Replaces the whole list of members, subject to the checks that apply to every command. Only
     /// the explorer and the simulator use it.
     case members([Member], id: RequestID)
-    case job(JobRequest)
+    /// Whether programs hold this host's leadership, and the hints that it sends to the others.
+    case report(LocalJob)
+    /// The programs have not let go, so this host stays the leader. Each command that waits for the
+    /// hand-over is refused with this reason.
+    case abortHandover(String)
+    /// The programs have not let go, but will be killed when the lease ends. So the commands are
+    /// refused as well, this host stops renewing its lease, and the voters then hold an election.
+    case stepDown(String)
+    /// This process will end (SIGTERM). A leader first hands over.
+    case stop
     /// This process will be restarted (SIGUSR1), and this host keeps its leadership. A leader first
     /// asks for a lease of this length.
     case restart(grace: Span)

@@ -29,20 +29,7 @@ struct Peer: Hashable, Sendable {
     private var missedAt = Instant.zero
     /// When this host last asked the peer for its newer decree.
     private var pulledAt: Instant?
-    /// Whether the peer is ready, according to its last Hello or ack, or the leader's last
-    /// heartbeat.
-    private(set) var isReady = true
-    /// The peer's `LocalJob.isRecovering`, as reported in its last ack.
-    private var isRecovering = false
-    /// Whether the peer has leader units, from the same sources as `isReady`. Nil if that is
-    /// unknown, for example because the peer runs an older release.
-    private(set) var hasJob: Bool?
-    var inventory = InventoryExchange()
-    /// When this host last heard the peer as the leader.
-    private(set) var ledAt: Instant?
-    /// How often this host has tried to hand over to the peer automatically since it last heard the
-    /// peer lead. Each such failure lengthens the back-off in `Placement`.
-    private(set) var failedHandovers = 0
+    var report = PeerReport()
     var heartbeatHistory = HeartbeatHistory()
     /// The members that the peer still hears, although the decree marks them as down.
     private(set) var alsoHears: [NodeID] = []
@@ -82,15 +69,13 @@ struct Peer: Hashable, Sendable {
         // was not on its disk yet (R5, learned decrees).
         if before != nil, copyDetector.run != before {
             shownSlot = 0
-            isRecovering = false
-            inventory = InventoryExchange()
-            for topic in Inventory.Topic.allCases { requests.stopResending(.inventory(topic)) }
+            report.restarted()
+            requests.stopResendingInventory()
             liveness.restarted()
         }
         if copyDetector.run != before { requests.restartMeasuring(at: now) }
         guard copyDetector.run == hello.run else { return isCopy }
-        isReady = hello.isReady
-        if !hello.isStopping { hasJob = hello.hasJob }
+        report.read(hello)
         if hello.isStopping {
             liveness.stopped(at: now)
             heartbeatHistory.stopped()
@@ -103,9 +88,7 @@ struct Peer: Hashable, Sendable {
         recentTrip.add(now - ack.sentAt, at: now)
         recordDurableSlot(ack.durableSlot, at: now)
         liveness.restarted()
-        isReady = ack.isReady
-        hasJob = ack.hasJob
-        isRecovering = ack.isRecovering
+        report.read(ack)
     }
 
     mutating func answered(_ beat: UInt64, with ack: Ack, gap: Span, at now: Instant) {
@@ -115,33 +98,10 @@ struct Peer: Hashable, Sendable {
     }
 
     /// Updates the peer from its entry in the leader's heartbeat.
-    ///
-    /// - Parameter knowsJobs: False if the leader runs an older release that reports no jobs.
-    mutating func described(by entry: Heartbeat.TableEntry, knowsJobs: Bool, at now: Instant) {
-        let hasLostJob = knowsJobs && entry.isHeard && hasJob == true
-        hasJob = entry.hasJob ?? (hasLostJob ? false : hasJob)
-        // An unready peer becomes ready only if the leader has heard it, because a leader that has
-        // just started reports all unheard members as ready.
-        isReady = entry.isReady && (entry.isHeard || isReady)
+    mutating func described(by entry: Heartbeat.TableEntry, of heartbeat: Heartbeat, at now: Instant) {
+        report.read(entry, of: heartbeat)
         copyDetector.wrote(entry.writeNumber, at: now)
         liveness.describedByLeader(isHeard: entry.isHeard, at: now)
-    }
-
-    func describe(in host: inout HostReport, at now: Instant) {
-        host.isReady = isReady
-        host.isRecovering = isRecovering && !isReady
-        host.hasJob = hasJob
-        host.sendsInventory = abilities.contains(.inventories) ? true : versions.map { _ in false }
-        host.readyFor = heartbeatHistory.answeredAt.map { _ in now - heartbeatHistory.readySince }
-        host.ledAgo = ledAt.map { now - $0 }
-        host.failedHandovers = failedHandovers
-    }
-
-    mutating func nominated() { failedHandovers += 1 }
-
-    mutating func leads(at now: Instant) {
-        failedHandovers = 0
-        ledAt = now
     }
 
     mutating func recordDurableSlot(_ slot: Slot, at now: Instant) {
@@ -198,7 +158,7 @@ struct Peer: Hashable, Sendable {
         address = ObservedAddress()
         heartbeatHistory = HeartbeatHistory()
         pulledAt = nil
-        ledAt = nil
+        report.forgetIncidentals()
         offeredSlot = 0
         offeredAt = .zero
         alsoHears = []

@@ -18,10 +18,6 @@ extension Replica {
         leader.forgetIncidentals(at: now)
         maintenance = Maintenance()
         joining = Joining(wasMember: joining.wasMember)
-        let unreadyReason = job.local.unreadyReason
-        job = OwnJob()
-        job.local.isHeld = leader.isHeld
-        job.local.unreadyReason = unreadyReason
         queue.forgetIncidentals()
         recovery.forgetIncidentals()
         memberListValidity = MemberListValidity()

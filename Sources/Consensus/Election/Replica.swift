@@ -2,7 +2,6 @@
 
 @_exported public import ElectTypes
 package import Paxos
-@_exported public import Placement
 
 /// One host's part in the election, as a value.
 ///
@@ -11,8 +10,9 @@ package import Paxos
 /// two continuations.
 ///
 /// Each part of the state is a type that owns its fields. The extensions of `Replica` connect them
-/// and keep the rules of `Sources/PROTOCOL.md`.
-public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
+/// and keep the rules of `Sources/PROTOCOL.md`. Which of the hosts that may lead is the best one is
+/// not among those rules, so the replica leaves that to its `Policy`.
+public struct Replica<Hash: DigestFunction, Policy: LeaderPolicy>: Hashable, Sendable {
     var own = OwnHost()
     var learner = Learner<Decree>()
     var recentDecrees = RecentDecrees()
@@ -36,16 +36,16 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     var commands = PendingCommands()
     var commandLog = CommandLog()
     var isStopping = false
-    var job = OwnJob()
+    var report = OwnReport()
 
     var random: SplitMix64
     var lastStep = Instant.zero
     /// When `step(.deadline)` must be called at the latest; nil if it need not be.
     public internal(set) var deadline: Instant?
     var outgoing = Outgoing()
-    /// An unused field that exists for speed. Its generic type hides the size of `Replica` from the
-    /// compiler, which then works on a replica in place instead of copying it for each method call.
-    private let digests = Hash()
+    /// This field comes last. Its generic type hides the size of `Replica` from the compiler, which
+    /// then works on a replica in place instead of copying it for each method call.
+    public internal(set) var policy = Policy()
 
     /// The first input must be `.started`.
     ///
@@ -251,7 +251,10 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         publishing = Publishing(floor: record.decided?.slot, published: answer(at: now))
         candidate.startPauseTimer(record.decided?.state.pause, at: now)
         updatePeers(at: now)
-        restoreJobMemory(from: recovered)
+        if record.decided != nil {
+            let keepsLease = recovered.inherited != nil
+            policy.start(from: recovered.savedPolicy, keepsLease: keepsLease, with: reports())
+        }
         emit(
             .started(
                 slot: learner.slot,
@@ -404,7 +407,7 @@ struct HeardLeader: Hashable, Sendable {
     let until: Instant
     let ticket: Ticket
     var applicants: [String] = []
-    var job: HeardJob?
+    var report: HeardState?
 }
 
 extension Input {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package import ElectTypes
+package import Election
 package import Paxos
 
 /// What a host remembers about the job under earlier leaders.
@@ -112,8 +112,8 @@ package struct JobMemory: Hashable, Sendable {
     }
 
     /// Call this with the state of the job in each heartbeat that this host sends or follows.
-    package mutating func observe(_ state: JobState?, on host: NodeID, at now: Instant) {
-        if let state, host == leader { record.observe(state, at: now) }
+    package mutating func observe(_ state: JobState, on host: NodeID, at now: Instant) {
+        if host == leader { record.observe(state, at: now) }
     }
 
     private mutating func addLost(_ units: [Inventory.Item], of owner: NodeID) {
@@ -178,16 +178,23 @@ extension JobMemory {
 }
 
 extension JobMemory.Origin {
-    /// Derives the origin from the `Move.reason` of an automatic hand-over. Releases before 0.3.0
-    /// give no reason, which is treated as a move by priority.
-    package init(reason: String?) {
-        switch MoveReason(text: reason ?? MoveReason.priority.text()) {
-        case .priority: self = .priority
-        case .unready where reason == MoveReason.unready.text(detail: MoveReason.shutdown):
+    init(of state: ClusterState) {
+        guard state.cause == .transfer else {
             self = .failover
+            return
+        }
+        let isCommand = state.initiator.memberName != nil
+        self = isCommand ? .transfer : Self(reason: state.reason.map(MoveReason.init))
+    }
+
+    /// The origin of an automatic hand-over. Releases before 0.3.0 give no reason, which is treated
+    /// as a move by priority.
+    package init(reason: MoveReason?) {
+        switch reason {
+        case .priority, nil: self = .priority
         case .unready: self = .unreadyLeader
         case .lostUnit: self = .lostUnit
-        case .noJob, .steppedDown, nil: self = .failover
+        case .noJob, .shutdown, .steppedDown, .other: self = .failover
         }
     }
 }

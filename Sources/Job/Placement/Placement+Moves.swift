@@ -1,14 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package import ElectTypes
+package import Election
 package import Paxos
-
-/// A hand-over that a leader makes without a command.
-package struct Move: Hashable, Sendable {
-    package let successor: NodeID
-    /// The reason as `electctl history` shows it.
-    package let reason: String
-}
 
 /// What a leader knows about itself, beyond its `HostReport`.
 package struct LeaderReport: Sendable {
@@ -52,18 +45,14 @@ extension Placement {
     private static var lostUnitRetryInterval: Span { .seconds(600) }
 
     /// Returns nil if this leader should stay. electd(7) lists the four rules.
-    ///
-    /// - Parameter candidates: The hosts that could take over now, in the order of succession. The
-    ///   last ones may be on probation: they answer again, but the decree still marks them as down.
     package func move(from leader: LeaderReport, among candidates: [NodeID]) -> Move? {
         let heard = candidates.map { self[$0] }.filter { $0.readyFor != nil }
         if let host = hostWithJob(among: heard, leader) {
-            return Move(successor: host.id, reason: MoveReason.noJob.text())
+            return Move(successor: host.id, reason: .noJob)
         }
         if let why = leader.job.unreadyReason {
-            let reason = MoveReason.unready.text(detail: why)
             return healthierHost(among: heard, leader).map {
-                Move(successor: $0.id, reason: reason)
+                Move(successor: $0.id, reason: .unready(why))
             }
         }
         // After an aborted move, a lost unit or a priority does not justify interrupting the job
@@ -71,10 +60,10 @@ extension Placement {
         guard !leader.hasAborted else { return nil }
         let ready = preferringJob(heard.filter { $0.isReady && $0.isUp })
         if let host = hostWithLostUnit(among: ready, leader) {
-            return Move(successor: host.id, reason: MoveReason.lostUnit.text())
+            return Move(successor: host.id, reason: .lostUnit)
         }
         return preferredHost(among: ready, leader).map {
-            Move(successor: $0.id, reason: MoveReason.priority.text())
+            Move(successor: $0.id, reason: .priority)
         }
     }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
+package import Election
 package import Paxos
 
 /// Decides where the job should run, from one host's view of the members.
@@ -8,7 +8,7 @@ package import Paxos
 /// This file ranks the hosts, for an election or a hand-over that somebody has asked for.
 /// `Placement+Moves.swift` says when a leader hands over by itself. Neither can harm safety, because
 /// they only choose among hosts that the election allows to lead.
-package struct Placement: Sendable {
+package struct Placement: HostRanking, Sendable {
     let me: NodeID
     let hosts: [HostReport]
     /// Whether any member has leader units, even one that is not in `hosts`.
@@ -18,6 +18,10 @@ package struct Placement: Sendable {
         self.me = me
         self.hosts = hosts
         self.jobExists = jobExists
+    }
+
+    package init(_ reports: Reports) {
+        self.init(me: reports.me, hosts: reports.hosts, jobExists: reports.jobExists)
     }
 
     package subscript(node: NodeID) -> HostReport {
@@ -80,28 +84,49 @@ package struct Placement: Sendable {
         return host.failures.areMilder(than: other.failures)
     }
 
-    /// The successor for a command or SIGTERM, for which even an unready host will do. Of equally
-    /// good candidates, the first is chosen.
+    /// For a command or SIGTERM, even an unready host will do.
     package func best(among candidates: [NodeID]) -> NodeID? {
         let all = candidates.map { self[$0] }
         let best = all.filter { host in
             host.isRecovering || !all.contains { isLessBroken($0, than: host) }
         }
-        return best.min { isBetterSuccessor($0, than: $1) }?.id
+        return best.map(\.id).min(by: isBetterSuccessor)
     }
 
-    /// Whether `host` goes before `other` in such a hand-over, whatever their priorities are. A
-    /// planned hand-over should not lose a part of the job, so the leader's units count too.
-    package func isBetterSuccessor(_ host: HostReport, than other: HostReport) -> Bool {
+    /// A planned hand-over should not lose a part of the job, so the leader's units count too.
+    package func isBetterSuccessor(_ node: NodeID, than other: NodeID) -> Bool {
         func order(_ host: HostReport) -> (Int, Int, Int) {
             let lacksUnit = host.areUnitsKnown && !self[me].units.allSatisfy(host.units.contains)
             return (rank(host), host.isRecovering ? 0 : 1, lacksUnit ? 1 : 0)
         }
-        return order(host) < order(other)
+        return order(self[node]) < order(self[other])
+    }
+
+    package func objection(to successor: NodeID, isNamed: Bool, rivals: [NodeID], mayWait: Bool) -> Refused? {
+        if !isNamed, lacksJob(self[successor]), !lacksJob(self[me]) {
+            return Refused(
+                "no other host with the job can take over; install the job on \(successor), or "
+                    + "name that host with --to"
+            )
+        }
+        guard wouldHandOverAgain(successor, toOneOf: rivals) else { return nil }
+        if self[successor].isRecovering {
+            return Refused(
+                "\(successor) is waiting after a failure; 'electctl status' there shows for how long",
+                isTemporary: true,
+                takesLong: true
+            )
+        }
+        // Retry until the command's deadline, because the successor may be unready only while one
+        // of its programs restarts.
+        return Refused(
+            "\(successor) is not ready; run 'electctl status' there to see why",
+            isTemporary: mayWait
+        )
     }
 
     /// Whether this successor is unready, and would at once hand over to one of the candidates.
-    package func wouldHandOverAgain(_ node: NodeID, toOneOf candidates: [NodeID]) -> Bool {
+    func wouldHandOverAgain(_ node: NodeID, toOneOf candidates: [NodeID]) -> Bool {
         let successor = self[node]
         let rivals = candidates.map { self[$0] }.filter { !lacksJob($0) || lacksJob(successor) }
         return !successor.isReady

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package import ElectTypes
+package import Election
 
 /// Delays a move for a priority until the scheduled runs under way have finished. The other moves
 /// repair a job that is down or incomplete, so they never wait.
@@ -13,11 +13,13 @@ package struct PriorityWait: Hashable, Sendable {
 
     package init() {}
 
+    var isWaiting: Bool { began != nil }
+
     /// Whether the leader must put off the move. Call this with nil too, which ends the wait.
     package mutating func delays(_ move: Move?, for current: [ScheduledRun], at now: Instant)
         -> Bool
     {
-        guard move?.reason == MoveReason.priority.text() else {
+        guard move?.reason == .priority else {
             self = PriorityWait()
             return false
         }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
+import Election
 import Paxos
 
 /// How the job has fared on the present leader and on earlier ones.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
+import Election
 public import Paxos
 
 /// A leader unit that is installed on some of the possible leaders, but not on those in
@@ -42,7 +42,7 @@ extension Placement {
         return units.first { $0.role == .service && !timed.contains($0.stem) }?.text
     }
 
-    /// Breaks ties between hosts of the same priority: the one that misses fewer units goes first.
+    /// Of two hosts with the same priority, the one that misses fewer units goes first.
     package var handicap: (NodeID) -> Int {
         let differences = unitDifferences
         return { node in differences.count { $0.missingOn.contains(node) } }

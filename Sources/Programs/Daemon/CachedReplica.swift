@@ -5,14 +5,18 @@ internal import Election
 internal import Paxos
 internal import StateStore
 internal import Wire
+internal import Placement
+
+/// The replica as the daemon runs it, with the job as its policy.
+typealias DaemonReplica = Replica<SHA256Digest, JobPolicy>
 
 /// Wraps the replica and caches its answer to "who leads?", which programs may request 100,000
 /// times a second. The answer changes only when the replica takes a step or the lease expires.
 struct CachedReplica: ~Copyable {
-    private var replica: Replica<SHA256Digest>
+    private var replica: DaemonReplica
     private var cached: Answer?
 
-    init(_ replica: consuming Replica<SHA256Digest>) { self.replica = replica }
+    init(_ replica: consuming DaemonReplica) { self.replica = replica }
 
     mutating func step(_ input: Input, at now: Instant) -> Effects {
         cached = nil
@@ -28,22 +32,15 @@ struct CachedReplica: ~Copyable {
         return answer
     }
 
+    /// Reads the replica in place, because it is too large to be copied for each question.
+    func inspect<Value>(_ read: (borrowing DaemonReplica) -> Value) -> Value { read(replica) }
+
     var deadline: Instant? { replica.deadline }
     var renewedAt: Instant { replica.renewedAt }
     var patchBases: [PatchBase] { replica.patchBases }
     var sendsHeartbeats: Bool { replica.sendsHeartbeats }
-    var runsJobs: Bool { replica.runsJobs }
-    var unreadyMembers: [NodeID] { replica.unreadyMembers }
-    var membersWithoutJob: [NodeID] { replica.membersWithoutJob }
-    var unitDifferences: [UnitDifference] { replica.unitDifferences }
-    var missingVirtualIP: String? { replica.missingVirtualIP }
-    var missingService: String? { replica.missingService }
-    var heardTimerRuns: [Inventory.Item] { replica.heardItems(of: .timers) }
-    var jobMemory: JobMemory? { replica.jobMemory }
     var outlived: [NodeID] { replica.outlived }
     var hasAskedToLeave: Bool { replica.hasAskedToLeave }
-    func electionFacts(at now: Instant) -> ElectionFacts { replica.electionFacts(at: now) }
-    func jobState(at now: Instant) -> JobState? { replica.jobState(at: now) }
     func view(at now: Instant) -> View { replica.view(at: now) }
     func mayRestart(at now: Instant) -> Bool { replica.mayRestart(at: now) }
 }

@@ -4,7 +4,6 @@ import Systemd
 internal import Config
 internal import Control
 internal import Election
-internal import JobRules
 internal import Linux
 internal import Paxos
 internal import Session
@@ -49,16 +48,7 @@ extension Node {
         var recovered = recovered
         recovered.versions = settings.versions
         step(.started(recovered), at: .now())
-        if let longest = recovered.record.longestOwnLease {
-            let run = PreviousProcess(
-                leaseEnd: leads ? reporter.publisher.published.validUntil : nil,
-                promisedUntil: reporter.publisher.promisedUntil,
-                lostPageEndsBy: reporter.publisher.lostPageEndsBy,
-                addresses: reporter.publisher.addresses
-            )
-            jobs.resume(run, longestLease: longest, at: .now())
-        }
-        stepJobControl()
+        job.begin(recovered.record)
         if let decided { checkClusterName(of: decided) }
         connect(at: .now())
         finishTurn()
@@ -73,17 +63,13 @@ extension Node {
         }
     }
 
-    var stopLimit: Span {
-        lease * 2 + .seconds(1)
-            + (jobs.local.isHeld ? jobs.holdLimit + JobTimeout.killedUnits : .zero)
-    }
+    var stopLimit: Span { lease * 2 + .seconds(1) + job.stopLimit }
 
     /// SIGTERM: hands over leadership, then ends.
     func stop() {
         guard !lifetime.isStopping else { return }
         lifetime.stop(by: .now() + stopLimit)
-        jobs.stop()
-        stepJobControl()
+        job.stop()
     }
 
     /// SIGUSR1: ends for a restart, and keeps the lease. A leader first asks for a lease of
@@ -96,12 +82,9 @@ extension Node {
 
     func reload(_ configuration: Configuration) {
         settings.join = configuration.join.map(\.description)
-        jobs.holdLimit = configuration.holdLimit
         settings.restartGrace = configuration.restartGrace
-        settings.stopGuard = configuration.stopGuard
         settings.configurationToCompare = configuration
-        settings.moveAfter = configuration.moveAfter
-        configure(configuration.ready)
+        job.configure(configuration)
         connect(at: .now())
     }
 
@@ -110,9 +93,7 @@ extension Node {
             log(.info, "datagrams dropped in this run: \(network.sessions.drops)")
         }
         let now = Instant.now()
-        // Do not pass on a lease under which the job must not start. The next process may be an
-        // older release, which would start the job anyway.
-        let keepsLease = replica.runsJobs || jobs.local.isHeld || !leads
+        let keepsLease = job.allowsInheritance || !leads
         if lifetime.isRestarting, keepsLease { return reporter.publisher.recordRestart(at: now) }
         let last = status(at: now).last(because: lifetime.exit == .removed ? .removed : .stopped)
         reporter.publisher.close(last, at: now)

@@ -5,7 +5,6 @@ internal import Config
 internal import Control
 internal import ElectTypes
 internal import Election
-internal import JobRules
 internal import Linux
 internal import Paxos
 internal import Session
@@ -38,12 +37,7 @@ final class Node {
     var skippedMembers: [PublicKey] = []
     /// Until then, another change of the cluster key needs `--force`.
     var keyIsRecentUntil = Instant.zero
-    var jobs: JobControl { didSet { jobsDueAt = .zero } }
-    /// When `jobs` needs its next step. Any input for it or for the replica makes that step due.
-    var jobsDueAt = Instant.zero
-    var switchReader: SwitchFileReader
-    var jobReporter = JobReporter()
-    var timerFile = TimerFile()
+    private(set) lazy var job = JobService(self)
     var lockCleanup = LockCleanup()
     private var requestIDs: SplitMix64
 
@@ -62,12 +56,6 @@ final class Node {
     ) {
         me = state.record.node
         self.settings = settings
-        switchReader = SwitchFileReader(in: settings.switchDirectory)
-        jobs = JobControl(
-            host: state.record.node.name,
-            holdLimit: settings.holdLimit,
-            block: reporter.publisher.block
-        )
         replica = CachedReplica(Replica(seed: seed))
         requestIDs = SplitMix64(seed: ~seed)
         self.network = network
@@ -79,7 +67,7 @@ final class Node {
     func watch(_ loop: EventLoop) throws(SystemError) {
         try network.start(loop)
         try loop.add(writer.descriptor, .readable, token: Token.worker)
-        if let changes = switchReader.descriptor {
+        if let changes = job.switchReader.descriptor {
             try loop.add(changes, .readable, token: Token.switchFiles)
         }
     }
@@ -90,7 +78,7 @@ final class Node {
 
     func step(_ input: Input, at now: Instant) {
         let effects = replica.step(input, at: now)
-        jobsDueAt = .zero
+        job.replicaChanged()
         for effect in effects {
             switch effect {
             case .withdraw:
@@ -135,11 +123,6 @@ final class Node {
         for node in network.unreachable(on: port) where node != missedHeartbeats.probedLeader {
             step(.unreachable(node), at: .now())
         }
-    }
-
-    func handleFileChanges() {
-        switchReader.recordChange()
-        jobsDueAt = .zero
     }
 
     func handleResolvedAddresses() {
@@ -313,7 +296,7 @@ final class Node {
     /// The node's timers, in the order in which they fire when several are due.
     private(set) lazy var timers =
         [electionTimer] + networkTimers + diskTimers + [
-            probeTimer, reminderTimer, publisherTimer, jobTimer, stopTimer,
+            probeTimer, reminderTimer, publisherTimer, job.timer, stopTimer,
         ]
 
     /// Fires the due `timers`, which include those of the control socket and the watchdog.

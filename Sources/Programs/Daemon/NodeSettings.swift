@@ -8,14 +8,7 @@ internal import Wire
 /// The parts of the configuration that the node needs while it runs.
 struct NodeSettings {
     var join: [String]
-    /// `HoldLimit=` as it was at startup. A reload updates only the value in `JobControl`.
-    let holdLimit: Span
     var restartGrace = Span.zero
-    var switchDirectory = ""
-    /// `StopGuard=`, which electd-switch applies. The daemon needs it to calculate the outage
-    /// tolerance.
-    var stopGuard: Span?
-    var moveAfter = Span.zero
     var versions: ClosedRange<UInt8> = WireVersion.supported
     /// How long a write of a leader may hang. Disks that need a second to wake up are common; disks
     /// that need ten are broken.

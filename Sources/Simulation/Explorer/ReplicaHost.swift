@@ -241,11 +241,11 @@ protocol Replicating: Hashable, Sendable {
     mutating func settleDown(at now: Instant)
 }
 
-extension Replica<WordDigest>: Replicating {
+extension Replica<WordDigest, NoPolicy>: Replicating {
     mutating func settleDown(at now: Instant) { forgetIncidentals(at: now) }
 }
 
-typealias RealReplica = Replica<WordDigest>
+typealias RealReplica = Replica<WordDigest, NoPolicy>
 
 /// A weak digest is enough, because no host forges decrees here.
 struct WordDigest: DigestFunction {

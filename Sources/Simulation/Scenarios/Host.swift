@@ -2,6 +2,7 @@
 
 import Election
 import Paxos
+import Placement
 
 /// A host of a story: its disk, its lease page, its own clock, and its process if it runs.
 final class Host {
@@ -19,7 +20,7 @@ final class Host {
     private var anchor: (story: Instant, clock: Instant)
     private var ppm: Int64 = 0
 
-    var replica: Replica<StoryDigest>?
+    var replica: Replica<StoryDigest, JobPolicy>?
     var run: UInt64 = 0
     /// The file beside the record, and the cluster for which it counts.
     var outlived: (cluster: ClusterID?, survivors: [NodeID]) = (nil, [])

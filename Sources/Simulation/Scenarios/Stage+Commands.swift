@@ -104,7 +104,7 @@ extension Stage {
         case "crash": crash(host)
         case "pause": host.isPaused = true
         case "resume": resume(host)
-        case "stop": step(host, .asked(.job(.stop)))
+        case "stop": step(host, .asked(.stop))
         case "held", "letgo":
             host.isHeld = verb == "held"
             host.jobUntil = .zero
@@ -121,7 +121,7 @@ extension Stage {
             updateJob(host) { $0.hasJob = verb == "units" }
         case "calloff":
             annotate("\(host.label)'s programs do not end in time")
-            step(host, .asked(.job(.abort("job.service did not stop in time"))))
+            step(host, .asked(.abortHandover("job.service did not stop in time")))
         case "outdated": host.isOutdated = true
         case "image": host.image = host.record
         case "rollback": host.record = host.image ?? host.record

@@ -2,6 +2,7 @@
 
 import Election
 import Paxos
+import Placement
 
 /// The world of a story: a few hosts, with no randomness. Each message takes one millisecond and
 /// each sync half a millisecond, unless the story changes that.
@@ -104,7 +105,7 @@ final class Stage {
             recovered.outlived = host.outlived.survivors
         }
         recovered.hasAskedToLeave = host.leaving == host.member.id
-        recovered.jobMemory = host.jobMemory?.text ?? ""
+        recovered.savedPolicy = host.jobMemory?.text ?? ""
         host.job = LocalJob()
         step(host, .started(recovered))
         if let hasJob = host.hasJob {
@@ -133,7 +134,7 @@ final class Stage {
 
     func step(_ host: Host, _ input: Input) {
         guard let effects = host.replica?.step(input, at: host.clock(now)) else { return }
-        host.jobMemory = host.replica?.jobMemory ?? host.jobMemory
+        if let memory = host.replica?.policy.memory, memory.epoch > 0 { host.jobMemory = memory }
         host.outlived = (host.record.cluster, host.replica?.outlived ?? [])
         host.leaving = host.replica?.hasAskedToLeave == true ? host.member.id : nil
         for effect in effects { carryOut(host, effect) }
@@ -155,7 +156,7 @@ final class Stage {
     /// In a story the units of a leader always run.
     private func passJobState(_ host: Host) {
         guard let hasJob = host.hasJob, let replica = host.replica else { return }
-        let lacksService = replica.electionFacts(at: host.clock(now)).lacksService
+        let lacksService = host.job.hasJob == true && replica.placement.lacksServiceHere
         let kind: JobState.Kind =
             (hasJob && !lacksService) || host.isHeld
             ? .running : replica.jobExists ? .absent : .none
@@ -164,7 +165,7 @@ final class Stage {
 
     func updateJob(_ host: Host, _ change: (inout LocalJob) -> Void) {
         change(&host.job)
-        step(host, .asked(.job(.update(host.job))))
+        step(host, .asked(.report(host.job)))
     }
 
     private func carryOut(_ host: Host, _ effect: Effect) {

@@ -6,6 +6,7 @@ import GoldenFile
 import Paxos
 import RecordFormat
 import Wire
+import Placement
 
 /// Four hosts found a cluster, one more joins, and operators send commands. The messages, decrees
 /// and records are examples for several targets.
@@ -22,7 +23,7 @@ struct Rehearsal {
 
     /// A host at one moment.
     struct Scene {
-        var replica: Replica<ToyDigest>
+        var replica: Replica<ToyDigest, JobPolicy>
         var now: Instant
     }
 
@@ -30,7 +31,7 @@ struct Rehearsal {
     private(set) var decrees: [Decree] = []
     private(set) var records: [Record] = []
     private(set) var scenes: [Scene] = []
-    private var replicas = (0..<4).map { Replica<ToyDigest>(seed: UInt64($0)) }
+    private var replicas = (0..<4).map { Replica<ToyDigest, JobPolicy>(seed: UInt64($0)) }
     private var mail: [Sent] = []
     private var now = Instant(nanoseconds: 1_000_000_000)
 
@@ -161,7 +162,7 @@ extension FuzzTarget {
 /// One host with its clock and its disk. It checks the properties that hold even if all others
 /// break the protocol.
 private struct HostUnderTest {
-    private var replica: Replica<ToyDigest>
+    private var replica: Replica<ToyDigest, JobPolicy>
     private var now: Instant
     private var writing: Record?
     private var promised = Ballot.zero
@@ -235,9 +236,9 @@ private struct HostUnderTest {
         case 2:
             var job = LocalJob()
             job.isHeld = number & 4 == 0
-            step(.asked(.job(.update(job))))
+            step(.asked(.report(job)))
         case 3: step(.connected(node))
-        default: step(.asked(number & 4 == 0 ? .job(.stop) : .restart(grace: .milliseconds(3000))))
+        default: step(.asked(number & 4 == 0 ? .stop : .restart(grace: .milliseconds(3000))))
         }
     }
 }

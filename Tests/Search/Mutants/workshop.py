@@ -21,8 +21,9 @@ from mutant import Mutant
 
 CORE = ["ElectTypes", "Paxos", "Placement", "Election", "Wire", "RecordFormat", "Scenarios", "GoldenFile"]
 SHELL = CORE + [
-    "CLinux", "Linux", "CSystemd", "Systemd", "Config", "Control", "StateStore", "Session", "JobRules", "Daemon",
-    "ElectClient", "FakeElectd", "electd-switch", "HealthChecks", "VirtualIP", "electd", "electctl", "electbench",
+    "CLinux", "Linux", "CSystemd", "Systemd", "Config", "Control", "StateStore", "Session", "JobRules", "JobHost",
+    "Daemon", "ElectClient", "FakeElectd", "electd-switch", "HealthChecks", "VirtualIP", "electd", "electctl",
+    "electbench",
     # Of these, only the tests that a mutant names are run.
     "ElectctlTests", "ProcessTests",
 ]
@@ -34,7 +35,8 @@ TESTS = {
     "seeds": [],
 }
 SEEDS = [
-    "ElectTypes", "Paxos", "Placement", "Election", "Wire", "RecordFormat", "Session", "JobRules", "Simulator", "seeds",
+    "ElectTypes", "Paxos", "Placement", "Election", "Wire", "RecordFormat", "Session", "JobRules", "JobHost",
+    "Simulator", "seeds",
 ]
 TARGETS = {"core": CORE, "shell": SHELL, "seeds": SEEDS}
 BUILDS = {

@@ -61,7 +61,7 @@ final class NodeUnderTest {
             using: &random
         )
         node = Node(
-            NodeSettings(join: join, holdLimit: .milliseconds(5000), versions: versions),
+            NodeSettings(join: join, versions: versions),
             network: try Network(
                 listen: [SocketAddress(ipv4: (127, 0, 0, 1), port: 0)],
                 sessions: sessions,

@@ -88,7 +88,7 @@ import Testing
         stage.run("cut n2>n1", "ask n2 set max-voters=7")
         let others = [stage["n2"].replica, Stage("founded n1")["n1"].replica].compactMap { $0 }
         for var replica in [halted] + others {
-            let effects = replica.step(.asked(.job(.stop)), at: replica.lastStep)
+            let effects = replica.step(.asked(.stop), at: replica.lastStep)
             #expect(effects.events.contains(.stopped), "\(replica.me)")
         }
     }
@@ -120,14 +120,14 @@ import Testing
     func formerLeader() throws {
         stage.run("cut n2>n1", "ask n1 transfer n2", "advance 10ms", "held n1")
         var replica = try #require(stage["n1"].replica)
-        let effects = replica.step(.asked(.job(.stepDown("why"))), at: replica.lastStep)
+        let effects = replica.step(.asked(.stepDown("why")), at: replica.lastStep)
         #expect(effects.messages.isEmpty)
     }
 
     @Test("a leader that steps down refuses the transfer with its reason")
     func stepDownRefuses() {
         stage.run("held n1", "ask n1 transfer n2")
-        stage.step(stage["n1"], .asked(.job(.stepDown("the guard ends the units"))))
+        stage.step(stage["n1"], .asked(.stepDown("the guard ends the units")))
         #expect(stage.tells("refused: the guard ends the units"))
     }
 
@@ -174,7 +174,7 @@ import Testing
     @Test("a state of the job begins when its kind changes, or with the leadership")
     func since() throws {
         func since(_ host: String) throws -> Instant {
-            try #require(stage[host].replica?.job.local.state).since
+            try #require(stage[host].replica?.report.local.state).since
         }
         stage.run("units n1 n2")
         let (first, second) = try (since("n1"), since("n2"))

@@ -2,6 +2,7 @@
 
 import Paxos
 import Testing
+import Placement
 
 @testable import Election
 @testable import Scenarios
@@ -18,7 +19,7 @@ import Testing
     }
 
     private func differences(on host: String) -> [String]? {
-        stage[host].replica?.unitDifferences.map { "\($0.unit) \($0.missingOn)" }
+        stage[host].replica?.placement.unitDifferences.map { "\($0.unit) \($0.missingOn)" }
     }
 
     private func fail(_ checks: String..., on hosts: String..., preventsJob: Bool = false) {
@@ -49,7 +50,7 @@ import Testing
         install("pg@main.service", on: "n1", "n3")
         install("electd-leader.target", on: "n2")
         #expect(differences(on: "n1") == ["pg@main.service [n2]"])
-        #expect(stage["n1"].replica?.membersWithoutJob.map(\.name) == ["n2"])
+        #expect(stage["n1"].replica?.placement.membersWithoutJob.map(\.name) == ["n2"])
     }
 
     @Test("a drained host is still compared")
@@ -65,7 +66,7 @@ import Testing
         stage.run("units n2")
         install("a.service", on: "n1")
         install((0...64).map { "w@\($0).service" }.joined(separator: " "), on: "n3")
-        #expect(differences(on: "n1") == [] && stage["n1"].replica?.membersWithoutJob == [])
+        #expect(differences(on: "n1") == [] && stage["n1"].replica?.placement.membersWithoutJob == [])
     }
 
     @Test("a host that has not announced the ability gets no inventory")
@@ -80,10 +81,10 @@ import Testing
     func olderDefinition() throws {
         install("a.service", on: "n1", "n3")
         install(address, on: "n2")
-        #expect(stage["n2"].replica?.membersWithoutJob.map(\.name) == ["n2"])
+        #expect(stage["n2"].replica?.placement.membersWithoutJob.map(\.name) == ["n2"])
         let index = try #require(stage["n2"].replica?.index(of: stage["n3"].member.id))
         stage["n2"].replica?.peers[index].abilities = []
-        #expect(stage["n2"].replica?.membersWithoutJob == [])
+        #expect(stage["n2"].replica?.placement.membersWithoutJob == [])
     }
 
     @Test("an inventory arrives after a long outage, and after a restart of either host")
@@ -113,9 +114,9 @@ import Testing
     )
     func services(kind: String) {
         install(address, "a.mount", "a.automount", on: "n1", "n2")
-        #expect(stage["n4"].replica?.membersWithoutJob == [])
+        #expect(stage["n4"].replica?.placement.membersWithoutJob == [])
         install("a.\(kind)", on: "n3")
-        #expect(stage["n4"].replica?.membersWithoutJob.map(\.name) == ["n1", "n2"])
+        #expect(stage["n4"].replica?.placement.membersWithoutJob.map(\.name) == ["n1", "n2"])
     }
 
     @Test(

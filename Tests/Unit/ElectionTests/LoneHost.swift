@@ -26,7 +26,7 @@ struct LoneHost {
     /// When the process began.
     static let start = Instant(nanoseconds: 1_000_000_000)
 
-    var replica = Replica<ToyDigest>(seed: 1)
+    var replica = Replica<ToyDigest, NoPolicy>(seed: 1)
     var now = Self.start
     /// The cluster in the messages of the other hosts.
     var cluster: ClusterID?

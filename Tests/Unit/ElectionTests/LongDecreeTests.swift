@@ -126,7 +126,7 @@ import Testing
 
     @Test("founders whose entries are too long for a decree found no cluster")
     func genesis() {
-        var replica = Replica<ToyDigest>(seed: 1)
+        var replica = Replica<ToyDigest, NoPolicy>(seed: 1)
         var members = (1...11).map(Self.large)
         for index in members.indices { members[index].role = .voter }
         let start = Recovered(

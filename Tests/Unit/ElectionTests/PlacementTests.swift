@@ -2,6 +2,7 @@
 
 import Paxos
 import Testing
+import Placement
 
 @testable import Election
 @testable import Scenarios
@@ -57,7 +58,7 @@ import Testing
         stage.run("install n2 \(units)", "advance 200ms", "crash n1", "advance 3s")
         let memory = try #require(stage["n2"].jobMemory)
         stage.run("restart n2", "advance 1s")
-        #expect(stage["n2"].replica?.job.memory == memory)
+        #expect(stage["n2"].replica?.policy.memory == memory)
         stage.run("start n1", "advance 3s")
         #expect(stage.leader == "n1")
     }

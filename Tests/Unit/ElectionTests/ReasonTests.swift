@@ -31,7 +31,7 @@ import Testing
             return change.map { "\($0.state.cause)\($0.state.initiatorText)" } ?? "no change"
         }
         let abdicated = "transfer(abdicated: electd-switch could not end the units)"
-        #expect(cause { $0.step($0["n1"], .asked(.job(.stepDown("why")))) } == abdicated)
+        #expect(cause { $0.step($0["n1"], .asked(.stepDown("why"))) } == abdicated)
         #expect(cause { $0.run("stop n1") } == "stop")
         #expect(cause { $0.run("disk n1 failing", "ask n1 set max-voters=5") } == "unhealthy")
         #expect(cause { $0.run("crash n1") } == "expired")

@@ -2,6 +2,7 @@
 
 import Paxos
 import Testing
+import Placement
 
 @testable import Election
 @testable import Scenarios
@@ -253,7 +254,7 @@ import Testing
             run: 99
         )
         recovered.wantedCluster = survivor.record.cluster
-        var replica = Replica<StoryDigest>(seed: 1)
+        var replica = Replica<StoryDigest, JobPolicy>(seed: 1)
         _ = replica.step(.started(recovered), at: .zero)
         for host in [old, survivor] {
             let decree = try #require(host.record.decided)

@@ -31,7 +31,7 @@ import Testing
     @Test("a leader that has released and learns of its copy waits for nothing")
     func silencedAfterRelease() {
         var fixture = VoterFixture(.voter)
-        fixture.host.step(.asked(.job(.stop)))
+        fixture.host.step(.asked(.stop))
         let copied = Refusal(ballot: .zero, promised: .zero, freeIn: .zero, reason: .copied)
         _ = fixture.receive(.refuse(copied), slot: 5)
         #expect(fixture.host.replica.deadline == nil)

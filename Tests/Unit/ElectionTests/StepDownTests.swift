@@ -10,7 +10,7 @@ import Testing
 
     private func stepDown(among members: String, after fault: String = "advance 1ms") {
         stage.run("founded \(members) lease=1s", "advance 2s", fault, "advance 3s", "held n1")
-        stage.step(stage["n1"], .asked(.job(.stepDown("why"))))
+        stage.step(stage["n1"], .asked(.stepDown("why")))
     }
 
     private var leadsAgain: Bool { stage["n1"].replica?.sendsHeartbeats == true }
@@ -52,7 +52,7 @@ import Testing
         stepDown(among: "n1 n2 n3:witness")
         stage.run("advance 1500ms", "letgo n1", "held n2")
         #expect(stage.leader == "n2")
-        stage.step(stage["n2"], .asked(.job(.stepDown("why"))))
+        stage.step(stage["n2"], .asked(.stepDown("why")))
         stage.run("advance 1500ms")
         #expect(leadsAgain)
     }

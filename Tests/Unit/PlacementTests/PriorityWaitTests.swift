@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
+import Election
 import Testing
 
 @testable import Placement
@@ -13,7 +13,7 @@ import Testing
     private func delays(_ steps: (MoveReason?, [ScheduledRun], seconds: Int)...) -> [Bool] {
         var wait = PriorityWait()
         return steps.map { reason, runs, seconds in
-            let move = reason.map { Move(successor: HostReport("b").id, reason: $0.text()) }
+            let move = reason.map { Move(successor: HostReport("b").id, reason: $0) }
             return wait.delays(move, for: runs, at: .zero + .seconds(seconds))
         }
     }
@@ -33,6 +33,6 @@ import Testing
         #expect(again == [true, false, true])
     }
 
-    @Test("no other move waits", arguments: [MoveReason.noJob, .lostUnit, .unready])
+    @Test("no other move waits", arguments: [MoveReason.noJob, .lostUnit, .unready("")])
     func otherMoves(reason: MoveReason) { #expect(delays((reason, [backup], 0)) == [false]) }
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
+import Election
 import Paxos
 
 @testable import Placement
@@ -33,7 +33,7 @@ struct ThreeHosts {
         guard leader.mayMove, let move = placement.move(from: leader, among: others) else {
             return nil
         }
-        return "\(move.successor.name) \(move.reason)"
+        return "\(move.successor.name) \(move.reason.text)"
     }
 
     func with(_ change: (inout ThreeHosts) -> Void) -> ThreeHosts {

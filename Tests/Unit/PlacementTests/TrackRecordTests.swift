@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
+import Election
 import Paxos
 import Testing
 
@@ -80,7 +80,7 @@ import Testing
 
     @Test("a hand-over before a reboot is no failure")
     func shutdown() {
-        #expect(JobMemory.Origin(reason: "unready: this host is shutting down") == .failover)
-        #expect(JobMemory.Origin(reason: "unready: Link=eth0: no carrier") == .unreadyLeader)
+        #expect(JobMemory.Origin(reason: MoveReason(text: "unready: this host is shutting down")) == .failover)
+        #expect(JobMemory.Origin(reason: MoveReason(text: "unready: Link=eth0: no carrier")) == .unreadyLeader)
     }
 }

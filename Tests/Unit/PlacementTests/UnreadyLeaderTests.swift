@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
+import Election
 import Testing
 
 @testable import Placement
@@ -39,7 +39,7 @@ import Testing
         var job = LocalJob()
         job.failures.checks = ["ping", "earlier failure"]
         job.failures.ended = ["earlier failure"]
-        hosts.c.read(Inventory(job))
+        hosts.c.failures = Inventory(job).failures
         #expect(hosts.with { $0.fail(checks: ["ping", "disk"]) }.move == nil)
         #expect(hosts.with { $0.fail(checks: ["ping"], fault: .host) }.move == "c unready")
         #expect(hosts.with { $0.fail(fault: .host) }.move == nil)

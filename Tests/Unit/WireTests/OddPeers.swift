@@ -6,6 +6,7 @@ import GoldenFile
 import Paxos
 import Testing
 import Wire
+import Placement
 
 // A host among peers that have the cluster key and send invalid messages. Each message is valid but
 // for a few changes. Most requests of the host get a valid reply, so that it can become the leader.
@@ -22,7 +23,7 @@ struct OddPeers {
     static let hosts = [Sample.db1, Sample.db2, Sample.db3]
     static let list = InitialList(hosts.map { .init(name: $0.name, addresses: []) })
     let me = Sample.db1
-    private var replica: Replica<ToyDigest>
+    private var replica: Replica<ToyDigest, JobPolicy>
     var chance: SplitMix64
     /// The time of the host, which has been up for more than a year.
     var now = Instant(nanoseconds: 400 * 86_400_000_000_000)
@@ -86,7 +87,7 @@ struct OddPeers {
     /// Plays a number of random events, and then stops the host.
     mutating func play(_ count: Int) {
         for _ in 0..<count { turn() }
-        step(.asked(.job(.stop)))
+        step(.asked(.stop))
         for _ in 0..<20 {
             say(anything(), from: anybody(), bends: 2)
             pass()
@@ -109,7 +110,7 @@ struct OddPeers {
         case 19:
             var job = LocalJob()
             job.isHeld = chance.below(2) == 0
-            step(.asked(.job(.update(job))))
+            step(.asked(.report(job)))
         case 20: step(.asked(.restart(grace: .milliseconds(Int64(chance.below(120_000))))))
         default:
             let text = text()

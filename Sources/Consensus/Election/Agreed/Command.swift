@@ -133,12 +133,12 @@ extension Request: CustomStringConvertible {
         case .members(let members, _):
             "members "
                 + members.map { "\($0.id)=\($0.role)/\($0.priority)" }.joined(separator: " ")
-        case .job(.update(let job)):
+        case .report(let job):
             (job.isHeld ? "held" : "not held") + (job.unreadyReason == nil ? "" : ", not ready")
                 + (job.state.map { ", job \($0.kind.rawValue)" } ?? "")
-        case .job(.stop): "stop"
-        case .job(.abort(let why)): "hand-over aborted: \(why)"
-        case .job(.stepDown(let why)): "step down: \(why)"
+        case .stop: "stop"
+        case .abortHandover(let why): "hand-over aborted: \(why)"
+        case .stepDown(let why): "step down: \(why)"
         case .restart(let grace): "restart, with \(grace)"
         }
     }

@@ -253,7 +253,7 @@ struct Canvassing: Hashable, Sendable {
 
 /// The order in which hosts try to lead, so that candidates do not block each other (hazard 4).
 ///
-/// Candidates are ordered by priority, then by the handicap that `Placement` gives them, and then by
+/// Candidates are ordered by priority, then by the handicap that `HostRanking` gives them, and then by
 /// their position in the decree. Hosts with the same decree and reports compute the same order.
 /// Each host waits one step longer than the one before it, which is time enough to hear that
 /// candidate.

@@ -164,11 +164,11 @@ extension Replica {
             retryDelay: candidate.canvassRetryDelay(settings)
         )
         guard let free else { return nil }
-        let placement = jobExists || !isReady ? placement() : Placement()
-        let rank = candidate.rank(of: me, by: decided, canvassing, placement.handicap) + rankPenalty
+        let ranking = ranking()
+        let rank = candidate.rank(of: me, by: decided, canvassing, ranking.handicap) + rankPenalty
         let wait =
             candidateStagger * rank
-            + waitForBetterHosts(rank: placement.electionRank, by: decided, step: candidateStagger)
+            + waitForBetterHosts(rank: ranking.electionRank, by: decided, step: candidateStagger)
         return max(free + wait, candidate.backoffUntil, silentVotersDue, yieldsUntil ?? .zero)
     }
 

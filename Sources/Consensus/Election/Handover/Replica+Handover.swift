@@ -15,6 +15,10 @@ extension Replica {
     /// no other program should start to hold it.
     public var handsOver: Bool { handover.endsJob }
 
+    /// Whether a chosen decree has yet to take effect. It cannot be refused, so a hand-over that it
+    /// needs is tried again after each abort.
+    public var isInTransition: Bool { leader.transition != nil }
+
     /// Aborts the hand-over because the programs could not be stopped. This host stays the leader.
     mutating func abortHandover(_ why: String, at now: Instant) {
         for waiter in handover.waiters {
@@ -117,29 +121,24 @@ extension Replica {
 
     // A hand-over without a command.
 
-    /// Hands over if `Placement` finds a better host.
+    /// Hands over if the `LeaderPolicy` finds a better host.
     mutating func preempt(
         _ state: inout ClusterState,
         after decided: Decree,
         at now: Instant
     ) -> Bool {
         handover.withdraw(.leader)
-        if job.memory.awaitsReports { updateJobMemory() }
-        let move = dueMove(by: decided, at: now)
-        let runs = job.local.state?.runs ?? []
-        guard !maintenance.priorityWait.delays(move, for: runs, at: now), let move else {
-            return false
-        }
+        guard let move = dueMove(by: decided, at: now) else { return false }
         guard !leader.isHeld else {
             handover.endJob(for: .leader)
             return false
         }
-        withPeer(move.successor) { $0.nominated() }
+        withPeer(move.successor) { $0.report.nominated() }
         if let index = state.index(of: move.successor) { state.members[index].isUp = true }
         state.leader = move.successor
         state.epoch += 1
         state.cause = .transfer
-        state.initiator = .policy(reason: move.reason)
+        state.initiator = .policy(reason: move.reason.text)
         return true
     }
 }

@@ -37,4 +37,10 @@ public struct ClockBound: Hashable, Sendable {
     func shortened(_ span: Span) -> Span {
         Span(nanoseconds: span.nanoseconds * (1_000_000 - ppm) / (1_000_000 + ppm))
     }
+
+    /// The longest time for which an answer can be valid. It is shorter on a follower, which learns
+    /// of each renewal only with the next heartbeat.
+    package static func longestValidity(lease: Span, heartbeat: Span, onLeader: Bool) -> Span {
+        slewed.counted(lease) - (onLeader ? .zero : slewed.shortened(heartbeat))
+    }
 }

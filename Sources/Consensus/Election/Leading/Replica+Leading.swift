@@ -94,7 +94,7 @@ extension Replica {
         case .steppedDown:
             state.cause = .transfer
             let detail = "electd-switch could not end the units"
-            state.initiator = .policy(reason: MoveReason.steppedDown.text(detail: detail))
+            state.initiator = .policy(reason: MoveReason.steppedDown(detail).text)
         }
         state.leader = me
         state.epoch += 1
@@ -212,7 +212,7 @@ extension Replica {
             send(to: joiner.member.id, .heartbeat(heartbeat))
         }
         for node in future { sendHeartbeat(to: node, at: now) }
-        job.memory.observe(heartbeat.job, on: me, at: now)
+        if let state = heartbeat.job { policy.observe(state, on: me, at: now) }
         maintenance.recordHeartbeat(at: now, wait: settings.livenessWindow)
         leader.renewal.begin(timeout: renewalTimeout(at: now), at: now)
         leader.scheduleHeartbeat(at: now + own.clocks.shortened(settings.heartbeat))
@@ -261,12 +261,12 @@ extension Replica {
                     writeNumber: node == me
                         ? recordState.written : peer?.copyDetector.writeNumber ?? 0,
                     isHeard: node == me || isHeard,
-                    isReady: node == me ? isReady : peer?.isReady ?? true,
+                    isReady: node == me ? report.isReady : peer?.report.isReady ?? true,
                     hasJob: jobExists ? hasJob(node) : nil
                 )
             },
             applicants: maintenance.applicants.isEmpty ? [] : applicants(at: now),
-            job: job.local.state
+            job: report.local.state
         )
     }
 

@@ -10,7 +10,7 @@ extension Replica {
         // The next heartbeat is due now, so the other hosts learn at once who leads.
         leader.scheduleHeartbeat(at: now)
         maintenance.begin(epoch: epoch, at: now)
-        job.local.state?.since = now
+        report.local.state?.since = now
         for index in peers.indices { peers[index].heartbeatHistory.begin() }
     }
 

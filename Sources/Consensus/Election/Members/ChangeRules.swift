@@ -11,7 +11,7 @@ import Paxos
 // The functions read no clock, and change only the state that they are given.
 
 /// The reason why a command is not carried out, and what to do.
-struct Refused: Error, Hashable {
+public struct Refused: Error, Hashable {
     let reason: String
     /// Whether the command may succeed in a moment.
     var isTemporary = false
@@ -19,7 +19,7 @@ struct Refused: Error, Hashable {
     /// lets the asking host retry, so that a caller who gives up knows that nothing has changed.
     var takesLong = false
 
-    init(_ reason: String, isTemporary: Bool = false, takesLong: Bool = false) {
+    public init(_ reason: String, isTemporary: Bool = false, takesLong: Bool = false) {
         self.reason = reason
         self.isTemporary = isTemporary
         self.takesLong = takesLong
@@ -39,7 +39,7 @@ struct ChangeRules {
     let leader: NodeID
     let decided: Decree
     let hosts: [HostHealth]
-    var placement = Placement()
+    var ranking: any HostRanking = NoPolicy()
     var joiners: [Joiner] = []
     var needs = LeaseNeeds()
     var limits = Limits()
@@ -61,12 +61,12 @@ struct ChangeRules {
 
     /// The best host to take over, if any. Just after a decree, only some hosts have confirmed it
     /// and are eligible. If a better host is about to confirm it, this throws a temporary refusal,
-    /// so that the leadership does not go to a quicker host that cannot run the job.
+    /// so that the leadership does not go to a quicker host that is a poor leader.
     private func bestSuccessor(among nodes: [NodeID]) throws(Refused) -> NodeID? {
-        guard let best = placement.best(among: nodes.filter(canTakeOver)) else { return nil }
+        guard let best = ranking.best(among: nodes.filter(canTakeOver)) else { return nil }
         let better = nodes.map(health).first {
             $0.isReportFresh && !$0.isUpToDate
-                && placement.isBetterSuccessor(placement[$0.id], than: placement[best])
+                && ranking.isBetterSuccessor($0.id, than: best)
         }
         if let better, mayWait { throw Refused("\(better.id) lags", isTemporary: true) }
         return best
@@ -133,7 +133,7 @@ struct ChangeRules {
             }
             successor = member.id
         } else {
-            let successors = Succession.successors(of: decided, placement.handicap)
+            let successors = Succession.successors(of: decided, ranking.handicap)
             guard let next = try bestSuccessor(among: successors) else {
                 try requireSupport(of: successors, for: state.settings)
                 throw Refused(
@@ -142,30 +142,11 @@ struct ChangeRules {
                     isTemporary: successors.contains { health(of: $0).isHeard }
                 )
             }
-            if !force, placement.lacksJob(placement[next]), !placement.lacksJob(placement[leader]) {
-                throw Refused(
-                    "no other host with the job can take over; install the job on \(next), or "
-                        + "name that host with --to"
-                )
-            }
             successor = next
         }
         let rivals = ([leader] + Succession.successors(of: decided)).filter(canTakeOver)
-        if !force, placement.wouldHandOverAgain(successor, toOneOf: rivals) {
-            if placement[successor].isRecovering {
-                throw Refused(
-                    "\(successor) is waiting after a failure; 'electctl status' there shows for how long",
-                    isTemporary: true,
-                    takesLong: true
-                )
-            }
-            // Retry until the command's deadline, because the successor may be unready only while
-            // one of its programs restarts.
-            throw Refused(
-                "\(successor) is not ready; run 'electctl status' there to see why",
-                isTemporary: mayWait
-            )
-        }
+        let objection = ranking.objection(to: successor, isNamed: name != nil, rivals: rivals, mayWait: mayWait)
+        if let objection, !force { throw objection }
         state.leader = successor
         state.epoch += 1
         state.cause = .transfer
@@ -344,7 +325,7 @@ struct ChangeRules {
         if state.leader != leader || state.member(leader)?.mayLead ?? false { return }
         // Rank the successors by the current decree, but keep only those that may still lead after
         // the change.
-        let successors = Succession.successors(of: decided, placement.handicap).filter {
+        let successors = Succession.successors(of: decided, ranking.handicap).filter {
             state.member($0)?.mayLead ?? false
         }
         // Also consider members that become eligible only through this change.

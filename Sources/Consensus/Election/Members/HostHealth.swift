@@ -40,7 +40,7 @@ extension Replica {
     var ownHealth: HostHealth {
         var host = HostHealth(id: me, isHeard: true, isUpToDate: true, isReportFresh: true)
         host.versions = own.versions
-        host.predatesJobsSetting = job.local.hasJob == nil
+        host.predatesJobsSetting = report.local.hasJob == nil
         return host
     }
 
@@ -52,7 +52,7 @@ extension Replica {
             isReportFresh: peer.liveness.isReporting(within: settings.freshnessWindow, at: now),
             streak: peer.heartbeatHistory.streak,
             versions: peer.versions,
-            predatesJobsSetting: peer.versions != nil && peer.hasJob == nil
+            predatesJobsSetting: peer.versions != nil && peer.report.hasJob == nil
         )
     }
 }

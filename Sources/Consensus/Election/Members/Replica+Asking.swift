@@ -118,7 +118,7 @@ extension Replica {
     /// refused.
     private func adapt(_ command: Command, by leader: NodeID) throws(Refused) -> Command {
         guard case .settings(var change) = command, let jobs = change[.jobs], leader != me,
-            peer(leader)?.hasJob == nil, settings.runsJobs
+            hasJob(leader) == nil, settings.runsJobs
         else { return command }
         if jobs == 0 { throw Refused(olderHosts: [leader]) }
         change[.jobs] = nil

@@ -14,10 +14,10 @@ extension Replica {
     mutating func handleLocalRequest(_ request: Request, at now: Instant) {
         switch request {
         case .restart(let grace): prepareRestart(grace: grace, at: now)
-        case .job(.update(let local)): update(local, at: now)
-        case .job(.abort(let why)): abortHandover(why, at: now)
-        case .job(.stepDown(let why)): stepDown(why, at: now)
-        case .job(.stop): stop(at: now)
+        case .report(let local): update(local, at: now)
+        case .abortHandover(let why): abortHandover(why, at: now)
+        case .stepDown(let why): stepDown(why, at: now)
+        case .stop: stop(at: now)
         case .members(let members, let id):
             // `.resume` is only a placeholder, because `members` is applied instead of the command.
             open(Ask(id: id, command: .resume, force: true), members: members)
@@ -171,7 +171,7 @@ extension Replica {
             leader: me,
             decided: decided,
             hosts: [ownHealth] + peers.map { health(of: $0, by: decided, at: now) },
-            placement: placement(withObservers: true),
+            ranking: ranking(withObservers: true),
             joiners: maintenance.joiners,
             needs: presentLeaseNeeds(at: now),
             limits: own.limits

@@ -33,11 +33,4 @@ package struct JobMargin: Sendable {
         timeToStop = end.killAt - end.stopAt
         validity = validUntil - sent - roundTrip
     }
-
-    /// The longest time for which an answer can be valid. It is shorter on a follower, which learns
-    /// of each renewal only with the next heartbeat.
-    package static func longestValidity(lease: Span, heartbeat: Span, onLeader: Bool) -> Span {
-        let margin = JobMargin(lease: lease, heartbeat: heartbeat)
-        return margin.validity - (onLeader ? .zero : margin.interval)
-    }
 }

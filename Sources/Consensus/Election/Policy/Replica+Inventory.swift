@@ -35,22 +35,28 @@ struct InventoryExchange: Hashable, Sendable {
     fileprivate var acknowledged = PerTopic<UInt64>(0)
 }
 
+extension Retransmission {
+    mutating func stopResendingInventory() {
+        for topic in Inventory.Topic.allCases { stopResending(.inventory(topic)) }
+    }
+}
+
 extension Replica {
     /// The items that all other hosts have reported on this topic. A name may appear more than
     /// once.
     public func heardItems(of topic: Inventory.Topic) -> [Inventory.Item] {
-        peers.indices.flatMap { peers[$0].inventory.lists[topic] }
+        peers.indices.flatMap { peers[$0].report.inventory.lists[topic] }
     }
 
     mutating func sendInventory(at now: Instant) {
         for topic in Inventory.Topic.allCases {
-            let version = job.inventory.versions[topic]
+            let version = report.inventory.versions[topic]
             guard version > 0, isVoter else { continue }
-            for index in peers.indices where peers[index].inventory.acknowledged[topic] < version {
+            for index in peers.indices where peers[index].report.inventory.acknowledged[topic] < version {
                 guard isDue(topic, toPeerAt: index, at: now) else { continue }
-                peers[index].inventory.sent[topic] = version
+                peers[index].report.inventory.sent[topic] = version
                 var update = InventoryUpdate(run: own.run, topic: topic, version: version)
-                update.items = job.inventory.lists[topic]
+                update.items = report.inventory.lists[topic]
                 ask(peers[index].id, .inventory(topic), .inventory(update), at: now)
             }
         }
@@ -61,7 +67,7 @@ extension Replica {
         guard peers[index].abilities.contains(.inventories), peers[index].copyDetector.run != nil,
             topic.isForObservers ? isMember(node) : learner.decided?.quorum.contains(node) == true
         else { return false }
-        if peers[index].inventory.sent[topic] < job.inventory.versions[topic] { return true }
+        if peers[index].report.inventory.sent[topic] < report.inventory.versions[topic] { return true }
         // If retransmission has given up, send the update again once the peer is reachable.
         // Followers rarely hear each other, so they also rely on the leader's heartbeats to know
         // that.
@@ -77,19 +83,19 @@ extension Replica {
         }
         let topic = update.topic
         let version = update.version
-        if version > peers[index].inventory.received[topic] {
-            peers[index].inventory.received[topic] = version
-            peers[index].inventory.lists[topic] = update.items
-            updateJobMemory()
+        if version > peers[index].report.inventory.received[topic] {
+            peers[index].report.inventory.received[topic] = version
+            peers[index].report.inventory.lists[topic] = update.items
+            updatePolicy()
         }
         send(to: node, .inventoryAck(InventoryUpdate(run: own.run, topic: topic, version: version)))
     }
 
     mutating func handleInventoryAck(_ ack: InventoryUpdate, from node: NodeID) {
         guard let index = index(of: node), peers[index].copyDetector.run == ack.run,
-            peers[index].inventory.sent[ack.topic] == ack.version
+            peers[index].report.inventory.sent[ack.topic] == ack.version
         else { return }
-        peers[index].inventory.acknowledged[ack.topic] = ack.version
+        peers[index].report.inventory.acknowledged[ack.topic] = ack.version
         stopResending(.inventory(ack.topic), to: node)
     }
 }

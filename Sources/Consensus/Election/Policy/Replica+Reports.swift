@@ -1,30 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Paxos
+public import Paxos
 
-// The hosts tell each other where the job is installed and how it is doing, so that a host that can
-// run it becomes the leader. Like readiness, this is only a hint and is not part of any decree.
+// Each host reports whether it is ready to do the leader's work and whether the job is installed,
+// and the leader also reports how the job is doing. These are hints for the `LeaderPolicy` and for
+// the status. No vote, grant or lease depends on them, and they are in no decree.
 //
-//     member ── ack: has units ──▶ leader ── heartbeat: these have units; the state ──▶ all members
+//     member ── ack: its report ──▶ leader ── heartbeat: all reports, and the state ──▶ all members
 
-/// What the daemon last reported about this host's job, and what the replica remembers of earlier
-/// reports.
-struct OwnJob: Hashable, Sendable {
-    /// The last report, with `state.since` filled in by the replica.
+/// What the daemon last reported about this host.
+struct OwnReport: Hashable, Sendable {
+    /// The report, with `state.since` filled in by the replica.
     var local = LocalJob()
     var inventory = OwnInventory()
-    var memory = JobMemory()
+
+    var isReady: Bool { local.unreadyReason == nil }
 }
 
 /// The state of the leader's job, as a follower knows it from heartbeats.
-struct HeardJob: Hashable, Sendable {
+struct HeardState: Hashable, Sendable {
     private let sent: JobState
     /// `sent`, with its times converted to this host's clock.
     private(set) var state: JobState
 
     /// Returns nil if the heartbeat has no job state. The times are converted only when they
     /// change, so that they do not jitter with the delay of each heartbeat.
-    init?(_ heartbeat: Heartbeat, after last: HeardJob?, at now: Instant) {
+    init?(_ heartbeat: Heartbeat, after last: HeardState?, at now: Instant) {
         guard let job = heartbeat.job else { return nil }
         sent = job
         state = job
@@ -42,36 +43,97 @@ extension Replica {
     /// The state of the job; nil without a leader, or with a leader of an older release.
     public func jobState(at now: Instant) -> JobState? {
         switch answer(at: now).standing {
-        case .leader: job.local.state
-        case .follower: heardLeader?.job?.state
+        case .leader: report.local.state
+        case .follower: heardLeader?.report?.state
         case .unsure: nil
         }
     }
 
     /// Whether any member has units for the leader, by its last report.
     public var jobExists: Bool {
-        job.local.hasJob == true
-            || peers.indices.contains { peers[$0].hasJob == true && isMember(peers[$0].id) }
+        report.local.hasJob == true
+            || peers.indices.contains { peers[$0].report.hasJob == true && isMember(peers[$0].id) }
     }
 
-    func hasJob(_ node: NodeID) -> Bool? { node == me ? job.local.hasJob : peer(node)?.hasJob }
+    /// The members that are up and were last reported as not ready, in the order of the decree.
+    public var unreadyMembers: [NodeID] {
+        if report.isReady, peers.indices.allSatisfy({ peers[$0].report.isReady }) { return [] }
+        return (recordState.decided?.state.members ?? []).filter { member in
+            !isReady(member.id) && (member.isUp || member.id == me)
+        }.map(\.id)
+    }
+
+    func isReady(_ node: NodeID) -> Bool {
+        node == me ? report.isReady : index(of: node).map { peers[$0].report.isReady } ?? true
+    }
+
+    func hasJob(_ node: NodeID) -> Bool? {
+        node == me ? report.local.hasJob : index(of: node).flatMap { peers[$0].report.hasJob }
+    }
 
     mutating func update(_ local: LocalJob, at now: Instant) {
-        let old = job.local
+        let old = report.local
         leader.hold(local.isHeld)
-        job.local = local
-        job.local.state?.since =
+        report.local = local
+        report.local.state?.since =
             old.state.flatMap { $0.kind == local.state?.kind ? $0.since : nil } ?? now
-        job.inventory.update(local)
-        if jobExists || old.hasJob == true { updateJobMemory() }
+        report.inventory.update(local)
+        updatePolicy()
         guard leaseEnd(at: now) != nil else { return }
-        if job.local.state != old.state { leader.scheduleHeartbeat(at: now) }
+        if report.local.state != old.state { leader.scheduleHeartbeat(at: now) }
         // While the leader is unready or is stopping its job to hand over, the service is down. So
         // check for a hand-over now instead of at the next heartbeat.
-        let isDown = !isReady || handover.waiters.contains(.leader)
-        let before = (old.isHeld, old.unreadyReason == nil, old.isIdle, old.fault)
-        if isDown, before != (local.isHeld, isReady, local.isIdle, local.fault) {
-            maintenance.scheduleCheck(at: now)
+        let isDown = !report.isReady || handover.waiters.contains(.leader)
+        if isDown, local.mayAffectHandover(since: old) { maintenance.scheduleCheck(at: now) }
+    }
+
+    /// What is known about each voter. `withObservers` is for commands, which can promote an
+    /// observer and make it the leader in one decree.
+    package func reports(withObservers: Bool = false) -> Reports {
+        let members = (learner.decided?.state.members ?? []).filter {
+            withObservers || $0.role.votes
         }
+        return Reports(
+            me: me,
+            now: lastStep,
+            decree: learner.decided,
+            own: report.local,
+            hosts: members.map { hostReport(of: $0) },
+            jobExists: jobExists
+        )
+    }
+
+    private func hostReport(of member: Member) -> HostReport {
+        var host = HostReport(id: member.id)
+        host.isUp = member.isUp
+        host.isEligible = member.role == .voter && member.priority > 0
+        host.isDrained = member.isDrained
+        host.priority = Int(member.priority)
+        if member.id == me {
+            host.isReady = report.isReady
+            host.hasJob = report.local.hasJob
+            host.units = report.inventory.lists[.units]
+            host.failures = report.local.failures
+        } else if let index = index(of: member.id) {
+            peers[index].fill(&host, withLists: member.role.votes, at: lastStep)
+        }
+        return host
+    }
+}
+
+extension Peer {
+    /// - Parameter withLists: False for an observer. It sends no updates, so its lists may be outdated.
+    fileprivate func fill(_ host: inout HostReport, withLists: Bool, at now: Instant) {
+        host.isReady = report.isReady
+        host.isRecovering = report.isRecovering && !report.isReady
+        host.hasJob = report.hasJob
+        if withLists {
+            host.units = report.inventory.lists[.units]
+            host.failures = report.inventory.lists.failures
+        }
+        host.sendsInventory = abilities.contains(.inventories) ? true : versions.map { _ in false }
+        host.readyFor = heartbeatHistory.answeredAt.map { _ in now - heartbeatHistory.readySince }
+        host.ledAgo = report.ledAt.map { now - $0 }
+        host.failedHandovers = report.failedHandovers
     }
 }

@@ -123,7 +123,7 @@ extension Replica {
         }
         joining.restart(isMember: isMember(me))
         updatePeers(at: now)
-        updateJobMemory()
+        updatePolicy()
         for index in peers.indices {
             // The new decree may list this host's new address, so wait for fresh reports of it.
             peers[index].address.hearsThisHost(from: nil)

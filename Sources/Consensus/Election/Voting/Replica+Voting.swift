@@ -138,10 +138,10 @@ extension Replica {
             writeNumber: recordState.number(after),
             alsoHears: downMembersStillHeard(of: decided, at: now),
             leaderAddress: newAddress(of: node, by: decided),
-            isReady: isReady,
-            hasJob: job.local.hasJob
+            isReady: report.isReady,
+            hasJob: report.local.hasJob
         )
-        ack.isRecovering = job.local.isRecovering
+        ack.isRecovering = report.local.isRecovering
         ack.tableVersion = heardTable.version(under: heartbeat.ballot)
         send(to: node, .ack(ack), after: after)
     }
@@ -166,15 +166,15 @@ extension Replica {
                 until: now + heartbeat.leaseLeft,
                 ticket: Ticket(ballot: heartbeat.ballot, sentAt: heartbeat.sentAt),
                 applicants: heartbeat.applicants,
-                job: HeardJob(heartbeat, after: heardLeader?.job, at: now)
+                report: HeardState(heartbeat, after: heardLeader?.report, at: now)
             )
             publishing.leaderHeard(in: heartbeat.slot)
             postponeContact(until: now + heartbeat.leaseLeft)
             candidate.leaderHeard()
             leader.demand.end()
             endRelease(at: now)
-            withPeer(node) { $0.leads(at: now) }
-            job.memory.observe(heardLeader?.job?.state, on: node, at: now)
+            withPeer(node) { $0.report.leads(at: now) }
+            if let state = heardLeader?.report?.state { policy.observe(state, on: node, at: now) }
         }
         let members = decided.state.members
         guard let table = heardTable.merge(heartbeat, of: members) else {
@@ -190,7 +190,7 @@ extension Replica {
                 checkForRollback(told: entry.writeNumber, by: node)
             } else {
                 withPeer(member.id) {
-                    $0.described(by: entry, knowsJobs: heartbeat.job != nil, at: now)
+                    $0.described(by: entry, of: heartbeat, at: now)
                     if entry.isHeard { $0.seenInCluster(at: heardSince) }
                 }
             }

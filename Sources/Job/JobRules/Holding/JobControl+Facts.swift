@@ -62,3 +62,31 @@ extension JobControl {
         case ask(JobRequest)
     }
 }
+
+/// The cases of the replica's `Request` that the job's rules use.
+package enum JobRequest: Hashable, Sendable {
+    case update(LocalJob)
+    case abort(String)
+    case stepDown(String)
+    /// The daemon has got SIGTERM, and waits no longer for the job.
+    case stop
+}
+
+/// What the job's rules need to know about the election, apart from the lease.
+package struct ElectionFacts: Equatable, Sendable {
+    /// Whether a hand-over needs the job to end.
+    package var handsOver = false
+    /// Whether a chosen decree has not taken effect yet. It cannot be refused, so a hand-over that it
+    /// needs is tried again after each abort, even if this host is ready.
+    package var isInTransition = false
+    /// Whether the cluster has agreed on `jobs=off`.
+    package var isOff = false
+    /// Whether elections are paused.
+    package var isPaused = false
+    /// Whether any member has units for the leader.
+    package var jobExists = false
+    /// Whether this host has only addresses or mounts, and another voter has a service.
+    package var lacksService = false
+
+    package init() {}
+}

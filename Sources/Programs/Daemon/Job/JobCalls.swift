@@ -1,15 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Handles the SetReady call, and sends the replies to Hold and KeepHold that `JobControl` decides.
+// Passes the calls Hold, KeepHold, HoldAddress and SetReady to `JobControl`, and sends the replies
+// that it decides.
 
 internal import Config
 internal import Control
 internal import JobRules
 internal import Linux
+internal import JobHost
+
+extension Node {
+    var jobs: JobControl {
+        get { job.host.control }
+        // Changed in place, because each connection that closes would otherwise copy it.
+        _modify { yield &job.host.control }
+    }
+}
 
 extension ControlServer {
     private static let reasonLimit = 200
     static let unlistedLimit = 32
+
+    func hold(on connection: Connection) {
+        connection.waitsFor = .hold
+        host.jobs.hold(connection.token)
+    }
+
+    func keepHold(on connection: Connection, at now: Instant) {
+        connection.waitsFor = .keepHold
+        host.jobs.keepHold(connection.token, at: now)
+    }
+
+    func holdAddress(_ call: HoldAddress, of connection: Connection) {
+        host.jobs.holdAddress(call.address, on: connection.token)
+        send(HoldAddress.reply, to: connection)
+    }
+
+    func endHolds(of connection: Connection) { host.jobs.close(connection.token) }
 
     func setReady(_ call: SetReady, of connection: Connection) {
         guard host.jobs.readiness.allowsUnprivilegedReport(call.name) || allows(connection) else {

@@ -11,7 +11,6 @@ import Systemd
 internal import Control
 internal import Election
 internal import Glibc
-internal import JobRules
 internal import Linux
 internal import Paxos
 internal import SystemPackage
@@ -115,7 +114,7 @@ final class Server {
         case Token.signals: try handleSignals()
         case Token.worker: node.handleCompletions()
         case Token.resolver: node.handleResolvedAddresses()
-        case Token.switchFiles: node.handleFileChanges()
+        case Token.switchFiles: node.job.filesChanged()
         case Token.sockets:
             let port = Int(ready.token - Token.sockets.lowerBound)
             if ready.error { node.receiveErrors(from: port) }

@@ -2,7 +2,6 @@
 
 internal import Control
 internal import Election
-internal import JobRules
 internal import Linux
 internal import Paxos
 internal import Session
@@ -116,7 +115,7 @@ extension Node {
             "electd_renewal_delay_limit_seconds",
             .gauge,
             "The longest such delay that the leader's job survives.",
-            .init(timingReport(at: now).margin(stopGuard: settings.stopGuard, leads: leads).silence)
+            .init(timingReport(at: now).margin(stopGuard: job.stopGuard, leads: leads).silence)
         )
         page.add(
             "electd_clock_seconds",
@@ -143,7 +142,7 @@ extension Node {
             "How long the answer of this host is still valid.",
             .init(answer.role == .unsure ? .zero : Instant(answer.validUntil) - now)
         )
-        addJob(status, to: &page)
+        job.addMetrics(of: status, to: &page)
         page.add(
             "electd_paused",
             .gauge,
@@ -301,54 +300,6 @@ extension Node {
             "Datagrams that were dropped, by cause.",
             DropCause.allCases.map { .init(network.sessions.drops[$0], ("cause", $0.label)) }
                 + [.init(reporter.counters.malformed, ("cause", "invalid_message"))]
-        )
-    }
-
-    private func addJob(_ status: Status, to page: inout Exposition) {
-        let runsHere = status.answer.role == .leader && status.job?.kind == .running
-        page.add(
-            "electd_job_running",
-            .gauge,
-            "Whether the leader's job runs here.",
-            .init(runsHere)
-        )
-        page.add(
-            "electd_job_permanent",
-            .gauge,
-            "Whether a job runs here that is not a one-off run, so that its end would be an outage.",
-            .init(runsHere && status.job?.reason != JobState.oneOffRun)
-        )
-        page.add(
-            "electd_job_state",
-            .gauge,
-            "1 for the state of the job in the cluster, as this host knows it.",
-            JobState.Kind.allCases.map {
-                .init($0 == status.job?.kind ? 1 : 0, ("state", $0.rawValue))
-            }
-        )
-        page.add(
-            "electd_members_without_job",
-            .gauge,
-            "Members that may lead, and lack the job that another member has.",
-            .init(status.withoutJob.count)
-        )
-        let report = switchReader.files.report
-        let states = [
-            ("running", report.all(.running)),
-            ("missing", report.all(.missing)),
-            ("stray", report.all(.stray, .inherited, .undemoted)),
-            ("stopping", report.all(.stopping)),
-            (
-                "unguarded",
-                report.all(.vital, .ungated, .escapes, .bothTargets, .twoClusters, .badFence)
-            ),
-        ]
-        page.add(
-            "electd_units",
-            .gauge,
-            "Units that run here, should run and do not, run and should not, delay a hand-over, or "
-                + "cannot be kept to one host.",
-            states.map { .init($1.count, ("state", $0)) }
         )
     }
 }

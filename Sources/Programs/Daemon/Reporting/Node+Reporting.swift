@@ -3,7 +3,6 @@
 import Systemd
 internal import Control
 internal import Election
-internal import JobRules
 internal import Linux
 internal import Paxos
 
@@ -16,7 +15,6 @@ struct Reporter: ~Copyable {
     var counters = Counters()
     var problems = ProblemLog()
     var commands = OpenCommands()
-    var readiness = ReportedReadiness()
     var lateness = Measurements()
     var renewals = RenewalDelays()
     /// The longest lease that this host ever granted (R7, hold-off after a start).
@@ -89,7 +87,7 @@ extension Node {
     func withdraw(because cause: String?, at now: Instant = .now()) {
         let answer = replica.answer(at: now)
         reporter.publisher.withdraw(to: answer, at: now)
-        if answer.standing != .leader { jobs.withdraw() }
+        if answer.standing != .leader { job.leadershipWithdrawn() }
         writeFiles(at: now)
         control?.answerChanged()
         let text = "withdrawn: this host now says \(answer.standing)"
@@ -128,7 +126,7 @@ extension Node {
     }
 
     func finishTurn() {
-        stepJobControlIfDue(at: .now())
+        job.stepIfDue(at: .now())
         reportIgnoredLines()
         storeOutlived()
         storeLeaveRequest()
@@ -146,6 +144,8 @@ extension Node {
         reporter.hasNewAnswer = false
         control?.answerChanged()
     }
+
+    var leads: Bool { reporter.publisher.published.standing == .leader }
 
     var lease: Span { clusterSettings.lease }
 

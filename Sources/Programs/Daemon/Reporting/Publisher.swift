@@ -2,15 +2,14 @@
 
 internal import Control
 internal import Election
-internal import JobRules
 internal import Linux
 
 /// Publishes the answer of this host in the lease page and the status files (electd-status(5)). A
 /// withdrawal changes the page first, because programs may read it at any moment.
 struct Publisher: ~Copyable {
-    private let directory: Directory
-    private var page: LeasePage
-    private var jobMemory: JobMemory?
+    let directory: Directory
+    /// Only this type writes answers to the page. The job keeps notes of its own there.
+    var page: LeasePage
     private var files = StatusFile()
     private(set) var published: Answer
     private(set) var writtenAt = Instant.zero
@@ -44,57 +43,6 @@ struct Publisher: ~Copyable {
             published = Answer(standing: .unsure, decree: decided, validUntil: .zero)
             self.page.withdraw(to: published, at: now)
         }
-    }
-
-    var lostPageEndsBy: Instant { page.lostPageEndsBy }
-
-    /// The file `blocked` as it is now.
-    var block: JobBlock? {
-        let text = try? directory.contents(JobBlock.fileName, limit: 64)
-        return text.map { JobBlock(text: String(decoding: $0, as: UTF8.self)) }
-    }
-
-    /// Writes or removes the files that block the job and ask it to stop. Returns false after a
-    /// failure, which is not logged here because writing the status files reports the same problem.
-    func write(_ block: JobBlock?, _ request: StopRequest?) -> Bool {
-        // If the file system is full, fall back to an empty file, which also blocks the job.
-        var isDone =
-            set(JobBlock.fileName, to: block?.text)
-            || (block != nil && set(JobBlock.fileName, to: ""))
-        for name in StopRequest.allFileNames {
-            let exists = request?.fileNames.contains(name) ?? false
-            if !set(name, to: exists ? "" : nil) { isDone = false }
-        }
-        return isDone
-    }
-
-    /// The file `timers` as it is now.
-    var timerRuns: TimerRuns {
-        let text = try? directory.contents(TimerRuns.fileName, limit: 1 << 16)
-        return TimerRuns(text: String(decoding: text ?? [], as: UTF8.self))
-    }
-
-    /// Writes the file `timers` for electd-switch, and returns whether that has succeeded.
-    func write(_ runs: TimerRuns) -> Bool {
-        set(TimerRuns.fileName, to: runs.times.isEmpty ? nil : runs.text)
-    }
-
-    /// The `JobMemory` that the daemon saved before it restarted, as text.
-    var savedJobMemory: String {
-        let text = try? directory.contents(JobMemory.fileName, limit: 1 << 18)
-        return String(decoding: text ?? [], as: UTF8.self)
-    }
-
-    /// Saves the `JobMemory` if it has changed. After a failure, the next call tries again.
-    mutating func save(_ memory: JobMemory) {
-        if memory != jobMemory, set(JobMemory.fileName, to: memory.text) { jobMemory = memory }
-    }
-
-    /// Replaces a runtime file, or removes it if `text` is nil. Returns false after a failure.
-    private func set(_ name: String, to text: String?) -> Bool {
-        guard let text else { return (try? directory.removeIfPresent(name)) != nil }
-        let bytes = Array(text.utf8)
-        return (try? directory.replace(name, with: bytes, mode: 0o644, durable: false)) != nil
     }
 
     /// Whether the published leader's lease has expired. It must be withdrawn before anything else.
@@ -153,16 +101,6 @@ struct Publisher: ~Copyable {
             defer { lastWriteError = error }
             return lastWriteError == nil ? error : nil
         }
-    }
-
-    var promisedUntil: Instant {
-        get { page.promisedUntil }
-        set { page.promisedUntil = newValue }
-    }
-
-    var addresses: AddressNote {
-        get { page.addresses }
-        set { page.addresses = newValue }
     }
 
     func recordRestart(at now: Instant) { page.recordRestart(at: now) }

@@ -4,7 +4,6 @@ internal import Config
 internal import Control
 internal import ElectTypes
 internal import Election
-internal import JobRules
 internal import Linux
 internal import Paxos
 
@@ -30,8 +29,7 @@ extension ControlServer {
             connection.waitsFor = .events
             send(snapshot(at: now), to: connection)
         case .hold:
-            connection.waitsFor = .hold
-            host.jobs.hold(connection.token)
+            hold(on: connection)
         case .transfer(let request):
             guard allows(connection, unless: request.to.flatMap(HostName.objection)) else { return }
             begin(.transfer(to: request.to), timeout: request.timeoutMilliseconds, of: connection)

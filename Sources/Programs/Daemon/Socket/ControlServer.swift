@@ -2,7 +2,6 @@
 
 internal import Control
 internal import Election
-internal import JobRules
 internal import Linux
 internal import Paxos
 
@@ -199,7 +198,7 @@ final class ControlServer {
     private func close(_ connection: Connection) {
         guard !connection.isClosed else { return }
         connection.isClosed = true
-        host.jobs.close(connection.token)
+        endHolds(of: connection)
         if case .command(let command) = connection.waitsFor {
             let end = Instant.now() + (connection.isOneway ? Self.onewayTimeout : .zero)
             commandsWithoutCaller.append((command.id, min(end, command.until ?? .never)))
@@ -226,12 +225,10 @@ final class ControlServer {
                 setReady(call, of: connection)
             case .call(.keepHold(let isOneway)):
                 connection.isOneway = isOneway
-                connection.waitsFor = .keepHold
-                host.jobs.keepHold(connection.token, at: now)
+                keepHold(on: connection, at: now)
             case .call(.holdAddress(let call, let isOneway)):
                 connection.isOneway = isOneway
-                host.jobs.holdAddress(call.address, on: connection.token)
-                send(HoldAddress.reply, to: connection)
+                holdAddress(call, of: connection)
             case .call(.request(let call)):
                 begin(call, of: connection)
             case .fault(let error, let isOneway):

@@ -4,7 +4,6 @@ import Systemd
 internal import Config
 internal import Control
 internal import Election
-internal import JobRules
 internal import Linux
 internal import Paxos
 
@@ -34,23 +33,9 @@ extension Node: ControlHost {
             status.settings = ClusterSettings()
             status.settings?.values = decree.state.settings.values
         }
-        status.unready = replica.unreadyMembers.map(\.name)
-        status.unreadyReasons = reporter.readiness.reasons
-        if let (until, services) = jobs.readiness.remainingWait {
-            let units = services.map(Instance.current.unit)
-            status.readyAt = UInt64(until)
-            status.readyCommand = "systemctl restart " + units.joined(separator: " ")
-        }
         status.text += reporter.history.leaderChange?.leaderReasonClause(to: status.answer) ?? ""
-        status.withoutJob = replica.membersWithoutJob.map(\.name)
-        status.missingUnits = missingUnits
-        let job = replica.jobState(at: now)
-        status.runs = job?.runs ?? []
-        status.interruptedRuns = jobReporter.interruptedRuns.descriptions
-        status.job = JobStatus(job, in: status)
-        status.job?.qualify(for: .current)
-        status.lastOutage = jobReporter.lastOutage
-        if now < reporter.leaderKnownUntil, !jobs.isStopping,
+        job.describe(in: &status, at: now)
+        if now < reporter.leaderKnownUntil, !job.isStopping,
             let handover = NoLeader.handover(in: status, at: now)
         {
             status.diagnosis = Diagnosis(handover)
@@ -98,7 +83,7 @@ extension Node: ControlHost {
 
     func timing(at now: Instant) -> TimingReply {
         let report = timingReport(at: now)
-        let margin = report.margin(stopGuard: settings.stopGuard, leads: leads)
+        let margin = report.margin(stopGuard: job.stopGuard, leads: leads)
         var reply = report.reply
         reply.job = JobTiming(
             silence: UInt64(margin.silence),

@@ -160,11 +160,7 @@ struct Startup {
         let node = Node(
             NodeSettings(
                 join: configuration.join.map(\.description),
-                holdLimit: configuration.holdLimit,
                 restartGrace: configuration.restartGrace,
-                switchDirectory: SwitchFile.directory(runtime: configuration.runtimeDirectory),
-                stopGuard: configuration.stopGuard,
-                moveAfter: configuration.moveAfter,
                 setup: setup
             ),
             network: try network(state.key, keys.ring, AddressBook(file: answers ?? []), &random),
@@ -207,7 +203,7 @@ struct Startup {
             loop: loop
         )
         node.control = control
-        node.configure(configuration.ready)
+        node.job.configure(configuration)
         node.settings.configurationToCompare = configuration
         let files = WatchedFile.daemonFiles(
             state: configuration.stateDirectory,
@@ -229,7 +225,7 @@ struct Startup {
         recovered.wantedCluster = node.state.wantedCluster
         recovered.outlived = node.state.outlived
         recovered.hasAskedToLeave = node.state.hasAskedToLeave
-        recovered.jobMemory = node.reporter.publisher.savedJobMemory
+        recovered.savedPolicy = node.job.savedPolicy
         node.begin(recovered)
         return server
     }

@@ -39,9 +39,9 @@ extension HistoryEntry {
         case .priority: "it has a higher priority"
         case .noJob: "the previous leader lacked the job"
         case .lostUnit: "the previous leader lacked a part of the job"
-        case .unready: "the previous leader was not ready\(detail)"
+        case .unready, .shutdown: "the previous leader was not ready\(detail)"
         case .steppedDown: "the previous leader stepped down\(detail)"
-        case nil: "the previous leader handed over: \(reason)"
+        case .other: "the previous leader handed over: \(reason)"
         }
     }
 

@@ -3,6 +3,7 @@
 import Election
 import JobRules
 import Paxos
+import JobHost
 
 /// A reason of electd-limits(7) for which the job may stay down. Every host must then say why it is down.
 package enum Excuse: String, CaseIterable, Sendable {
@@ -44,7 +45,7 @@ extension World {
         if !hasService(leader), installation.isNamed { return .notInstalled }
         guard hasJob(leader) else { return nil }
         // Only an unready leader tries again after a hand-over that was aborted.
-        let isUnready = hosts[leader].process?.jobs.readiness.reasons.isEmpty == false
+        let isUnready = hosts[leader].process?.job.control.readiness.reasons.isEmpty == false
         // Without `MoveAfter=`, a dead service begins no hand-over, so the mount is not to blame.
         let staysFailed =
             machine.isLeftDown && setup.moveAfter == .zero && machine.files.gates[.leader] != nil

@@ -3,6 +3,7 @@
 import Election
 import JobRules
 import Paxos
+import JobHost
 
 // The state of the job that every host publishes must be true, and the job must be complete.
 
@@ -13,7 +14,7 @@ extension World {
         guard setup.has(.differentUnits) else { return }
         if hasAllUnits(leader) { jobWatch.progress.wasComplete = true }
         let isAvailable = ableHosts.contains {
-            hasAllUnits($0.index) && $0.process?.jobs.readiness.reasons.isEmpty == true
+            hasAllUnits($0.index) && $0.process?.job.control.readiness.reasons.isEmpty == true
         }
         let isDue =
             jobWatch.progress.wasComplete && !hasAllUnits(leader) && isAvailable

@@ -3,6 +3,7 @@
 import Election
 import JobRules
 import Paxos
+import JobHost
 
 extension Fault {
     /// Whether the fault comes at random times. The others happen to a packet, a sync or a step.
@@ -96,8 +97,8 @@ extension World {
         else { return }
         hosts[host].process?.isStopping = true
         trace.record(now, host, .signal, 0, "is asked to stop")
-        guard plan.hasJobs else { return step(host, .asked(.job(.stop))) }
-        process.jobs.stop()
+        guard plan.hasJobs else { return step(host, .asked(.stop)) }
+        process.job.control.stop()
         stepJobControl(host)
     }
 

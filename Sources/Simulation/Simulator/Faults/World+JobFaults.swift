@@ -2,6 +2,7 @@
 
 import Election
 import JobRules
+import JobHost
 
 extension World {
     /// systemd kills electd-switch or a guard that stalls for longer.
@@ -116,14 +117,14 @@ extension World {
         switch part {
         case .program: endProgram(host)
         case .sidecar:
-            hosts[host].process?.jobs.close(Self.sidecarConnection)
+            hosts[host].process?.job.control.close(Self.sidecarConnection)
             schedule(.daemon, on: host)
         case .electdSwitch:
             machine.supervisor = nil
             machine.pendingSwitchActions = []
             machine.seen.isSwitchTerminating = false
 
-            hosts[host].process?.jobs.close(Self.reportConnection)
+            hosts[host].process?.job.control.close(Self.reportConnection)
             letGo(host)
         case .guardian:
             machine.guardRules = GuardRules()
@@ -161,7 +162,7 @@ extension World {
         case 3 where setup.usesUnits: stall(.systemd, on: host, for: time)
         case 4:
             let loss = min(Span(nanoseconds: time), Readiness.carrierLimit * 9 / 10)
-            process.jobs.readiness
+            process.job.control.readiness
                 .record(
                     Readiness.addressName,
                     failure: "no carrier",

@@ -3,6 +3,7 @@
 import Election
 import JobRules
 import Paxos
+import JobHost
 
 // Readiness changes at random while there are faults, without the delays that the daemon adds.
 // Afterwards each host stays as it is.
@@ -21,14 +22,14 @@ extension World {
             process.isStarted, !process.isPaused
         else { return }
         process.isReady.toggle()
-        pass(process.jobs.local, to: host)
+        pass(process.job.control.local, to: host)
     }
 
     /// Passes the job to the replica, with the fault `readiness` applied.
     mutating func pass(_ local: LocalJob, to host: Int) {
         var local = local
         if hosts[host].process?.isReady == false { local.unreadyReason = "" }
-        step(host, .asked(.job(.update(local))))
+        step(host, .asked(.report(local)))
     }
 
     /// Plans the check, and returns the time until then. After other faults the leader may need as

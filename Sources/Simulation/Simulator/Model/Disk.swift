@@ -113,7 +113,7 @@ struct Drive {
 //
 //     record #7 ── copy A, sync ── stored #7 ── 15 ms of quiet ── copy B, sync
 
-struct Job {
+struct DiskOperation {
     enum Kind {
         /// A start syncs what it has found, and then makes these writes.
         case renewal([RecordWrite])
@@ -137,14 +137,14 @@ extension World {
         trace.record(now, host, .write, record.id.number, "writes \(record.id)")
         guard let process = hosts[host].process else { return }
         // The worker is busy with the other copy.
-        guard process.job == nil else { return process.waiting = record }
+        guard process.operation == nil else { return process.waiting = record }
         begin(host, .record, process.slots.next(record))
     }
 
-    mutating func begin(_ host: Int, _ kind: Job.Kind, _ write: RecordWrite?) {
+    mutating func begin(_ host: Int, _ kind: DiskOperation.Kind, _ write: RecordWrite?) {
         guard let process = hosts[host].process else { return }
         tickets += 1
-        process.job = Job(kind: kind, write: write, ticket: tickets)
+        process.operation = DiskOperation(kind: kind, write: write, ticket: tickets)
         if let write { hosts[host].drive.write(write) }
         diskDice = diskLanes.next(host)
         var time = diskDice.pick(plan.sync)
@@ -172,19 +172,19 @@ extension World {
 
     /// A sync that hung ends when the faults end.
     mutating func freeDisk(of host: Int) {
-        guard let process = hosts[host].process, let job = process.job else { return }
+        guard let process = hosts[host].process, let operation = process.operation else { return }
         queue.plan(
-            .synced(host: host, run: process.run, ticket: job.ticket, fails: false),
+            .synced(host: host, run: process.run, ticket: operation.ticket, fails: false),
             at: now + plan.sync.upperBound
         )
     }
 
     mutating func synced(_ host: Int, _ run: UInt64, _ ticket: UInt64, fails: Bool) {
         guard let process = hosts[host].process, process.run == run,
-            let job = process.job, job.ticket == ticket
+            let operation = process.operation, operation.ticket == ticket
         else { return }
-        process.job = nil
-        traceWrite(host, job, fails: fails)
+        process.operation = nil
+        traceWrite(host, operation, fails: fails)
         let isClean = hosts[host].drive.isClean
         if fails {
             diskDice = diskLanes.next(host)
@@ -192,16 +192,16 @@ extension World {
             hosts[host].hasFailed = true
         } else {
             hosts[host].drive.sync()
-            if case .mirror = job.kind { hosts[host].isRotten = false }
+            if case .mirror = operation.kind { hosts[host].isRotten = false }
         }
-        switch job.kind {
+        switch operation.kind {
         case .mirror where !fails: break
         case .mirror, .record, .renewal: if !isClean { diskChanged(host) }
         }
-        switch job.kind {
+        switch operation.kind {
         case .renewal(let rest): renewed(host, rest, fails: fails)
         case .record, .mirror:
-            guard let write = job.write else { return }
+            guard let write = operation.write else { return }
             let id = write.id
             if !fails {
                 process.slots.done(write)
@@ -209,7 +209,7 @@ extension World {
             }
             if fails {
                 deliver(host, id, failed: true)
-            } else if case .record = job.kind {
+            } else if case .record = operation.kind {
                 queue.plan(.mirror(host: host, run: run, number: id), at: now + Self.quiet)
                 deliver(host, id, failed: false)
             } else if let record = process.waiting {
@@ -219,9 +219,9 @@ extension World {
         }
     }
 
-    private func traceWrite(_ host: Int, _ job: Job, fails: Bool) {
-        let number = job.write?.id.number ?? 0
-        trace.record(now, host, .sync, number, fails ? "the sync fails" : "\(job.what) is on disk")
+    private func traceWrite(_ host: Int, _ operation: DiskOperation, fails: Bool) {
+        let number = operation.write?.id.number ?? 0
+        trace.record(now, host, .sync, number, fails ? "the sync fails" : "\(operation.what) is on disk")
     }
 
     private mutating func deliver(_ host: Int, _ id: RecordID, failed: Bool) {
@@ -234,7 +234,7 @@ extension World {
     }
 
     mutating func mirror(_ host: Int, _ run: UInt64, _ number: RecordID) {
-        guard let process = hosts[host].process, process.run == run, process.job == nil,
+        guard let process = hosts[host].process, process.run == run, process.operation == nil,
             process.slots.stored == number
         else { return }
         if process.isPaused {

@@ -5,6 +5,8 @@ import JobRules
 import Paxos
 import Session
 import RecordFormat
+import JobHost
+import Placement
 
 struct Host {
     let index: Int
@@ -55,7 +57,9 @@ struct Host {
     var jobMemory = (text: "", boot: 0)
 
     mutating func endProcess() {
-        if let memory = process?.inspect({ $0.jobMemory }) { jobMemory = (memory.text, boot) }
+        if let memory = process?.inspect({ $0.policy.memory }), memory.epoch > 0 {
+            jobMemory = (memory.text, boot)
+        }
         if let survivors = process?.inspect({ $0.outlived }), !survivors.isEmpty {
             outlived = (record?.cluster, survivors)
         }
@@ -88,14 +92,14 @@ struct Page: Hashable {
 /// A class, so that read access copies nothing.
 final class Process {
     let run: UInt64
-    var replica: Replica<MixDigest>
+    var replica: Replica<MixDigest, JobPolicy>
     /// False until both copies of the record are written.
     var isStarted = false
     var isPaused = false
     var isStopping = false
     /// The readiness that the replica knows.
     var isReady = true
-    var jobs = JobControl(holdLimit: .zero)
+    var job = JobHost(JobControl(holdLimit: .zero))
     var isFollowingJobs = false
     var jobFiles = JobFiles()
     /// Whether it exits as soon as the replica allows it, and leaves its page as it is.
@@ -121,7 +125,7 @@ final class Process {
     /// Whether the process was informed of an older image or a copy (R23, copies and old images).
     var mustNotVote = false
     /// The present write, and the record that waits for it.
-    var job: Job?
+    var operation: DiskOperation?
     var waiting: Record?
     /// The record at the start.
     var record: Record?
@@ -147,7 +151,7 @@ final class Process {
     func answer(at now: Instant) -> Answer { inspect { $0.answer(at: now) } }
 
     /// Reads the replica in place. It is large, and a property of a class is copied before a call.
-    func inspect<Value>(_ read: (inout Replica<MixDigest>) -> Value) -> Value { read(&replica) }
+    func inspect<Value>(_ read: (inout Replica<MixDigest, JobPolicy>) -> Value) -> Value { read(&replica) }
 }
 
 /// The sketched session with another host, and the handshake that is under way.

@@ -228,7 +228,7 @@ extension World {
         }
         recovered.hasAskedToLeave = hosts[host].leaving == record.node
         if hosts[host].jobMemory.boot == hosts[host].boot {
-            recovered.jobMemory = hosts[host].jobMemory.text
+            recovered.savedPolicy = hosts[host].jobMemory.text
         }
         recovered.abilities = abilities(of: host)
         if hosts[host].countsByDrift {

@@ -10,6 +10,8 @@
 import Election
 import JobRules
 import Paxos
+import JobHost
+import Placement
 
 struct JobProgress {
     /// Since when the job has been up, and where.
@@ -232,7 +234,7 @@ extension World {
     private var backsOffAfterAbort: Bool {
         guard let leader else { return false }
         // A leader without the service must stop its address and its mount, which can fail too.
-        let isUnready = hosts[leader].process?.jobs.readiness.reasons.isEmpty == false
+        let isUnready = hosts[leader].process?.job.control.readiness.reasons.isEmpty == false
         guard isUnready || (hasJob(leader) && !hasService(leader)) else { return false }
         let abort = jobWatch.progress.abort
         return now - abort.at < abort.backoff * 11 / 10

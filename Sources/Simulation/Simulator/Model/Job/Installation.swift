@@ -92,8 +92,10 @@ extension World {
         installation.epoch = state.epoch
         installation.isNamed =
             state.cause == .transfer && state.initiator.memberName != nil
-        let isUnreadyMove = MoveReason(text: state.reason ?? "") == .unready
-        installation.unreadyMoves = isUnreadyMove ? installation.unreadyMoves + 1 : 0
+        switch state.reason.map(MoveReason.init) {
+        case .unready, .shutdown: installation.unreadyMoves += 1
+        default: installation.unreadyMoves = 0
+        }
         if installation.isNamed { jobWatch.progress.wasComplete = false }
     }
 

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The shells of `JobControl` and `Tenure`: the daemon, `electctl run`, and the checker.
+// The shells of `JobHost` and `Tenure`: the daemon, `electctl run`, and the checker.
 
 import Election
 import JobRules
 import Paxos
+import JobHost
 
 extension World {
     static let holdConnection: UInt64 = 1
@@ -13,8 +14,10 @@ extension World {
     mutating func beginJobs(_ host: Int, _ process: Process, from record: Record) {
         let machine = hosts[host].machine
         let clock = local(host)
-        process.jobs = JobControl(holdLimit: setup.holdLimit, block: machine.block)
-        process.jobs.configure(setup.ready, leads: process.inherited != nil, at: clock)
+        let control = JobControl(holdLimit: setup.holdLimit, block: machine.block)
+        process.job = JobHost(control, timerRuns: machine.timerRuns)
+        process.job.moveAfter = setup.moveAfter
+        process.job.control.configure(setup.ready, leads: process.inherited != nil, at: clock)
         if machine.promisedUntil == nil {
             machine.promisedUntil = .zero
             machine.lostPageEndsBy = record.longestOwnLease.map { clock + $0 } ?? .zero
@@ -28,7 +31,7 @@ extension World {
                 lostPageEndsBy: machine.lostPageEndsBy,
                 addresses: machine.addressNote
             )
-            process.jobs.resume(run, longestLease: longest, reconnectTimeout: limit, at: clock)
+            process.job.control.resume(run, longestLease: longest, reconnectTimeout: limit, at: clock)
         }
         wakeParts(of: host)
     }
@@ -40,7 +43,7 @@ extension World {
         let machine = hosts[host].machine
         let old = hosts[host].page
         if page.standing != .leader {
-            process.jobs.withdraw()
+            process.job.control.withdraw()
         } else if page != old || process.renewedAt > machine.renewedAt {
             machine.writtenAt = local(host)
             machine.renewedAt = process.renewedAt
@@ -69,10 +72,12 @@ extension World {
         for _ in 0..<50 {
             guard hosts[host].process === process, !process.isPaused else { return }
             recordEpoch()
-            let effects = process.jobs.step(jobFacts(host, process), at: local(host))
+            let surroundings = surroundings(host, process)
+            let effects = process.inspect { process.job.step($0, surroundings, at: local(host)) }
+            hosts[host].machine.timerRuns = process.job.timerRuns
             if effects.isEmpty {
-                if !process.jobs.local.isHeld { handOverWaitsForJob(host) }
-                return rest(.daemon, on: host, until: process.jobs.deadline)
+                if !process.job.control.local.isHeld { handOverWaitsForJob(host) }
+                return rest(.daemon, on: host, until: process.job.control.deadline)
             }
             for effect in effects where hosts[host].process === process {
                 if isInterrupted(.halfStep, .daemon, on: host) { return fall(host, power: false) }
@@ -82,41 +87,23 @@ extension World {
         violate("hostsComeToRest", "the job rules of \(hosts[host].node) never rest")
     }
 
-    private func jobFacts(_ host: Int, _ process: Process) -> JobControl.Facts {
+    private func surroundings(_ host: Int, _ process: Process) -> JobHost.Surroundings {
         let machine = hosts[host].machine
-        let clock = local(host)
         process.jobFiles.updateUnits(
             listed: machine.files.listed,
             isGateOpen: machine.files.gates[.leader] != nil,
             undemoted: machine.files.hasReportedFailedDemotion ? [JobSetup.promotion] : nil,
             version: { machine.verdicts[$0] },
-            at: clock
+            at: local(host)
         )
-        var facts = JobControl.Facts()
-        if leads(host), let lease = leaseOnPage(host) {
-            facts.leadership = .here(lease)
-        } else if hosts[host].page.standing == .follower, clock < hosts[host].page.validUntil {
-            facts.leadership = .elsewhere
-        }
-        facts.election = process.inspect { $0.electionFacts(at: clock) }
-        facts.files = process.jobFiles
-        facts.files.hasJob = hasJob(host)
-        facts.files.report = machine.unitReport
-        if setup.has(.persistentTimer) {
-            let known = machine.timerRuns + process.inspect { $0.heardItems(of: .timers) }
-            machine.timerRuns = facts.files.timerRuns(with: known, wallClock: UInt64(now / 1000))
-            facts.timers = machine.timerRuns
-        }
-        facts.switchConnection = setup.usesUnits ? Self.holdConnection : nil
-        let agreed = hosts[host].page.decree?.state.settings ?? Settings()
-        facts.survivableOutage = JobMargin(lease: agreed.lease, heartbeat: agreed.heartbeat).silence
-        facts.moveAfter = setup.moveAfter
-        facts.missingPart = process.jobs.missingPart(
-            virtualIP: process.inspect { $0.missingVirtualIP },
-            service: process.inspect { $0.missingService },
-            at: clock
-        )
-        return facts
+        var surroundings = JobHost.Surroundings()
+        surroundings.pageWrittenAt = machine.writtenAt
+        surroundings.files = process.jobFiles
+        surroundings.files.hasJob = hasJob(host)
+        surroundings.files.report = machine.unitReport
+        surroundings.switchConnection = setup.usesUnits ? Self.holdConnection : nil
+        surroundings.wallClock = UInt64(now / 1000)
+        return surroundings
     }
 
     private mutating func perform(_ effect: JobControl.Effect, on host: Int) {
@@ -142,15 +129,15 @@ extension World {
             handOverReachesUnits(host)
             busyMountIsNamed(host)
             recordAbort()
-            step(host, .asked(.job(.abort(why))))
+            step(host, .asked(.abortHandover(why)))
         case .ask(.stepDown(let why)):
             handOverReachesUnits(host)
             killsEndTheJob(host)
-            step(host, .asked(.job(.stepDown(why))))
+            step(host, .asked(.stepDown(why)))
         case .ask(.stop):
             handOverReachesUnits(host)
-            let isHeld = hosts[host].process?.jobs.local.isHeld == true
-            step(host, .asked(.job(.stop)))
+            let isHeld = hosts[host].process?.job.control.local.isHeld == true
+            step(host, .asked(.stop))
             if isHeld { stopGivesUpLease(host) }
         }
     }
@@ -164,7 +151,7 @@ extension World {
             process.isStarted
         {
             machine.isConnected = true
-            process.jobs.hold(Self.holdConnection)
+            process.job.control.hold(Self.holdConnection)
             if setup.has(.program) { reportReady(JobSetup.program, on: host, Self.holdConnection) }
             schedule(.daemon, on: host)
         }
@@ -174,7 +161,7 @@ extension World {
     mutating func letGo(_ host: Int) {
         hosts[host].machine.isConnected = false
         hosts[host].machine.news = []
-        hosts[host].process?.jobs.close(Self.holdConnection)
+        hosts[host].process?.job.control.close(Self.holdConnection)
         schedule(.daemon, on: host)
     }
 
@@ -250,7 +237,7 @@ extension World {
             let fails =
                 check == JobSetup.check ? machine.isCheckFailing : machine.isSecondCheckFailing
             let failure = fails ? "it fails" : nil
-            hosts[host].process?.jobs.readiness
+            hosts[host].process?.job.control.readiness
                 .record(check.name, failure: failure, for: setup.ready.validity, from: 0, at: clock)
         }
         schedule(.daemon, on: host)

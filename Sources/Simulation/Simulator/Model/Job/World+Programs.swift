@@ -5,6 +5,7 @@
 import Election
 import JobRules
 import Paxos
+import JobHost
 
 /// A release whose command or service fails soon after each start, so that only leaders notice.
 struct BadRelease {
@@ -23,7 +24,7 @@ extension World {
         _ connection: UInt64
     ) {
         let clock = local(host)
-        hosts[host].process?.jobs.readiness
+        hosts[host].process?.job.control.readiness
             .record(program.name, failure: nil, from: connection, at: clock)
         schedule(.daemon, on: host)
     }
@@ -87,14 +88,14 @@ extension World {
         let machine = hosts[host].machine
         guard setup.has(.heldAddress), machine.isConnected, !machine.isAddressHeld else { return }
         machine.isAddressHeld = true
-        hosts[host].process?.jobs.holdAddress("192.0.2.1", on: Self.addressConnection)
+        hosts[host].process?.job.control.holdAddress("192.0.2.1", on: Self.addressConnection)
         stepJobControl(host)
     }
 
     mutating func releaseAddress(on host: Int) {
         guard hosts[host].machine.isAddressHeld else { return }
         hosts[host].machine.isAddressHeld = false
-        hosts[host].process?.jobs.holdAddress(nil, on: Self.addressConnection)
+        hosts[host].process?.job.control.holdAddress(nil, on: Self.addressConnection)
     }
 
     /// The holder is killed, so it cannot remove the address.
@@ -105,7 +106,7 @@ extension World {
         else { return }
         machine.isAddressHeld = false
         machine.abandonedAddress = (lease.epoch, lease.validUntil + .milliseconds(1500))
-        process.jobs.close(Self.addressConnection)
+        process.job.control.close(Self.addressConnection)
     }
 
     func hasAbandonedAddress(_ host: Int) -> Bool {

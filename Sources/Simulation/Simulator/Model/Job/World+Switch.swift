@@ -5,6 +5,7 @@
 import Election
 import JobRules
 import Paxos
+import JobHost
 
 extension World {
     private func leaseTimes(_ host: Int) -> LeaseTimes? {
@@ -88,7 +89,7 @@ extension World {
         let names = [SwitchLiveness.name, Readiness.unitsName, ReadySettings.ownPrefix + "start"]
         for (name, failure) in zip(names, failures) {
             let time = name == Readiness.unitsName ? backoff : nil
-            hosts[host].process?.jobs.readiness
+            hosts[host].process?.job.control.readiness
                 .record(name, failure: failure, for: time, from: Self.reportConnection, at: clock)
         }
         schedule(.daemon, on: host)

@@ -1,9 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package import ElectTypes
 package import Paxos
 
-/// What is known about one member when the job is placed. All of it is a hint that may be outdated.
+/// What a replica has heard about the hosts, for its `LeaderPolicy`.
+public struct Reports: Sendable {
+    package let me: NodeID
+    package let now: Instant
+    /// The newest decree; nil before the first one.
+    package let decree: Decree?
+    /// This host's last report, in full.
+    package let own: LocalJob
+    package let hosts: [HostReport]
+    /// Whether any member reports leader units, even one that is not in `hosts`.
+    package let jobExists: Bool
+}
+
+/// What is known about one member. All of it is a hint that may be outdated.
 package struct HostReport: Hashable, Sendable {
     package let id: NodeID
 
@@ -35,30 +47,4 @@ package struct HostReport: Hashable, Sendable {
     package var failedHandovers = 0
 
     package init(id: NodeID) { self.id = id }
-
-    /// Takes the units and the failing checks from the lists that the host has sent.
-    package mutating func read(_ inventory: Inventory) {
-        units = inventory[.units]
-        failures = Failures(checks: inventory[.failedChecks].map(\.name))
-        failures.ended = inventory[.failedChecks].filter { $0.time > 0 }.map(\.name)
-    }
-
-    var areUnitsKnown: Bool { !units.isEmpty || hasJob == false }
-
-    var mayLead: Bool { isUp && isEligible && !isDrained }
-
-    /// Whether a unit does work of its own, or starts some. Addresses and mounts only support a job.
-    var hasService: Bool { units.contains { UnitName($0.name).role.doesWork } }
-
-    var hasAddress: Bool { addressUnit != nil }
-
-    var addressUnit: String? { units.first { UnitName($0.name).role == .virtualIP }?.name }
-
-    var hasOnlyAddressesOrMounts: Bool { !units.isEmpty && !hasService }
-
-    /// Whether this host has all units of `other`, and also one of `wanted` that `other` lacks.
-    func restores(_ wanted: [Inventory.Item], missingOn other: HostReport) -> Bool {
-        !other.units.isEmpty && other.units.allSatisfy(units.contains)
-            && wanted.contains { units.contains($0) && !other.units.contains($0) }
-    }
 }

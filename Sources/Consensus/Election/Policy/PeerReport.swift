@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Paxos
+
+/// What a peer has reported about itself, and how hand-overs to it have fared. The replica only
+/// keeps this for its `LeaderPolicy`, and repeats some of it in heartbeats.
+struct PeerReport: Hashable, Sendable {
+    /// Whether the peer is ready, according to its last Hello or ack, or the leader's last
+    /// heartbeat.
+    private(set) var isReady = true
+    /// The peer's `LocalJob.isRecovering`, as reported in its last ack.
+    private(set) var isRecovering = false
+    /// Whether the peer has leader units, from the same sources as `isReady`. Nil if that is
+    /// unknown, for example because the peer runs an older release.
+    private(set) var hasJob: Bool?
+    var inventory = InventoryExchange()
+    /// When this host last heard the peer as the leader.
+    private(set) var ledAt: Instant?
+    /// How often this host has tried to hand over to the peer automatically since it last heard the
+    /// peer lead.
+    private(set) var failedHandovers = 0
+
+    mutating func restarted() {
+        isRecovering = false
+        inventory = InventoryExchange()
+    }
+
+    mutating func read(_ hello: Hello) {
+        isReady = hello.isReady
+        if !hello.isStopping { hasJob = hello.hasJob }
+    }
+
+    mutating func read(_ ack: Ack) {
+        isReady = ack.isReady
+        hasJob = ack.hasJob
+        isRecovering = ack.isRecovering
+    }
+
+    mutating func read(_ entry: Heartbeat.TableEntry, of heartbeat: Heartbeat) {
+        // A leader of an older release reports no jobs, so its silence means nothing.
+        let hasLostJob = heartbeat.job != nil && entry.isHeard && hasJob == true
+        hasJob = entry.hasJob ?? (hasLostJob ? false : hasJob)
+        // An unready peer becomes ready only if the leader has heard it, because a leader that has
+        // just started reports all unheard members as ready.
+        isReady = entry.isReady && (entry.isHeard || isReady)
+    }
+
+    mutating func nominated() { failedHandovers += 1 }
+
+    mutating func leads(at now: Instant) {
+        failedHandovers = 0
+        ledAt = now
+    }
+
+    mutating func forgetIncidentals() { ledAt = nil }
+}

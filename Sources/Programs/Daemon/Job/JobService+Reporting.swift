@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The state of the job has one source:
+//
+//      the unit report and holds ──▶ JobState(facts) ──▶ replica ── heartbeat ──▶ other hosts
+//                                                           ▼                         ▼
+//                                        Status.job: socket, files, metrics, page, electctl
+
+import Systemd
+internal import Config
+internal import Control
+internal import Election
+internal import JobRules
+internal import Linux
+internal import Paxos
+internal import JobHost
+internal import Placement
+
+/// What was last published about the job, and its downtime, so that changes and outages can be
+/// reported.
+struct JobReporter {
+    fileprivate struct ShownReadiness: Equatable {
+        var reasons: [String] = []
+        var unready: [NodeID] = []
+        /// The services that hold this host back after a failure.
+        var waitsFor: [Instance.Service]?
+    }
+
+    fileprivate var readiness = ShownReadiness()
+    fileprivate var shown: (state: JobState?, leader: NodeID?, withoutJob: [NodeID]) = (
+        nil, nil, []
+    )
+    fileprivate var downtime = Downtime()
+    fileprivate var lastOutage: Outage?
+    fileprivate var interruptedRuns = InterruptedRuns()
+}
+
+extension JobService {
+    /// Adds the job and the readiness of the hosts to a status.
+    func describe(in status: inout Status, at now: Instant) {
+        let placement = node.replica.inspect { $0.placement }
+        let state = node.replica.inspect { $0.jobState(at: now) }
+        status.unready = node.replica.inspect { $0.unreadyMembers }.map(\.name)
+        status.unreadyReasons = reporter.readiness.reasons
+        if let (until, services) = host.control.readiness.remainingWait {
+            let units = services.map(Instance.current.unit)
+            status.readyAt = UInt64(until)
+            status.readyCommand = "systemctl restart " + units.joined(separator: " ")
+        }
+        status.withoutJob = placement.membersWithoutJob.map(\.name)
+        status.missingUnits = placement.unitDifferences.map {
+            MissingUnit(unit: $0.unit, hosts: $0.missingOn.map(\.name))
+        }
+        status.runs = state?.runs ?? []
+        status.interruptedRuns = reporter.interruptedRuns.descriptions
+        status.job = JobStatus(state, in: status)
+        status.job?.qualify(for: .current)
+        status.lastOutage = reporter.lastOutage
+    }
+
+    /// Reports changes of the readiness of all members.
+    func reportReadiness() {
+        let old = reporter.readiness
+        let reasons = host.control.readiness.reasons
+        let new = JobReporter.ShownReadiness(
+            reasons: reasons,
+            unready: node.replica.inspect { $0.unreadyMembers },
+            waitsFor: host.control.readiness.remainingWait?.services
+        )
+        guard new != old else { return }
+        reporter.readiness = new
+        if reasons != old.reasons {
+            let why = reasons.joined(separator: "; ")
+            report(
+                why.isEmpty ? "this host is ready" : "this host is not ready: \(why)",
+                isGood: why.isEmpty
+            )
+        } else if new.waitsFor != old.waitsFor {
+            node.writeFiles(at: .now())
+        }
+        let others = new.unready.filter { $0 != node.me }
+        if others != old.unready.filter({ $0 != node.me }) {
+            let names = others.isEmpty ? "none" : others.map(\.name).joined(separator: ", ")
+            report("other members that are not ready: \(names)", isGood: others.isEmpty)
+        }
+    }
+
+    private func report(_ text: String, isGood: Bool) {
+        node.log(isGood ? .notice : .warning, text)
+        node.emit(kind: "readiness", cause: nil, text: text)
+    }
+
+    /// Publishes the job's state if it has changed, and logs each outage that has ended.
+    func reportState() {
+        let now = Instant.now()
+        let answer = node.replica.answer(at: now)
+        let state = node.replica.inspect { $0.jobState(at: now) }
+        let leader = answer.standing == .unsure ? nil : answer.decree?.leader
+        let leadership = leader.map {
+            Downtime.Leadership(
+                host: $0.name,
+                isOwn: $0 == node.me,
+                validUntil: answer.validUntil,
+                job: state
+            )
+        }
+        let ended = reporter.downtime.update(leadership, at: now)
+        for period in ended { report(period, at: now) }
+        if let state, let leader {
+            reporter.interruptedRuns.update(state, on: leader.name, at: now)
+        }
+        let old = reporter.shown
+        let new = (state, leader, node.replica.inspect { $0.placement.membersWithoutJob })
+        guard new != old || !ended.isEmpty else { return }
+        reporter.shown = new
+        node.writeFiles(at: now)
+
+        // Emit no event merely because there is no job, or no leader. The former is normal, and the
+        // election has its own events for the latter. A scheduled run is routine too.
+        guard var state else { return }
+        state.runs = old.state?.runs ?? []
+        guard state != old.state,
+            state.isWorthAnEvent || old.state?.isWorthAnEvent == true,
+            let text = node.status(at: now).job?.text
+        else { return }
+        node.emit(kind: "job", cause: nil, text: text)
+    }
+
+    private func report(_ period: Downtime.Period, at now: Instant) {
+        let length = Span.milliseconds((period.end - period.begin).millisecondsUp)
+        let cause = period.cause?.beginning(on: period.host) ?? "\(period.host) stopped leading"
+        let lack = period.lack == .job ? "the job did not run" : "there was no leader"
+        let outage = Outage(
+            of: period.lack.rawValue,
+            milliseconds: UInt64(length.wholeMilliseconds),
+            ended: timestamp(unixSeconds: WallClock.seconds - Int((now - period.end).wholeSeconds)),
+            endedBoottime: UInt64(period.end),
+            text: "\(lack) for \(length.roundedText), after \(cause)"
+        )
+        reporter.lastOutage = outage
+        node.log(.notice, outage.text)
+    }
+}
+
+extension JobState {
+    fileprivate var isWorthAnEvent: Bool { kind != .none && (kind != .unknown || !unit.isEmpty) }
+
+    /// Describes how an outage began, to complete the message "the job did not run, after …".
+    fileprivate func beginning(on host: String) -> String {
+        let subject = unit.isEmpty || kind == .starting || kind == .stopping ? "it" : unit
+        let event =
+            switch kind {
+            case .failed: "\(subject) failed on \(host)"
+            case .stopped, .stopping: "\(subject) was stopped on \(host)"
+            case .starting: "it had to start again on \(host)"
+            case .absent: "\(host) led without it"
+            case .off: "it was switched off"
+            case .none, .running, .unknown: "it ended on \(host)"
+            }
+        return reason.isEmpty ? event : "\(event) (\(reason))"
+    }
+}

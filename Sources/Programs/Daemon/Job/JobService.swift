@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Systemd
+internal import Config
+internal import Control
+internal import Election
+internal import JobHost
+internal import JobRules
+internal import Linux
+internal import Paxos
+internal import Placement
+
+/// The daemon's shell for the job. It gives `JobHost` the files of electd-switch and the calls of
+/// local programs, and performs its effects.
+final class JobService {
+    unowned let node: Node
+    var host: JobHost { didSet { dueAt = .zero } }
+    var switchReader: SwitchFileReader
+    var files = RuntimeJobFiles()
+    var reporter = JobReporter()
+    /// When `host` needs its next step. Any input for it or for the replica makes that step due.
+    private var dueAt = Instant.zero
+
+    init(_ node: Node) {
+        self.node = node
+        let directory = node.reporter.publisher.directory.path
+        let control = JobControl(
+            host: node.me.name,
+            holdLimit: .zero,
+            block: node.reporter.publisher.directory.jobBlock
+        )
+        host = JobHost(control, timerRuns: node.reporter.publisher.directory.timerRuns)
+        switchReader = SwitchFileReader(in: SwitchFile.directory(runtime: directory))
+    }
+
+    var stopGuard: Span? { host.stopGuard }
+    var isStopping: Bool { host.control.isStopping }
+
+    /// How much longer a stop of the daemon may take because of the job.
+    var stopLimit: Span {
+        host.control.local.isHeld ? host.control.holdLimit + JobTimeout.killedUnits : .zero
+    }
+
+    /// Whether the next process may inherit the lease. It may be an older release, which would start
+    /// the job in spite of `jobs=off`.
+    var allowsInheritance: Bool { node.replica.inspect { $0.runsJobs } || host.control.local.isHeld }
+
+    /// For `Recovered.savedPolicy`.
+    var savedPolicy: String { node.reporter.publisher.directory.jobMemory }
+
+    // Inputs.
+
+    func configure(_ configuration: Configuration) {
+        host.control.holdLimit = configuration.holdLimit
+        host.control.configure(configuration.ready, leads: node.leads, at: .now())
+        host.stopGuard = configuration.stopGuard
+        host.moveAfter = configuration.moveAfter
+    }
+
+    /// Takes the first step, after the replica has started from this record.
+    func begin(_ record: Record) {
+        if let longest = record.longestOwnLease {
+            let run = PreviousProcess(
+                leaseEnd: node.leads ? node.reporter.publisher.published.validUntil : nil,
+                promisedUntil: node.reporter.publisher.page.promisedUntil,
+                lostPageEndsBy: node.reporter.publisher.page.lostPageEndsBy,
+                addresses: node.reporter.publisher.page.addresses
+            )
+            host.control.resume(run, longestLease: longest, at: .now())
+        }
+        step()
+    }
+
+    /// Ends the job for SIGTERM, and then tells the replica to stop.
+    func stop() {
+        host.control.stop()
+        step()
+    }
+
+    func leadershipWithdrawn() { host.control.withdraw() }
+
+    func replicaChanged() { dueAt = .zero }
+
+    func filesChanged() {
+        switchReader.recordChange()
+        dueAt = .zero
+    }
+
+    // Steps.
+
+    /// Wakes the event loop for the job's deadlines. The work itself is done in `stepIfDue`, because
+    /// any other input may concern the job too.
+    var timer: Timer {
+        Timer("the job") { [unowned self] in earlier(host.control.deadline, switchReader.deadline) }
+    }
+
+    /// Runs the job's rules and reports the result, but only after an input or at a deadline. Most
+    /// iterations of the event loop just answer a local request, and can skip this work.
+    func stepIfDue(at now: Instant) {
+        guard dueAt <= now else { return }
+        step()
+        dueAt = min(host.control.deadline, switchReader.pollAt)
+        files.save(node.replica.inspect { $0.policy.memory }, in: node.reporter.publisher.directory)
+        reportReadiness()
+        reportState()
+    }
+
+    /// Takes steps until no effect is left.
+    private func step() {
+        while true {
+            let now = Instant.now()
+            let surroundings = surroundings(at: now)
+            let effects = node.replica.inspect { host.step($0, surroundings, at: now) }
+            files.save(timerRuns: host.timerRuns, in: node.reporter.publisher.directory)
+            if effects.isEmpty { return }
+            for effect in effects { perform(effect) }
+        }
+    }
+
+    private func surroundings(at now: Instant) -> JobHost.Surroundings {
+        switchReader.refresh(
+            connections: host.control.connections,
+            isEndingJob: node.replica.inspect { $0.handsOver } || isStopping,
+            process: { node.control?.process(of: $0) },
+            at: now
+        )
+        var surroundings = JobHost.Surroundings()
+        surroundings.pageWrittenAt = node.reporter.publisher.writtenAt
+        surroundings.files = switchReader.files
+        surroundings.switchConnection = switchReader.connection
+        surroundings.wallClock = UInt64(clamping: WallClock.seconds) * 1_000_000
+        surroundings.program = describeProgram
+        return surroundings
+    }
+
+    private func perform(_ effect: JobControl.Effect) {
+        switch effect {
+        case .write(let block, let request):
+            let isWritten = node.reporter.publisher.directory.write(block, request)
+            if !isWritten { host.control.retryWrite(at: .now()) }
+        case .promise(let end):
+            let promised = node.reporter.publisher.page.promisedUntil
+            node.reporter.publisher.page.promisedUntil = max(promised, end)
+        case .noteAddresses(let note): node.reporter.publisher.page.addresses = note
+        case .reply(let news, let token): node.control?.reply(news, to: token)
+        case .log(let text): node.log(.notice, text)
+        case .warn(let text): node.warn(text)
+        case .ask(let request): node.ask(Election.Request(request))
+        }
+    }
+
+    /// The program at the other end of a connection, such as "process 712 (gunicorn)".
+    private func describeProgram(on connection: UInt64) -> String {
+        // The kernel gives no id for a process outside the PID namespace of electd.
+        guard let process = node.control?.process(of: connection), process > 0 else {
+            return "a process outside the container of electd"
+        }
+        return "process \(process)" + (ProcessStatus(of: process).map { " (\($0.name))" } ?? "")
+    }
+}
