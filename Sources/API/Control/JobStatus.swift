@@ -24,10 +24,12 @@ public struct JobStatus: Hashable, Sendable, Decodable, JSONWritable {
 
     package var kind: JobState.Kind { JobState.Kind(rawValue: state) ?? .unknown }
 
-    /// Whether the job should move to another host, but the last attempt was aborted.
-    package var cannotMove: Bool { reason?.hasPrefix(JobState.abortedHandover) ?? false }
+    private var parsedReason: JobReason { JobReason(text: reason ?? "") }
 
-    var missingPart: MissingPart? { MissingPart(unit: unit, reason: reason) }
+    package var cause: JobReason.Cause { parsedReason.cause }
+
+    /// Whether the job should move to another host, but the last attempt was aborted.
+    package var cannotMove: Bool { parsedReason.abortedHandover != nil && cause == .other("") }
 
     private enum CodingKeys: String, CodingKey {
         case state, host, unit, reason, next, text
@@ -51,10 +53,6 @@ public struct JobStatus: Hashable, Sendable, Decodable, JSONWritable {
 
 extension JobStatus {
     private static let moves = "the job moves"
-    private static let olderLeader = "the leader has an older release"
-
-    /// Whether the leader reports no state at all, because it has release 0.2.0 or older.
-    package var isUnreported: Bool { reason == Self.olderLeader }
 
     /// - Parameter job: nil without a leader, or with one of an older release.
     package init(_ job: JobState?, in status: Status) {
@@ -63,14 +61,14 @@ extension JobStatus {
         since = job?.since.nanoseconds ?? Int64(clamping: status.sinceBoottime)
         if let job {
             unit = job.unit.isEmpty ? nil : job.unit
-            reason = job.reason.isEmpty ? nil : job.reason
+            reason = job.reason.text.isEmpty ? nil : job.reason.text
             next = missingPart?.remedy ?? Self.next(after: job, in: status)
             if next == Self.moves { movesAt = job.movesAt?.nanoseconds }
         } else if host == nil {
             reason = "this host knows no leader"
             next = "ask another host, which may know one"
         } else {
-            reason = Self.olderLeader
+            reason = JobReason(.olderLeader).text
         }
         text = message(at: nil)
     }
@@ -79,21 +77,21 @@ extension JobStatus {
         switch job.kind {
         case .none, .running: return nil
         case .starting, .stopping: return job.unit.isEmpty ? nil : "waiting for \(job.unit)"
-        case .stopped where job.reason == JobState.frozen:
+        case .stopped where job.reason.cause == .frozen:
             return "run 'systemctl thaw' for it there"
-        case .stopped where job.reason == JobState.masked: return "unmask and start it there"
-        case .stopped where job.reason == JobState.skipped:
+        case .stopped where job.reason.cause == .masked: return "unmask and start it there"
+        case .stopped where job.reason.cause == .skipped:
             return "'systemctl status \(job.unit)' there names the unmet condition"
         case .stopped: return "it stays stopped until 'systemctl start \(job.unit)' there"
         case .absent: return "install it there, or run 'electctl transfer'"
         case .off: return "'electctl set jobs=on' starts it"
         case .unknown: return job.unit.isEmpty ? nil : "run 'systemctl status \(job.unit)' there"
-        case .failed where job.reason == JobState.cannotEnd:
+        case .failed where job.reason.cause == .cannotEnd:
             return "the job cannot move: run 'electctl doctor' there"
-        case .failed where job.reason == JobState.notListening:
+        case .failed where job.reason.cause == .notListening:
             return
                 "the socket's address has changed, so stop its service, restart the socket, and start the service again"
-        case .failed where job.reason.hasPrefix("\(job.unit) \(JobState.twoClusters)"):
+        case .failed where job.reason.sharedUnit?.name == job.unit && job.reason.cause == .other(""):
             return "run 'electctl doctor' there"
         case .failed: break
         }
@@ -121,7 +119,7 @@ extension JobStatus {
     }
 
     package func summary(at now: Instant?) -> String {
-        if let missingPart, let host { return missingPart.message(on: host) }
+        if let missingPart { return missingPart.message }
         let place = host.map { " on \($0)" } ?? ""
         let subject = unit ?? "the job"
         let age = now.map { ($0 - Instant(nanoseconds: since)).roundedText }
@@ -133,7 +131,7 @@ extension JobStatus {
             case .running: "the job runs\(place)"
             case .starting, .stopping: "the job \(lasts) \(state)\(place)\(length)"
             case .failed: "\(subject) failed\(place)\(ago)"
-            case .stopped where reason == JobState.skipped: "\(subject) did not start\(place)"
+            case .stopped where cause == .skipped: "\(subject) did not start\(place)"
             case .stopped: "\(subject) was stopped\(place)\(ago)"
             case .absent: "the job \(lasts) down\(length): it is not installed\(place), which leads"
             case .off: "the job is off on all hosts"
@@ -149,29 +147,34 @@ extension JobStatus {
     }
 }
 
-extension MissingPart {
-    fileprivate func message(on leader: String) -> String {
-        switch self {
-        case .programs(let names):
-            "the job needs the \(names.count == 1 ? "program" : "programs") "
-                + "\(names.joined(separator: ", ")), which the leader \(leader) is not running"
-        case .failingPrograms(let names):
-            "\(names.subject("keeps", "keep")) exiting on the leader \(leader)"
-        case .service(let unit):
-            "\(unit) runs nowhere, because it is missing from the job on the leader \(leader)"
-        case .virtualIP:
-            "the virtual IP is on no host, because it is not enabled on the leader \(leader)"
-        }
-    }
-
-    fileprivate var remedy: String {
-        switch self {
-        case .programs: "start every program of Program= on each host that may lead"
-        case .failingPrograms: "see the program's own log there"
-        case .service: "install it there, or run 'electctl transfer'"
-        case .virtualIP(let unit):
-            "run 'systemctl edit electd-leader.target' there and add Wants=\(unit) to [Unit], or "
-                + "detach it on every host, even one that is down"
+extension JobStatus {
+    /// What to say if the leader lacks a part of the job, and nothing else is wrong.
+    var missingPart: (message: String, remedy: String)? {
+        guard let host, parsedReason == JobReason(cause) else { return nil }
+        return switch (cause, unit) {
+        case (.missingPrograms(let names), _):
+            (
+                "the job needs the \(names.count == 1 ? "program" : "programs") "
+                    + "\(names.joined(separator: ", ")), which the leader \(host) is not running",
+                "start every program of Program= on each host that may lead"
+            )
+        case (.failingPrograms(let names), _):
+            (
+                "\(names.subject("keeps", "keep")) exiting on the leader \(host)",
+                "see the program's own log there"
+            )
+        case (.missingService, let unit?):
+            (
+                "\(unit) runs nowhere, because it is missing from the job on the leader \(host)",
+                "install it there, or run 'electctl transfer'"
+            )
+        case (.missingVirtualIP, let unit?):
+            (
+                "the virtual IP is on no host, because it is not enabled on the leader \(host)",
+                "run 'systemctl edit electd-leader.target' there and add Wants=\(unit) to [Unit], or "
+                    + "detach it on every host, even one that is down"
+            )
+        default: nil
         }
     }
 }

@@ -37,7 +37,8 @@ extension JobState {
         row.put(JobTag.state, kind.rawValue)
         row.put(JobTag.since, since)
         if !unit.isEmpty { row.put(JobTag.unit, unit) }
-        if !reason.isEmpty { row.put(JobTag.reason, reason) }
+        let text = reason.text
+        if !text.isEmpty { row.put(JobTag.reason, text) }
         if let movesAt { row.put(JobTag.movesAt, movesAt) }
         for run in runs.prefix(Self.runLimit) {
             row.put(JobTag.run, Inventory.Item(run.name, time: run.id).encode)
@@ -52,7 +53,7 @@ extension JobState {
         self.init(
             name.flatMap(Kind.init) ?? .unknown,
             unit: try row.optional(JobTag.unit)?.line(atMost: Self.textLimit) ?? "",
-            reason: try row.optional(JobTag.reason)?.line(atMost: Self.textLimit) ?? "",
+            reason: JobReason(text: try row.optional(JobTag.reason)?.line(atMost: Self.textLimit) ?? ""),
             movesAt: try row.optional(JobTag.movesAt)?.instant()
         )
         self.since = since

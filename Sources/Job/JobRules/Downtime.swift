@@ -73,7 +73,7 @@ package struct Downtime {
             jobless = nil
             wasRunning = false
         case .unknown?: break
-        case .running? where leader.job?.reason == JobState.oneOffRun: break
+        case .running? where leader.job?.reason.cause == .oneOffRun: break
         case .running?:
             wasRunning = true
             guard let (since, host, cause) = jobless.take() else { break }

@@ -24,7 +24,8 @@ package struct JobFacts: Equatable {
     package var areHoldersOneOff = false
     /// Whether such a program has asked its work to stop, and keeps holding until it has ended.
     package var isHolderStopping = false
-    package var missingPart: MissingPart?
+    /// The failure to report if the leader lacks a part of the job, although the rest may run.
+    package var missingPart: JobState?
     /// Whether the daemon has just restarted, and still waits for programs to reconnect.
     package var awaitsHolders = false
     package var handsOver = false
@@ -57,27 +58,29 @@ extension JobState {
     package init(_ facts: JobFacts, at now: Instant) {
         var job = JobState(ofJobAlone: facts, at: now)
         if let part = facts.missingPart, job.kind == .running || job.kind == .none {
-            job = part.state
+            job = part
         } else if job.kind == .running, facts.isHolderStopping {
-            job = JobState(.stopping, reason: "a program is waiting for its work to end")
+            job = JobState(.stopping, cause: .other("a program is waiting for its work to end"))
         } else if job.kind == .running, facts.areHoldersOneOff, facts.report.all(.running).isEmpty {
-            job = JobState(.running, reason: Self.oneOffRun)
+            job = JobState(.running, cause: .oneOffRun)
         }
-        let kind = job.kind
-        let reason = job.reason
-        var parts = [reason]
-        if kind == .stopping, let programs = facts.slowHolders {
-            parts.append("waiting for \(programs) to let go")
-        } else if let why = facts.abortedHandover, kind == .running || kind == .starting {
-            parts = [Self.abortedHandover + why]
-        } else if let why = facts.abortedHandover, kind == .failed, reason != Self.cannotEnd {
-            parts.append(Self.abortedHandover + why)
+        var reason = job.reason
+        let canEnd = reason.cause != .cannotEnd
+        if job.kind == .stopping, let programs = facts.slowHolders,
+            case .other(let why) = reason.cause
+        {
+            let parts = [why, "waiting for \(programs) to let go"].filter { !$0.isEmpty }
+            reason = JobReason(.other(parts.joined(separator: "; ")))
+        } else if let why = facts.abortedHandover, job.kind == .running || job.kind == .starting {
+            reason = JobReason()
+            reason.abortedHandover = why
+        } else if job.kind == .failed, canEnd {
+            reason.abortedHandover = facts.abortedHandover
         }
-        if let line = facts.report.all(.twoClusters).first, reason != Self.cannotEnd {
-            parts.append("\(line.unit) \(Self.twoClusters): \(line.detail)")
+        if let line = facts.report.all(.twoClusters).first, canEnd {
+            reason.sharedUnit = JobReason.SharedUnit(name: line.unit.text, chains: line.detail)
         }
-        let text = parts.filter { !$0.isEmpty }.joined(separator: "; ")
-        self.init(kind, unit: job.unit, reason: text, movesAt: job.movesAt)
+        self.init(job.kind, unit: job.unit, reason: reason, movesAt: job.movesAt)
     }
 
     private init(ofJobAlone facts: JobFacts, at now: Instant) {
@@ -88,17 +91,17 @@ extension JobState {
 
         if facts.hasJob, let silence = facts.silence {
             let instance = facts.report.target.flatMap { Instance(target: $0.unit) } ?? .default
-            self.init(.unknown, unit: instance.unit(.electdSwitch), reason: silence)
+            self.init(.unknown, unit: instance.unit(.electdSwitch), cause: .other(silence))
         } else if let stuck = facts.report.all(.stuck, .undemoted).first, facts.hasJob {
-            self.init(.failed, unit: stuck.unit.text, reason: Self.cannotEnd)
+            self.init(.failed, unit: stuck.unit.text, cause: .cannotEnd)
         } else if let end, gate != .closed || facts.hasHolder {
-            self.init(.stopping, unit: awaited ?? "", reason: end)
+            self.init(.stopping, unit: awaited ?? "", cause: .other(end))
         } else if facts.isOff {
             self.init(.off)
         } else if !facts.hasJob {
             self.init(withoutUnits: facts, block: block)
         } else if let end {
-            self.init(facts.handsOver ? .stopping : .failed, reason: end)
+            self.init(facts.handsOver ? .stopping : .failed, cause: .other(end))
         } else if facts.lacksService, !facts.hasHolder || !facts.report.hasUnitDown {
             self.init(withoutUnits: facts, block: block)
         } else if let epoch = facts.epoch, gate == .open(epoch: epoch) {
@@ -110,13 +113,14 @@ extension JobState {
 
     private init(withoutUnits facts: JobFacts, block: String?) {
         if facts.hasHolder {
-            self.init(.running, reason: facts.jobExists ? "as a program, without the units" : "")
+            let remark = facts.jobExists ? "as a program, without the units" : ""
+            self.init(.running, cause: .other(remark))
         } else if facts.awaitsHolders {
-            self.init(.unknown, reason: "electd has just restarted")
+            self.init(.unknown, cause: .other("electd has just restarted"))
         } else if facts.jobExists {
-            self.init(.absent, reason: facts.lacksService ? "it has no service" : "")
+            self.init(.absent, cause: .other(facts.lacksService ? "it has no service" : ""))
         } else {
-            self.init(block == nil ? .none : .failed, reason: block ?? "")
+            self.init(block == nil ? .none : .failed, cause: .other(block ?? ""))
         }
     }
 
@@ -128,33 +132,44 @@ extension JobState {
         let isLate = series.map { now - $0.since >= JobTimeout.firstStart } ?? false
 
         if let failure, !failure.isNotStarted || (isLate && starting == nil && stopped == nil) {
-            let words = failure.detail.words.filter {
-                !["failed", "inactive", "active"].contains($0)
-            }
-            let reason = words.joined(separator: ": ")
-            self.init(.failed, unit: failure.unit.text, reason: reason, movesAt: series?.movesAt)
+            let cause = JobReason.Cause.other(failure.statement.failureText)
+            self.init(.failed, unit: failure.unit.text, cause: cause, movesAt: series?.movesAt)
         } else if let blocked = report.unitBlockedByOtherCluster {
             self.init(.failed, unit: blocked.text)
         } else if let socket = report.first(.notListening) {
-            self.init(.failed, unit: socket.unit.text, reason: JobState.notListening)
+            self.init(.failed, unit: socket.unit.text, cause: .notListening)
         } else if let line = report.first(.unobserved, .frozen) {
-            self.init(.stopped, unit: line.unit.text, reason: line.detail.words.last ?? "")
+            let cause: JobReason.Cause = line.statement == .frozen ? .frozen : .other("unobserved")
+            self.init(.stopped, unit: line.unit.text, cause: cause)
         } else if let stopped {
             self.init(.stopped, unit: stopped.text)
         } else if let line = report.first(.masked, .skipped) {
-            self.init(.stopped, unit: line.unit.text, reason: line.detail)
+            self.init(.stopped, unit: line.unit.text, cause: line.statement == .masked ? .masked : .skipped)
         } else if let line = starting ?? failure {
             self.init(.starting, unit: line.unit.text)
         } else if let script = report.first(.runningWithoutProcess) {
             // An init script that only loads firewall rules looks the same as one whose daemon has
             // failed to start, so report it as running but add a remark.
-            self.init(.running, reason: "\(script.unit) has left no process")
+            self.init(.running, cause: .other("\(script.unit) has left no process"))
         } else if let helper = report.first(.skippedHelper) {
-            self.init(.running, reason: "\(helper.unit) is skipped by its condition")
+            self.init(.running, cause: .other("\(helper.unit) is skipped by its condition"))
         } else {
             // Oneshot units that have finished and are inactive again do not count as a running
             // job.
             self.init(hasHolder || !report.all(.running).isEmpty ? Kind.running : Kind.none)
         }
+    }
+}
+
+extension UnitReport.Statement {
+    /// systemd's words for a failure, without the states that add nothing to "failed".
+    fileprivate var failureText: String {
+        let words: [String] =
+            switch self {
+            case .failed(let state, let reason): [state] + reason.words
+            case .notStarted(let state): ["\(state)", "not-started"]
+            default: []
+            }
+        return words.filter { !["failed", "inactive", "active", ""].contains($0) }.joined(separator: ": ")
     }
 }

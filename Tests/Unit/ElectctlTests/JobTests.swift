@@ -34,13 +34,13 @@ struct JobTests {
 
     @Test("the first lines say where the job has failed, why, and what happens next")
     func failure() {
-        var job = JobState(.failed, unit: "app.service", reason: "signal")
+        var job = JobState(.failed, unit: "app.service", reason: JobReason(text: "signal"))
         func failed(_ next: String) -> String {
             "app.service failed on db2 12s ago (signal); \(next); see 'journalctl -u app.service' on db2"
         }
         #expect(line(job) == failed("it stays there without MoveAfter="))
         #expect(line(job) { $0.unready = ["db2"] } == failed("the job moves"))
-        let stuck = JobState(.failed, unit: "a.mount", reason: JobState.cannotEnd)
+        let stuck = JobState(.failed, unit: "a.mount", cause: .cannotEnd)
         #expect(line(stuck).contains("; the job cannot move"))
         job.movesAt = now + .seconds(18)
         #expect(line(job) == failed("the job moves in 18s"))
@@ -130,7 +130,7 @@ struct JobTests {
 
     @Test("the JSON keeps every field, and a time before the boot")
     func json() throws {
-        var job = JobState(.failed, unit: "a", reason: "b", movesAt: now)
+        var job = JobState(.failed, unit: "a", reason: JobReason(text: "b"), movesAt: now)
         job.since = Instant(nanoseconds: -5)
         var status = status(job) { $0.withoutJob = ["db3"] }
         status.missingUnits = [MissingUnit(unit: "a", hosts: ["db3"])]

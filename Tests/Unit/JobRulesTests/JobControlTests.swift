@@ -55,7 +55,7 @@ import Testing
         #expect(
             host.change { $0.pass(1) }.first == .log("\(waiting) of leadership, for up to 20s")
         )
-        #expect(host.jobs.local.state == JobState(.stopping, reason: "hand-over; \(waiting)"))
+        #expect(host.jobs.local.state == JobState(.stopping, reason: JobReason(text: "hand-over; \(waiting)")))
         #expect(host.change { $0.jobs.close(9) } == [.ask(.update(host.jobs.local))])
         #expect(host.change { $0.facts.program = { _ in "looked up again" } } == [])
     }
@@ -133,9 +133,9 @@ import Testing
             "the stop command of b failed on this host, so this host continues to lead: "
             + "run 'journalctl -u b' there, or set Fence="
         #expect(host.change { $0.facts.election.handsOver = true }.contains(.warn(why)))
-        #expect(host.jobs.local.state?.reason == JobState.abortedHandover + why)
+        #expect(host.jobs.local.state?.reason.abortedHandover == why)
         host.state("electd:switch")
-        #expect(host.jobs.local.state?.reason == "")
+        #expect(host.jobs.local.state?.reason.text == "")
     }
 
     @Test("a stop that gives up on the units says so, and keeps the voters bound")

@@ -29,13 +29,13 @@ import Testing
         #expect(state(open("running a", "idle b")) == JobState(.running))
         #expect(
             state(open("running a no-process"))
-                == JobState(.running, reason: "a has left no process")
+                == JobState(.running, reason: JobReason(text: "a has left no process"))
         )
         #expect(state(open(starts)) == JobState(.starting, unit: "a"))
         #expect(state(open(starts, stopped)) == JobState(.stopped, unit: "b"))
         #expect(
             state(open(starts, stopped, "missing c restarting signal"))
-                == JobState(.failed, unit: "c", reason: "restarting: signal")
+                == JobState(.failed, unit: "c", reason: JobReason(text: "restarting: signal"))
         )
     }
 
@@ -47,15 +47,15 @@ import Testing
             $0.slowHolders = "process 7 (app)"
         }
         #expect(blocked.kind == .stopping)
-        #expect(blocked.reason == "hand-over; waiting for process 7 (app) to let go")
+        #expect(blocked.reason.text == "hand-over; waiting for process 7 (app) to let go")
         func aborted(_ line: String) -> JobState {
             state(open(line)) { $0.abortedHandover = "why" }
         }
         let note = "a hand-over was aborted: why"
-        #expect(aborted("running a") == JobState(.running, reason: note))
-        #expect(aborted("starting a") == JobState(.starting, unit: "a", reason: note))
-        #expect(aborted("missing a failed signal").reason == "signal; \(note)")
-        #expect(aborted("stuck a").reason == JobState.cannotEnd)
+        #expect(aborted("running a") == JobState(.running, reason: JobReason(text: note)))
+        #expect(aborted("starting a") == JobState(.starting, unit: "a", reason: JobReason(text: note)))
+        #expect(aborted("missing a failed signal").reason.text == "signal; \(note)")
+        #expect(aborted("stuck a").reason.cause == .cannotEnd)
     }
 
     @Test("a masked member and a finished task are not a running job")
@@ -69,7 +69,7 @@ import Testing
         seen.files.gates[.leader] = OpenGate(epoch: 7, since: 0)
         seen.units["b.service"] = UnitState(active: .active, sub: .running, job: nil)
         let report = UnitReport(seen.targetLine + seen.states).text
-        #expect(state(report) == JobState(.stopped, unit: "a.service", reason: "masked"))
+        #expect(state(report) == JobState(.stopped, unit: "a.service", reason: JobReason(text: "masked")))
         seen.units = [:]
         seen.set = UnitSet([Side.leader.target: target, "a.service": masked, "b.service": masked])
         #expect(seen.targetLine.isEmpty)
@@ -106,7 +106,7 @@ import Testing
         #expect(state(open(line, "failing a 5 0", "starting b")).kind == .starting)
         #expect(
             state(open(line, "failing a 5 0"))
-                == JobState(.failed, unit: "a", reason: "not-started")
+                == JobState(.failed, unit: "a", reason: JobReason(text: "not-started"))
         )
     }
 
@@ -114,7 +114,7 @@ import Testing
     func stops() {
         let ending = "target t ending\nstopping address is active\nstopping a is deactivating"
         #expect(
-            state(ending) { $0.isOff = true } == JobState(.stopping, unit: "a", reason: "jobs=off")
+            state(ending) { $0.isOff = true } == JobState(.stopping, unit: "a", reason: JobReason(text: "jobs=off"))
         )
         #expect(state(ending) == JobState(.stopping, unit: "a"))
         #expect(state(ending + "\nstuck a waits").kind == .failed)
@@ -161,7 +161,7 @@ import Testing
 
     @Test("a long text is cut between two characters")
     func longText() {
-        let state = JobState(.failed, reason: String(repeating: "ä", count: 200))
-        #expect(state.reason == String(repeating: "ä", count: 127))
+        let state = JobState(.failed, reason: JobReason(text: String(repeating: "ä", count: 200)))
+        #expect(state.reason.text == String(repeating: "ä", count: 127))
     }
 }

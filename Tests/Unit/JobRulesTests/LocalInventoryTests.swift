@@ -80,7 +80,7 @@ import Testing
         facts.hasJob = true
         facts.report = UnitReport(text: "target t 1\nrunning a\nidle b skipped-helper\n")
         let state = JobState(facts, at: host.now)
-        #expect(state.kind == .running && state.reason == "b is skipped by its condition")
+        #expect(state.kind == .running && state.reason.text == "b is skipped by its condition")
     }
 
     @Test("the latest run of a timer counts, unless it is in the future")

@@ -94,7 +94,7 @@ struct OutageTests {
             facts.report = UnitReport([.init("a.target", is: .target(.open(epoch: 1)))] + lines)
             return JobState(facts, at: .zero)
         }
-        #expect(state(report) == JobState(.failed, unit: socket.text, reason: "not-listening"))
+        #expect(state(report) == JobState(.failed, unit: socket.text, reason: JobReason(text: "not-listening")))
         #expect(state(report, crash).unit == job.text)
         #expect(actions(.listening, on: ["b"]) == [], "its service remains after its exit")
         host.seen.units["on.service"] = UnitState()

@@ -20,7 +20,8 @@ struct WholeJobTests {
         host.pass(2999)
         #expect(host.jobs.missingPart(virtualIP: nil, at: host.now) == nil)
         host.pass(1)
-        #expect(host.jobs.missingPart(virtualIP: nil, at: host.now) == .programs(["mail"]))
+        let missing = JobState(.failed, cause: .missingPrograms(["mail"]))
+        #expect(host.jobs.missingPart(virtualIP: nil, at: host.now) == missing)
         host.state("mail", "warming up")
         #expect(host.jobs.missingPart(virtualIP: nil, at: host.now) == nil)
     }
@@ -28,18 +29,19 @@ struct WholeJobTests {
     @Test(
         "a missing part changes the state, and nothing else that the election knows",
         arguments: [
-            MissingPart.programs(["a", "b"]), .failingPrograms(["a"]), .virtualIP(unit: "c"),
-            .service(unit: "d"),
+            JobState(.failed, cause: .missingPrograms(["a", "b"])),
+            JobState(.failed, cause: .failingPrograms(["a"])),
+            JobState(.failed, unit: "c", cause: .missingVirtualIP),
+            JobState(.failed, unit: "d", cause: .missingService),
         ],
         [false, true]
     )
-    func onlyReported(part: MissingPart, hasHolder: Bool) {
+    func onlyReported(part: JobState, hasHolder: Bool) {
         if hasHolder { host.change { $0.jobs.hold(1) } }
         var expected = host.jobs.local
-        expected.state = part.state
+        expected.state = part
         host.change { $0.facts.missingPart = part }
         #expect(host.jobs.local == expected)
-        #expect(MissingPart(unit: part.state.unit, reason: part.state.reason) == part)
     }
 
     @Test(
@@ -53,7 +55,7 @@ struct WholeJobTests {
         func start() {
             host.change { $0.jobs.readiness.record("app", failure: nil, from: 1, at: $0.now) }
         }
-        func part() -> MissingPart? { host.jobs.missingPart(virtualIP: nil, at: host.now) }
+        func part() -> JobState? { host.jobs.missingPart(virtualIP: nil, at: host.now) }
 
         for _ in 1...2 {
             start()
@@ -62,7 +64,7 @@ struct WholeJobTests {
             host.change { $0.jobs.close(1) }
             host.pass(1000)
         }
-        let expected: MissingPart? = isLoop ? .failingPrograms(["app"]) : nil
+        let expected = isLoop ? JobState(.failed, cause: .failingPrograms(["app"])) : nil
         #expect(part() == expected)
         start()
         host.pass(2999)
@@ -94,9 +96,9 @@ struct WholeJobTests {
     func oneOffRun() {
         host.jobs.markOneOff(1, as: ScheduledRun(name: "backup", id: 7))
         host.change { $0.jobs.hold(1) }
-        #expect(host.jobs.local.state?.reason == JobState.oneOffRun)
+        #expect(host.jobs.local.state?.reason.cause == .oneOffRun)
         host.change { $0.jobs.hold(2) }
-        #expect(host.jobs.local.state?.kind == .running && host.jobs.local.state?.reason == "")
+        #expect(host.jobs.local.state?.kind == .running && host.jobs.local.state?.reason.text == "")
     }
 
     @Test("a job whose program is stopping its work does not count as running")

@@ -455,7 +455,7 @@ struct MessageSample: CustomTestStringConvertible {
                     job: JobState(
                         .failed,
                         unit: "app.service",
-                        reason: "signal",
+                        reason: JobReason(text: "signal"),
                         movesAt: sentAt + .seconds(18)
                     )
                 )

@@ -35,9 +35,9 @@ extension JobControl {
         /// The longest network outage that the job survives.
         package var survivableOutage = Span.zero
         package var moveAfter = Span.zero
-        /// The part of the job that this host lacks. It changes only the reported state, and never
-        /// where the job runs.
-        package var missingPart: MissingPart?
+        /// See `JobControl.missingPart`. It changes only the reported state, and never where the
+        /// job runs.
+        package var missingPart: JobState?
         /// Describes the program on a connection, for example as "process 712 (gunicorn)".
         package var program: (UInt64) -> String = { _ in "a program" }
 

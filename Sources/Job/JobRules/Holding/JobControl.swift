@@ -72,21 +72,21 @@ package struct JobControl {
 
     package var isStopping: Bool { shutdown != nil }
 
-    /// The part of the job that this host would lack as the leader.
+    /// The failure that this host would report as the leader, because it lacks a part of the job.
     ///
     /// - Parameters:
     ///   - virtualIP: The unit of another candidate's virtual IP, if this host has no such unit.
     ///   - service: A service of another candidate, if this host has only timers.
     package func missingPart(virtualIP: String?, service: String? = nil, at now: Instant)
-        -> MissingPart?
+        -> JobState?
     {
         let looping = readiness.crashes.looping(at: now)
-        if !looping.isEmpty { return .failingPrograms(looping) }
+        if !looping.isEmpty { return JobState(.failed, cause: .failingPrograms(looping)) }
         let programs = readiness.missingPrograms(at: now)
-        if !programs.isEmpty { return .programs(programs) }
+        if !programs.isEmpty { return JobState(.failed, cause: .missingPrograms(programs)) }
         let holdsAddress = claims.contains { $0.method == .holdAddress }
-        if let virtualIP, !holdsAddress { return .virtualIP(unit: virtualIP) }
-        return service.map { .service(unit: $0) }
+        if let virtualIP, !holdsAddress { return JobState(.failed, unit: virtualIP, cause: .missingVirtualIP) }
+        return service.map { JobState(.failed, unit: $0, cause: .missingService) }
     }
 
     // Inputs. Each takes effect in the next step.

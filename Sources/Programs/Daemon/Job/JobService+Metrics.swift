@@ -17,7 +17,7 @@ extension JobService {
             "electd_job_permanent",
             .gauge,
             "Whether a job runs here that is not a one-off run, so that its end would be an outage.",
-            .init(runsHere && status.job?.reason != JobState.oneOffRun)
+            .init(runsHere && status.job?.cause != .oneOffRun)
         )
         page.add(
             "electd_job_state",

@@ -157,6 +157,6 @@ extension JobState {
             case .off: "it was switched off"
             case .none, .running, .unknown: "it ended on \(host)"
             }
-        return reason.isEmpty ? event : "\(event) (\(reason))"
+        return reason.text.isEmpty ? event : "\(event) (\(reason.text))"
     }
 }

@@ -55,5 +55,5 @@ struct JobTrial {
 
 extension JobStatus {
     /// Whether the leader has no permanent work.
-    fileprivate var isEmpty: Bool { kind == .none || kind == .off || reason == JobState.oneOffRun }
+    fileprivate var isEmpty: Bool { kind == .none || kind == .off || cause == .oneOffRun }
 }

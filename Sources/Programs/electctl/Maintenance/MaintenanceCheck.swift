@@ -82,7 +82,7 @@ struct MaintenanceCheck {
             return .no("\(name) is not ready: \(status.unreadyReasons.joined(separator: "; "))")
         }
         // The leader is upgraded last, so waiting for a report from an old one would never end.
-        if status.job?.isUnreported != true, let problem = jobProblem(on: leader) {
+        if status.job?.cause != .olderLeader, let problem = jobProblem(on: leader) {
             return .no(problem)
         }
         // Being drained or lacking the job is no reason to wait. Either may be intended, and
@@ -97,7 +97,7 @@ struct MaintenanceCheck {
 
     private var runsUndeclaredProgram: Bool {
         status.answer.role == .leader && status.job?.kind == .running && !isJobDeclared
-            && (status.job?.reason != JobState.oneOffRun || status.runs.isEmpty)
+            && (status.job?.cause != .oneOffRun || status.runs.isEmpty)
     }
 
     private static let undeclaredProgram = """

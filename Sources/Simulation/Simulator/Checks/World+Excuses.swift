@@ -97,7 +97,7 @@ extension World {
         case .busyMount: return state.kind == .stopping && state.unit == JobSetup.mount.text
         case .noDemotion: return isUnknown
         case .strictDemotion:
-            return state.unit == JobSetup.promotion.text && state.reason == JobState.cannotEnd
+            return state.unit == JobSetup.promotion.text && state.reason.cause == .cannotEnd
         case .cleanExit: return state.kind == .stopped && state.unit == JobSetup.service.text
         case .missedStop: return state.kind == .stopped
         case .noMove:

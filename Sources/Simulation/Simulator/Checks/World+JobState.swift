@@ -52,9 +52,9 @@ extension World {
         let missesAddress = mayMissAddress && ableHosts.contains { hasAddress($0.index) }
         for host in hosts.indices {
             guard let state = publishedJob(on: host) else { continue }
-            let missing = MissingPart(unit: state.unit, reason: state.reason)
+            let missing = state.reason == JobReason(.missingVirtualIP) ? state.unit : nil
             if state.kind == .running, !missesAddress { continue }
-            if missing == .virtualIP(unit: JobSetup.address.text), mayMissAddress { continue }
+            if missing == JobSetup.address.text, mayMissAddress { continue }
             if state.kind == .unknown, hosts[leader].machine.defect != nil { continue }
             let fact = missesAddress ? "the job runs without its virtual IP" : "the job runs"
             violateJobState(of: host, although: fact)
@@ -100,7 +100,7 @@ extension World {
             setup.set.leader.units.filter({ !machine[$0].hasEnded }) == [JobSetup.mount]
         else { return }
         for host in hosts.indices {
-            guard let state = publishedJob(on: host), state.reason != JobState.cannotEnd,
+            guard let state = publishedJob(on: host), state.reason.cause != .cannotEnd,
                 !isReported(.busyMount, by: state)
             else { continue }
             violateJobState(of: host, although: Excuse.busyMount.rawValue)

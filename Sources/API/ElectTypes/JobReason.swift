@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// Why the job is in its state.
+///
+/// Heartbeats and the status carry this as one text, which older releases simply print. Only those
+/// edges use `text` and `init(text:)`. Any text survives the round trip, also one of a newer release.
+package struct JobReason: Hashable, Sendable {
+    package enum Cause: Hashable, Sendable {
+        /// A unit cannot be stopped or demoted, which prevents a hand-over.
+        case cannotEnd
+        /// A socket unit has not opened an address that it got in a reload.
+        case notListening
+        // A stopped job that needs another remedy than `systemctl start`.
+        case frozen, masked, skipped
+        /// The job consists only of `electctl run --no-wait` commands, so their end is no outage.
+        case oneOffRun
+        /// The leader reports no state at all, because it has release 0.2.0 or older.
+        case olderLeader
+        /// Programs that `Program=` lists, and that do not report to electd.
+        case missingPrograms([String])
+        /// Programs that `Program=` lists, and that keep exiting soon after their work begins.
+        case failingPrograms([String])
+        /// The leader has no virtual IP, although another candidate has a unit for one.
+        case missingVirtualIP
+        /// The leader has timers but no service, although another candidate has one.
+        case missingService
+        /// A remark that is only shown to people. It is empty if there is nothing to add.
+        case other(String)
+    }
+
+    /// A unit that has the gates of two clusters.
+    package struct SharedUnit: Hashable, Sendable {
+        package let name: String
+        /// The dependencies through which it belongs to each of them.
+        package let chains: String
+
+        package init(name: String, chains: String) {
+            self.name = name
+            self.chains = chains
+        }
+    }
+
+    package var cause: Cause
+    /// Why the last hand-over was aborted, while the leader waits to try again. This has no
+    /// `JobState.Kind` of its own, so that hosts of older releases still know whether the job runs.
+    package var abortedHandover: String?
+    package var sharedUnit: SharedUnit?
+
+    package init(_ cause: Cause = .other("")) { self.cause = cause }
+
+    private static let separator = "; "
+    private static let aborted = "a hand-over was aborted: "
+    private static let shared = " belongs to two clusters: "
+
+    package var text: String {
+        if abortedHandover == nil, sharedUnit == nil { return cause.text }
+        let parts = [
+            cause.text,
+            abortedHandover.map { Self.aborted + $0 } ?? "",
+            sharedUnit.map { $0.name + Self.shared + $0.chains } ?? "",
+        ]
+        return parts.filter { !$0.isEmpty }.joined(separator: Self.separator)
+    }
+
+    package init(text: String) {
+        self.init(.other(text))
+        guard !text.isEmpty else { return }
+        var parsed = JobReason()
+        var rest = Self.separator + text
+        if let mark = rest.firstRange(of: Self.shared),
+            let start = rest[..<mark.lowerBound].ranges(of: Self.separator).last
+        {
+            let name = String(rest[start.upperBound..<mark.lowerBound])
+            parsed.sharedUnit = SharedUnit(name: name, chains: String(rest[mark.upperBound...]))
+            rest = String(rest[..<start.lowerBound])
+        }
+        if let mark = rest.firstRange(of: Self.separator + Self.aborted) {
+            parsed.abortedHandover = String(rest[mark.upperBound...])
+            rest = String(rest[..<mark.lowerBound])
+        }
+        parsed.cause = Cause(text: String(rest.dropFirst(Self.separator.count)))
+        if parsed.text == text { self = parsed }
+    }
+}
+
+extension JobReason.Cause {
+    fileprivate var text: String {
+        switch self {
+        case .cannotEnd: "it cannot be ended"
+        case .notListening: "not-listening"
+        case .frozen: "frozen"
+        case .masked: "masked"
+        case .skipped: "skipped"
+        case .oneOffRun: "a one-off run"
+        case .olderLeader: "the leader has an older release"
+        case .missingPrograms(let names): "missing program: " + names.joined(separator: " ")
+        case .failingPrograms(let names): "failing program: " + names.joined(separator: " ")
+        case .missingVirtualIP: "missing virtual IP"
+        case .missingService: "missing service"
+        case .other(let text): text
+        }
+    }
+
+    fileprivate init(text: String) {
+        let names = text.drop { $0 != ":" }.dropFirst().split(separator: " ").map(String.init)
+        let known: [Self] = [
+            .cannotEnd, .notListening, .frozen, .masked, .skipped, .oneOffRun, .olderLeader,
+            .missingPrograms(names), .failingPrograms(names), .missingVirtualIP, .missingService,
+        ]
+        self = known.first { $0.text == text } ?? .other(text)
+    }
+}
