@@ -29,7 +29,7 @@ public struct JobStatus: Hashable, Sendable, Decodable, JSONWritable {
     package var cause: JobReason.Cause { parsedReason.cause }
 
     /// Whether the job should move to another host, but the last attempt was aborted.
-    package var cannotMove: Bool { parsedReason.abortedHandover != nil && cause == .other("") }
+    package var cannotMove: Bool { parsedReason.abortedHandover != nil }
 
     private enum CodingKeys: String, CodingKey {
         case state, host, unit, reason, next, text
@@ -93,6 +93,7 @@ extension JobStatus {
                 "the socket's address has changed, so stop its service, restart the socket, and start the service again"
         case .failed where job.reason.sharedUnit?.name == job.unit && job.reason.cause == .other(""):
             return "run 'electctl doctor' there"
+        case .failed where job.reason.abortedHandover != nil: return nil
         case .failed: break
         }
         let successors = status.members.filter {

@@ -51,6 +51,16 @@ struct JobTests {
         )
     }
 
+    @Test("a failed job whose hand-over was aborted is not said to move")
+    func abortedHandover() {
+        var reason = JobReason(.other("signal"))
+        reason.abortedHandover = "b.mount did not stop"
+        let job = JobState(.failed, unit: "a.service", reason: reason)
+        let status = status(job) { $0.unready = ["db2"] }
+        #expect(problems(status).first?.kind == .jobCannotMove)
+        #expect(status.job?.next == nil)
+    }
+
     @Test("each state has a line of its own, which no reader takes for a labelled one")
     func lines() {
         let lines = JobState.Kind.allCases.map { line(JobState($0)) } + [line(nil)]
