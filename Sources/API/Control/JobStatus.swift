@@ -52,18 +52,19 @@ public struct JobStatus: Hashable, Sendable, Decodable, JSONWritable {
 }
 
 extension JobStatus {
-    private static let moves = "the job moves"
-
     /// - Parameter job: nil without a leader, or with one of an older release.
-    package init(_ job: JobState?, in status: Status) {
+    package init(_ job: JobState?, outlook: JobState.Outlook? = nil, in status: Status) {
         state = (job?.kind ?? .unknown).rawValue
         host = status.answer.leader
         since = job?.since.nanoseconds ?? Int64(clamping: status.sinceBoottime)
         if let job {
             unit = job.unit.isEmpty ? nil : job.unit
             reason = job.reason.text.isEmpty ? nil : job.reason.text
-            next = missingPart?.remedy ?? Self.next(after: job, in: status)
-            if next == Self.moves { movesAt = job.movesAt?.nanoseconds }
+            next = missingPart?.remedy ?? Self.next(after: job)
+            if next == nil, job.kind == .failed, !cannotMove {
+                next = outlook?.text
+                if outlook == .moves { movesAt = job.movesAt?.nanoseconds }
+            }
         } else if host == nil {
             reason = "this host knows no leader"
             next = "ask another host, which may know one"
@@ -73,7 +74,7 @@ extension JobStatus {
         text = message(at: nil)
     }
 
-    private static func next(after job: JobState, in status: Status) -> String? {
+    private static func next(after job: JobState) -> String? {
         switch job.kind {
         case .none, .running: return nil
         case .starting, .stopping: return job.unit.isEmpty ? nil : "waiting for \(job.unit)"
@@ -93,19 +94,8 @@ extension JobStatus {
                 "the socket's address has changed, so stop its service, restart the socket, and start the service again"
         case .failed where job.reason.sharedUnit?.name == job.unit && job.reason.cause == .other(""):
             return "run 'electctl doctor' there"
-        case .failed where job.reason.abortedHandover != nil: return nil
-        case .failed: break
+        case .failed: return nil
         }
-        let successors = status.members.filter {
-            !$0.leader && $0.mayLead && $0.up && !status.withoutJob.contains($0.name)
-        }
-        if successors.isEmpty { return "no other host can take over" }
-        if successors.map(\.name).allSatisfy(status.unready.contains) {
-            return "no other host is ready"
-        }
-        if status.pausedUntil > 0 { return "the pause keeps it there" }
-        let isUnready = status.unready.contains { $0 == status.answer.leader }
-        return isUnready || job.movesAt != nil ? moves : "it stays there without MoveAfter="
     }
 
     /// Makes the quoted commands address a named instance.
@@ -176,6 +166,18 @@ extension JobStatus {
                     + "detach it on every host, even one that is down"
             )
         default: nil
+        }
+    }
+}
+
+extension JobState.Outlook {
+    fileprivate var text: String {
+        switch self {
+        case .moves: "the job moves"
+        case .paused: "the pause keeps it there"
+        case .stays: "it stays there without MoveAfter="
+        case .noneReady: "no other host is ready"
+        case .noSuccessor: "no other host can take over"
         }
     }
 }

@@ -8,6 +8,17 @@ public struct JobState: Hashable, Sendable {
         case none, starting, running, stopping, failed, absent, stopped, off, unknown
     }
 
+    /// What will become of a job that has failed.
+    package enum Outlook: Sendable {
+        case moves
+        /// It would move, but failover is paused.
+        case paused
+        /// Nothing makes the leader give it up.
+        case stays
+        case noneReady
+        case noSuccessor
+    }
+
     /// In bytes, for the unit and for the reason.
     public static let textLimit = 255
 

@@ -86,4 +86,13 @@ public struct JobPolicy: LeaderPolicy {
 extension Replica where Policy == JobPolicy {
     /// This host's view of where the job is installed. Without a job there is nothing to compare.
     package var placement: Placement { jobExists ? Placement(reports()) : Placement() }
+
+    /// What will become of the job; nil unless it has failed.
+    package func outlook(at now: Instant) -> JobState.Outlook? {
+        guard let job = jobState(at: now), job.kind == .failed,
+            let leader = answer(at: now).decree?.leader
+        else { return nil }
+        return Placement(me: leader, hosts: reports().hosts, jobExists: jobExists)
+            .outlook(of: job, isPaused: isPaused(at: now))
+    }
 }

@@ -67,6 +67,19 @@ extension Placement {
         }
     }
 
+    /// What the rule for an unready leader will do with its failed job.
+    ///
+    /// A follower can ask this too, with the leader as `me`. However, it knows neither which hosts
+    /// are held back, nor all of the leader's failures. So even if the job may still move for one of
+    /// those reasons, the answer only says that no host is ready.
+    func outlook(of job: JobState, isPaused: Bool) -> JobState.Outlook {
+        let others = hosts.filter { $0.id != me && $0.mayLead }
+        if preferringJob(others).isEmpty { return .noSuccessor }
+        if healthierHosts(among: others).isEmpty { return .noneReady }
+        if isPaused { return .paused }
+        return !self[me].isReady || job.movesAt != nil ? .moves : .stays
+    }
+
     // The four rules.
 
     private func hostWithJob(among hosts: [HostReport], _ leader: LeaderReport) -> HostReport? {
@@ -83,11 +96,8 @@ extension Placement {
     }
 
     private func healthierHost(among hosts: [HostReport], _ leader: LeaderReport) -> HostReport? {
-        var better = preferringJob(hosts.filter(\.isReady))
-        if better.isEmpty {
-            let heldBack = mayRetryFailedHosts(leader) ? hosts.filter(isHeldBack) : []
-            better = preferringJob(heldBack) + hosts.filter { isLessBroken($0, than: self[me]) }
-        }
+        let heldBack = mayRetryFailedHosts(leader) ? hosts.filter(isHeldBack) : []
+        let better = healthierHosts(among: hosts, orElse: heldBack)
         // Some failures show only on a leader. So unless the job is known to work on a host, prefer
         // the one that led longest ago, which gives each host its turn. Two hosts that both fail
         // only after a while must not keep the job between them, so the second one takes turns too.
@@ -98,6 +108,15 @@ extension Placement {
             return (host.isUp ? 1 : 0, isProven ? 1 : 0, timeSinceLeading(of: host, leader))
         }
         return better.filter { isRetryDue($0, leader) }.min { merit($0) > merit($1) }
+    }
+
+    /// The ready hosts. If there are none, those in `heldBack` and those with milder failures.
+    private func healthierHosts(among hosts: [HostReport], orElse heldBack: [HostReport] = [])
+        -> [HostReport]
+    {
+        let ready = preferringJob(hosts.filter(\.isReady))
+        guard ready.isEmpty else { return ready }
+        return preferringJob(heldBack) + hosts.filter { isLessBroken($0, than: self[me]) }
     }
 
     private func hostWithLostUnit(among hosts: [HostReport], _ leader: LeaderReport) -> HostReport?

@@ -13,18 +13,18 @@ struct JobTests {
     private let now = Instant.zero + .seconds(12)
 
     /// db2 leads, and db1 can take over.
-    private func status(_ job: JobState?, _ change: (inout Status) -> Void = { _ in }) -> Status {
+    private func status(_ job: JobState?, outlook: JobState.Outlook? = nil, _ change: (inout Status) -> Void = { _ in }) -> Status {
         var status = Samples.status()
         status.members[2].reachable = true
         status.quorum.reachable = 3
         status.answer.validUntil = UInt64(now + .seconds(1000))
         change(&status)
-        status.job = JobStatus(job, in: status)
+        status.job = JobStatus(job, outlook: outlook, in: status)
         return status
     }
 
-    private func line(_ job: JobState?, _ change: (inout Status) -> Void = { _ in }) -> String {
-        let page = status(job, change).page(at: UInt64(now), TerminalColours(isOn: false))
+    private func line(_ job: JobState?, _ outlook: JobState.Outlook? = nil) -> String {
+        let page = status(job, outlook: outlook).page(at: UInt64(now), TerminalColours(isOn: false))
         return page[0] + (page[1].hasPrefix("Next     ") ? "; \(page[1].dropFirst(9))" : "")
     }
 
@@ -38,16 +38,16 @@ struct JobTests {
         func failed(_ next: String) -> String {
             "app.service failed on db2 12s ago (signal); \(next); see 'journalctl -u app.service' on db2"
         }
-        #expect(line(job) == failed("it stays there without MoveAfter="))
-        #expect(line(job) { $0.unready = ["db2"] } == failed("the job moves"))
+        #expect(line(job, .stays) == failed("it stays there without MoveAfter="))
+        #expect(line(job, .moves) == failed("the job moves"))
         let stuck = JobState(.failed, unit: "a.mount", cause: .cannotEnd)
         #expect(line(stuck).contains("; the job cannot move"))
         job.movesAt = now + .seconds(18)
-        #expect(line(job) == failed("the job moves in 18s"))
-        #expect(line(job) { $0.pausedUntil = .max } == failed("the pause keeps it there"))
-        #expect(line(job) { $0.unready = ["db1", "db3"] } == failed("no other host is ready"))
+        #expect(line(job, .moves) == failed("the job moves in 18s"))
+        #expect(line(job, .paused) == failed("the pause keeps it there"))
+        #expect(line(job, .noneReady) == failed("no other host is ready"))
         #expect(
-            line(job) { $0.withoutJob = ["db1", "db3"] } == failed("no other host can take over")
+            line(job, .noSuccessor) == failed("no other host can take over")
         )
     }
 
@@ -56,7 +56,7 @@ struct JobTests {
         var reason = JobReason(.other("signal"))
         reason.abortedHandover = "b.mount did not stop"
         let job = JobState(.failed, unit: "a.service", reason: reason)
-        let status = status(job) { $0.unready = ["db2"] }
+        let status = status(job, outlook: .moves)
         #expect(problems(status).first?.kind == .jobCannotMove)
         #expect(status.job?.next == nil)
     }
@@ -142,7 +142,7 @@ struct JobTests {
     func json() throws {
         var job = JobState(.failed, unit: "a", reason: JobReason(text: "b"), movesAt: now)
         job.since = Instant(nanoseconds: -5)
-        var status = status(job) { $0.withoutJob = ["db3"] }
+        var status = status(job, outlook: .moves) { $0.withoutJob = ["db3"] }
         status.missingUnits = [MissingUnit(unit: "a", hosts: ["db3"])]
         status.lastOutage = Outage(
             of: "job",

@@ -53,7 +53,8 @@ extension JobService {
         }
         status.runs = state?.runs ?? []
         status.interruptedRuns = reporter.interruptedRuns.descriptions
-        status.job = JobStatus(state, in: status)
+        let outlook = node.replica.inspect { $0.outlook(at: now) }
+        status.job = JobStatus(state, outlook: outlook, in: status)
         status.job?.qualify(for: .current)
         status.lastOutage = reporter.lastOutage
     }
