@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Checks the READMEs of the folders in Sources: the code and Package.swift import exactly what their tables allow, and
-the files that they name exist.
+the files that they and ARCHITECTURE.md name exist. Also, Consensus imports nothing of Job, and each type that runs on a
+host has a name of its own.
 
     python3 Tests/Lint/modules.py             prints the differences, and exits with 1 if there are any
     REWRITE=1 python3 Tests/Lint/modules.py   first writes the imports of Package.swift into the tables
 """
 
+import collections
 import os
 import pathlib
 import re
@@ -16,10 +18,20 @@ TABLE = re.compile(r"(?m)^\| module \|.*\n(?:\|.*\n)+")
 ROW = re.compile(r"(?m)^(\| (`[^|\n]*) \| [^|\n]* \|)([^|\n]*)\|$")
 TARGET = r'(?:\.t|T)arget\(\s*name: "([^"]+)"(?:,\s*dependencies: \[([^\]]*)\])?'
 IMPORT = r"(?m)^(?:@\w+ )?(?:\w+ )?import (?:struct |enum |func )?(\w+)"
+TYPE = r"(?m)^(?:\w+ )*(?:struct|class|enum|protocol) (\w+)"
 
 
 def names(text):
     return set(re.findall(r'[`"]([^`"]+)[`"]', text))
+
+
+def repeated_types():
+    places = collections.defaultdict(list)
+    for file in sorted(pathlib.Path("Sources").rglob("*.swift")):
+        if "Simulation" not in file.parts:
+            for name in re.findall(TYPE, file.read_text()):
+                places[name].append(str(file))
+    return [f"{name} is declared in {' and '.join(files)}" for name, files in places.items() if len(files) > 1]
 
 
 def main():
@@ -42,6 +54,14 @@ def main():
         f"{directories[module].parent}/README.md has no row for {module}"
         for module in sorted(set(declared) & set(directories) - set(allowed))
     ]
+    wrong += repeated_types()
+    folders = {module: directory.parent.name for module, directory in directories.items()}
+    wrong += [
+        f"{module} imports {other}, but the election must not depend on the job"
+        for module, imports in allowed.items()
+        for other in sorted(imports)
+        if (folders.get(module), folders.get(other)) == ("Consensus", "Job")
+    ]
     for module, imports in allowed.items():
         if module not in directories:
             wrong.append(f"a README has a row for {module}, which does not exist")
@@ -55,7 +75,7 @@ def main():
                 verb = "imports" if other in found else "does not import"
                 wrong.append(f"{module} {verb} {other} in {where}, unlike in {directories[module].parent}/README.md")
     files = {path.name for top in ("Sources", "Tests") for path in pathlib.Path(top).rglob("*.swift")}
-    for readme in READMES:
+    for readme in [*READMES, pathlib.Path("ARCHITECTURE.md")]:
         for file in sorted(set(re.findall(r"([\w+]+\.swift)`", readme.read_text())) - files):
             wrong.append(f"{readme} names {file}, which does not exist")
     print("\n".join(wrong) or f"{len(allowed)} modules have the right imports")

@@ -231,9 +231,9 @@ public struct Reply<Content: Decodable> {
 
     /// Parses a message without its NUL. Throws the error that electd replied with, or `malformed`.
     public init(_ message: [UInt8]) throws(ControlError) {
-        let envelope: Envelope<Content>
+        let envelope: VarlinkReply<Content>
         do {
-            envelope = try JSONDecoder().decode(Envelope<Content>.self, from: Data(message))
+            envelope = try JSONDecoder().decode(VarlinkReply<Content>.self, from: Data(message))
         } catch {
             throw .malformed(
                 """
@@ -251,7 +251,7 @@ public struct Reply<Content: Decodable> {
 }
 
 /// A Varlink reply, which has either parameters or an error.
-private struct Envelope<Content: Decodable>: Decodable {
+private struct VarlinkReply<Content: Decodable>: Decodable {
     var result: Result<Content, ControlError>
     var continues: Bool
 

@@ -92,7 +92,8 @@ extension JobStatus {
         case .failed where job.reason.cause == .notListening:
             return
                 "the socket's address has changed, so stop its service, restart the socket, and start the service again"
-        case .failed where job.reason.sharedUnit?.name == job.unit && job.reason.cause == .other(""):
+        case .failed
+        where job.reason.sharedUnit?.name == job.unit && job.reason.cause == .other(""):
             return "run 'electctl doctor' there"
         case .failed: return nil
         }

@@ -46,7 +46,12 @@ public struct JobState: Hashable, Sendable {
         self.reason = fits ? reason : JobReason(text: text.shortened(toBytes: Self.textLimit))
     }
 
-    package init(_ kind: Kind, unit: String = "", cause: JobReason.Cause = .other(""), movesAt: Instant? = nil) {
+    package init(
+        _ kind: Kind,
+        unit: String = "",
+        cause: JobReason.Cause = .other(""),
+        movesAt: Instant? = nil
+    ) {
         self.init(kind, unit: unit, reason: JobReason(cause), movesAt: movesAt)
     }
 }

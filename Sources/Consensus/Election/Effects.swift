@@ -17,7 +17,7 @@ public enum Input: Sendable {
     /// A write or a sync has failed. The replica halts instead of retrying (R4, sync before reply).
     case storageFailed
     case deadline
-    case asked(Request)
+    case asked(LocalRequest)
     /// The peer's port is unreachable, a hint that its process has ended. This host may then
     /// canvass earlier, but no wait that safety needs gets shorter.
     case unreachable(NodeID)
@@ -31,7 +31,7 @@ public struct Recovered: Sendable {
     public var record: Record
     /// This host's member entry, which goes into the first decree or into a request to join.
     /// `clusterName` and `settings` matter only until there is a first decree.
-    public var member: Member
+    public var member: MemberEntry
     public var clusterName: String
     public var settings: Settings
     /// A random number that identifies this *run*, the lifetime of one electd process.
@@ -57,7 +57,7 @@ public struct Recovered: Sendable {
 
     public init(
         record: Record,
-        member: Member,
+        member: MemberEntry,
         clusterName: String,
         settings: Settings,
         run: UInt64,
@@ -73,7 +73,7 @@ public struct Recovered: Sendable {
 }
 
 /// What the programs and operators on this host can ask of its replica.
-public enum Request: Hashable, Sendable {
+public enum LocalRequest: Hashable, Sendable {
     /// An operator's command. It waits for a leader if there is none, and results in exactly one
     /// `Event.answered`. With `retriesIfPostponed`, it is retried after a temporary refusal.
     case command(Ask, retriesIfPostponed: Bool = false)
@@ -81,7 +81,7 @@ public enum Request: Hashable, Sendable {
     case abandon(RequestID)
     /// Replaces the whole list of members, subject to the checks that apply to every command. Only
     /// the explorer and the simulator use it.
-    case members([Member], id: RequestID)
+    case members([MemberEntry], id: RequestID)
     /// Whether programs hold this host's leadership, and the hints that it sends to the others.
     case report(LocalJob)
     /// The programs have not let go, so this host stays the leader. Each command that waits for the

@@ -8,7 +8,7 @@ public enum Event: Hashable, Sendable {
     case started(slot: Slot, epoch: UInt64, promised: Ballot)
     case decided(Decree)
     case canvassing(slot: Slot)
-    case standing(Ballot)
+    case candidacy(Ballot)
     case leads(epoch: UInt64)
     case ceased(epoch: UInt64, Ceased)
     case follows(NodeID, epoch: UInt64)
@@ -67,7 +67,7 @@ extension Event: CustomStringConvertible {
             "decided slot=\(decree.slot) leader=\(decree.leader) epoch=\(decree.epoch) "
                 + "cause=\(decree.state.cause)"
         case .canvassing(let slot): "canvassing for slot \(slot)"
-        case .standing(let ballot): "standing with ballot \(ballot)"
+        case .candidacy(let ballot): "standing with ballot \(ballot)"
         case .leads(let epoch): "leads: epoch=\(epoch)"
         case .ceased(let epoch, let why): "no longer leads: epoch=\(epoch), \(why.text)"
         case .follows(let leader, let epoch): "follows \(leader): epoch=\(epoch)"

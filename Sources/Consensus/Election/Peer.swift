@@ -98,7 +98,11 @@ struct Peer: Hashable, Sendable {
     }
 
     /// Updates the peer from its entry in the leader's heartbeat.
-    mutating func described(by entry: Heartbeat.TableEntry, of heartbeat: Heartbeat, at now: Instant) {
+    mutating func described(
+        by entry: Heartbeat.TableEntry,
+        of heartbeat: Heartbeat,
+        at now: Instant
+    ) {
         report.read(entry, of: heartbeat)
         copyDetector.wrote(entry.writeNumber, at: now)
         liveness.describedByLeader(isHeard: entry.isHeard, at: now)

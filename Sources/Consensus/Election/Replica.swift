@@ -360,7 +360,7 @@ enum Phase: Hashable, Sendable {
 /// This host's identity and configuration, which are fixed for the lifetime of the process.
 struct OwnHost: Hashable, Sendable {
     /// This host's member entry, which goes into the first decree or into a request to join.
-    private(set) var member = Member(id: .nobody)
+    private(set) var member = MemberEntry(id: .nobody)
     private(set) var clusterName = ""
     private(set) var settings = Settings()
     private(set) var run: UInt64 = 0

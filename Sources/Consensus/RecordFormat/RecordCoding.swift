@@ -8,7 +8,7 @@ import Wire
 // the write number, followed by the other values as tagged fields.
 
 /// The fields of a record. They are stored on disk, so the numbers never change.
-private enum Tag {
+private enum RecordTag {
     static let name: UInt8 = 1, origin: UInt8 = 2, founder: UInt8 = 3, decided: UInt8 = 4
     static let promised: UInt8 = 5, acceptedBallot: UInt8 = 6, accepted: UInt8 = 7
     static let maxLease: UInt8 = 8, isRemoved: UInt8 = 9
@@ -19,7 +19,7 @@ private enum FounderTag {
     static let name: UInt8 = 1, address: UInt8 = 2
 }
 
-/// The values of `Tag.origin`.
+/// The values of `RecordTag.origin`.
 private enum OriginKind: UInt8 {
     case bootstrap = 1
     case join = 2
@@ -62,22 +62,22 @@ extension Record {
 
     var encoded: [UInt8] {
         var row = FieldWriter()
-        row.put(Tag.name, node.name)
+        row.put(RecordTag.name, node.name)
         switch origin {
         case .bootstrap(let list):
-            row.put(Tag.origin, OriginKind.bootstrap.rawValue)
-            for entry in list.entries { row.put(Tag.founder) { entry.encode(into: &$0) } }
+            row.put(RecordTag.origin, OriginKind.bootstrap.rawValue)
+            for entry in list.entries { row.put(RecordTag.founder) { entry.encode(into: &$0) } }
         case .join:
-            row.put(Tag.origin, OriginKind.join.rawValue)
+            row.put(RecordTag.origin, OriginKind.join.rawValue)
         }
-        if let decided { row.put(Tag.decided, decided.bytes) }
-        row.put(Tag.promised, promised)
+        if let decided { row.put(RecordTag.decided, decided.bytes) }
+        row.put(RecordTag.promised, promised)
         if let accepted {
-            row.put(Tag.acceptedBallot, accepted.ballot)
-            row.put(Tag.accepted, accepted.value.bytes)
+            row.put(RecordTag.acceptedBallot, accepted.ballot)
+            row.put(RecordTag.accepted, accepted.value.bytes)
         }
-        row.put(Tag.maxLease, maxLease)
-        if isRemoved { row.put(Tag.isRemoved, true) }
+        row.put(RecordTag.maxLease, maxLease)
+        if isRemoved { row.put(RecordTag.isRemoved, true) }
         return row.bytes
     }
 
@@ -101,22 +101,22 @@ extension Record {
         key: PublicKey,
         hash: Hash.Type
     ) throws(FieldError) {
-        let name = try row.required(Tag.name).name()
-        let origin = try row.required(Tag.origin).choice(OriginKind.self)
-        let founders = try row.rows(Tag.founder, InitialList.Entry.init)
+        let name = try row.required(RecordTag.name).name()
+        let origin = try row.required(RecordTag.origin).choice(OriginKind.self)
+        let founders = try row.rows(RecordTag.founder, InitialList.Entry.init)
         self.init(
             id: id,
             node: NodeID(name: name, key: key),
             origin: origin == .bootstrap ? .bootstrap(InitialList(founders)) : .join,
-            decided: try row.optional(Tag.decided)?.decree(digest: hash),
-            promised: try row.required(Tag.promised).ballotOrZero()
+            decided: try row.optional(RecordTag.decided)?.decree(digest: hash),
+            promised: try row.required(RecordTag.promised).ballotOrZero()
         )
-        if let ballot = try row.optional(Tag.acceptedBallot)?.ballotOrZero() {
-            let decree = try row.required(Tag.accepted).decree(digest: hash)
+        if let ballot = try row.optional(RecordTag.acceptedBallot)?.ballotOrZero() {
+            let decree = try row.required(RecordTag.accepted).decree(digest: hash)
             accepted = Proposal(ballot: ballot, value: decree)
         }
-        maxLease = try row.required(Tag.maxLease).span()
-        isRemoved = try row.optional(Tag.isRemoved)?.flag() ?? false
+        maxLease = try row.required(RecordTag.maxLease).span()
+        isRemoved = try row.optional(RecordTag.isRemoved)?.flag() ?? false
         try row.finish()
         // An unknown field would be lost with the next write, so this release must not start.
         if let tag = row.skippedTag { throw .value(tag: tag) }
@@ -146,13 +146,13 @@ extension InitialList.Entry {
 // never overwritten.
 
 /// Which of the two copies in the file `record` is meant.
-public enum Side: Int, Hashable, Sendable, CaseIterable {
+public enum RecordSide: Int, Hashable, Sendable, CaseIterable {
     case a = 0
     case b = 1
 
     public var offset: Int { rawValue * RecordCopy.areaLength }
 
-    var other: Side { self == .a ? .b : .a }
+    var other: RecordSide { self == .a ? .b : .a }
 }
 
 /// A copy of the record whose checksum is right, and whose content is not decoded yet.

@@ -33,12 +33,12 @@ public struct RecordSlots<Hash: RecordHash>: Hashable, Sendable {
         self.b = b.map(Content.holds) ?? .broken
     }
 
-    private subscript(side: Side) -> Content {
+    private subscript(side: RecordSide) -> Content {
         get { side == .a ? a : b }
         set { if side == .a { a = newValue } else { b = newValue } }
     }
 
-    private func held(_ side: Side) -> RecordID? {
+    private func held(_ side: RecordSide) -> RecordID? {
         if case .holds(let id) = self[side] { id } else { nil }
     }
 
@@ -63,7 +63,8 @@ public struct RecordSlots<Hash: RecordHash>: Hashable, Sendable {
     /// record, or if a write is in progress.
     public mutating func mirror() -> RecordWrite? {
         let id = stored
-        guard !newest.isEmpty, let side = Side.allCases.first(where: { held($0) == id }) else {
+        guard !newest.isEmpty, let side = RecordSide.allCases.first(where: { held($0) == id })
+        else {
             return nil
         }
         switch self[side.other] {
@@ -73,7 +74,7 @@ public struct RecordSlots<Hash: RecordHash>: Hashable, Sendable {
         }
     }
 
-    private mutating func begin(_ side: Side, _ id: RecordID) -> RecordWrite {
+    private mutating func begin(_ side: RecordSide, _ id: RecordID) -> RecordWrite {
         self[side] = .writing(id)
         return RecordWrite(side: side, id: id, bytes: newest)
     }
@@ -103,7 +104,7 @@ public struct RecordSlots<Hash: RecordHash>: Hashable, Sendable {
 
 /// A write of one copy of the record. The file must be synced after it.
 public struct RecordWrite: Hashable, Sendable {
-    public let side: Side
+    public let side: RecordSide
     public let id: RecordID
     public let bytes: [UInt8]
 

@@ -77,7 +77,7 @@ extension StateDirectory where Self: ~Copyable {
         do throws(Failure) { return (a, try area(.b)) } catch { return (a, []) }
     }
 
-    private func area(_ side: Side) throws(Failure) -> [UInt8] {
+    private func area(_ side: RecordSide) throws(Failure) -> [UInt8] {
         let head = try read(StateFile.record, at: side.offset, count: RecordCopy.headLength)
         guard let length = RecordCopy.length(head: head) else { return head }
         return try read(StateFile.record, at: side.offset, count: length)
@@ -94,7 +94,7 @@ extension StateDirectory where Self: ~Copyable {
         invariant(record.node.key == identity.publicKey, "the record of \(record.node)")
         let copy = RecordCopy.bytes(of: record, hash)
         var file = [UInt8](repeating: 0, count: RecordCopy.fileLength)
-        for side in Side.allCases {
+        for side in RecordSide.allCases {
             file.replaceSubrange(side.offset..<side.offset + copy.count, with: copy)
         }
         let mode = Identity.fileMode

@@ -164,11 +164,11 @@ extension Sessions {
     }
 
     /// Returns the fragments for which the window has room.
-    mutating func sendAcknowledgedFragments(at now: Instant) -> [Outgoing] {
+    mutating func sendAcknowledgedFragments(at now: Instant) -> [OutgoingDatagram] {
         acknowledgedMessages.removeAll { $0.forgetAt <= now }
         for index in acknowledgedMessages.indices { acknowledgedMessages[index].expire(at: now) }
         var room = totalWindow - acknowledgedMessages.reduce(0) { $0 + $1.inFlight.count }
-        var outgoing: [Outgoing] = []
+        var outgoing: [OutgoingDatagram] = []
         while room > 0, let index = nextAcknowledgedMessage {
             let fragment = acknowledgedMessages[index].nextFragment(at: now)
             outgoing += seal(

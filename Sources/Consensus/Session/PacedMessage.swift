@@ -125,12 +125,12 @@ extension Sessions {
     }
 
     /// Returns the fragments that are due.
-    mutating func sendPacedFragments(at now: Instant) -> [Outgoing] {
+    mutating func sendPacedFragments(at now: Instant) -> [OutgoingDatagram] {
         pacedMessages.removeAll { $0.isForgotten(at: now) }
         let due = pacedMessages.indices.filter { pacedMessages[$0].due <= now }
         guard !due.isEmpty else { return [] }
         let sharing = pacedMessages.count { $0.isUnderWay && isHeard($0.peer, at: now) }
-        return due.flatMap { index -> [Outgoing] in
+        return due.flatMap { index -> [OutgoingDatagram] in
             let peer = pacedMessages[index].peer
             let share = isHeard(peer, at: now) ? sharing : nil
             let fragment = pacedMessages[index].next(sharing: share, at: now)

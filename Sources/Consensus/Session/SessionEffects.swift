@@ -6,12 +6,12 @@ public import Paxos
 /// The output of `Sessions`. The caller must send the datagrams, and then handle the events in
 /// order.
 public struct SessionEffects: Sendable, Equatable {
-    public internal(set) var outgoing: [Outgoing] = []
+    public internal(set) var outgoing: [OutgoingDatagram] = []
     public internal(set) var events: [SessionEvent] = []
 }
 
 /// A datagram to send, and its destination.
-public struct Outgoing: Sendable, Hashable {
+public struct OutgoingDatagram: Sendable, Hashable {
     /// At most 1,200 bytes.
     public let datagram: [UInt8]
     public let endpoint: SocketAddress
@@ -21,7 +21,7 @@ public struct Outgoing: Sendable, Hashable {
 public struct Sealed: Sendable, Equatable {
     /// The message number, which the caller passes to `seal` when it retransmits this message.
     public let number: UInt64
-    public let outgoing: [Outgoing]
+    public let outgoing: [OutgoingDatagram]
 }
 
 /// Something that the caller of `Sessions` must handle, or may want to log.

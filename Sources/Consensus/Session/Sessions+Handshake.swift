@@ -91,7 +91,7 @@ extension Sessions {
         isSingleAttempt: Bool = false,
         at now: Instant,
         _ random: inout some RandomNumberGenerator
-    ) -> [Outgoing]? {
+    ) -> [OutgoingDatagram]? {
         let peer = peers[known]
         guard !peer.knownAddresses.isEmpty,
             !outgoingHandshakes.contains(where: { $0.expected == peer.key && !$0.isKeyProbe }),
@@ -114,7 +114,7 @@ extension Sessions {
         isSingleAttempt: Bool,
         at now: Instant,
         _ random: inout some RandomNumberGenerator
-    ) -> [Outgoing] {
+    ) -> [OutgoingDatagram] {
         ring.handshakeKeys.flatMap { key in
             let opening = OutgoingHandshake(
                 endpoints: endpoints,
@@ -135,7 +135,7 @@ extension Sessions {
         _ known: Int,
         at now: Instant,
         _ random: inout some RandomNumberGenerator
-    ) -> [Outgoing] {
+    ) -> [OutgoingDatagram] {
         let peer = peers[known]
         peers[known].keyProbeAt = now + limits.keyProbeInterval
         guard !peer.knownAddresses.isEmpty,
@@ -177,8 +177,8 @@ extension Sessions {
         )
     }
 
-    static func message1(of opening: OutgoingHandshake) -> [Outgoing] {
-        opening.endpoints.map { Outgoing(datagram: opening.attempt.message1, endpoint: $0) }
+    static func message1(of opening: OutgoingHandshake) -> [OutgoingDatagram] {
+        opening.endpoints.map { OutgoingDatagram(datagram: opening.attempt.message1, endpoint: $0) }
     }
 
     func handshake(

@@ -28,7 +28,7 @@ extension Sessions {
             guard halfOpen[known].answers < limits.answersMax else { return .tooManyHalfOpen }
             halfOpen[known].answers += 1
             effects.outgoing.append(
-                Outgoing(datagram: halfOpen[known].message2, endpoint: source)
+                OutgoingDatagram(datagram: halfOpen[known].message2, endpoint: source)
             )
             return nil
         }
@@ -64,7 +64,7 @@ extension Sessions {
             begun: now
         )
         halfOpen.append(half)
-        effects.outgoing.append(Outgoing(datagram: answer, endpoint: source))
+        effects.outgoing.append(OutgoingDatagram(datagram: answer, endpoint: source))
         return nil
     }
 
@@ -184,7 +184,7 @@ extension Sessions {
         without source: SocketAddress,
         at now: Instant,
         _ random: inout some RandomNumberGenerator
-    ) -> [Outgoing] {
+    ) -> [OutgoingDatagram] {
         var endpoints = outgoingHandshakes[known].endpoints
         endpoints.removeAll { $0 == source }
         guard !endpoints.isEmpty, endpoints.count < outgoingHandshakes[known].endpoints.count else {

@@ -176,7 +176,7 @@ public struct Sessions: Sendable {
         to peer: PublicKey,
         targets: [SocketAddress]? = nil,
         at now: Instant
-    ) -> [Outgoing] {
+    ) -> [OutgoingDatagram] {
         guard let peerIndex = position(of: peer), !peers[peerIndex].sessions.isEmpty else {
             return []
         }
@@ -186,11 +186,11 @@ public struct Sessions: Sendable {
             position(ofSession: $0)?.session
         }
         let chosen = replySession ?? peers[peerIndex].sessions.count - 1
-        var outgoing: [Outgoing] = []
+        var outgoing: [OutgoingDatagram] = []
         for plaintext in plaintexts {
             let datagram = peers[peerIndex].sessions[chosen].seal(plaintext, as: kind)
             for target in targets {
-                outgoing.append(Outgoing(datagram: datagram, endpoint: target))
+                outgoing.append(OutgoingDatagram(datagram: datagram, endpoint: target))
             }
         }
         return outgoing

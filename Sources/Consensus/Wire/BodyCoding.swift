@@ -243,7 +243,7 @@ extension Ack {
     }
 }
 
-extension Release {
+extension BallotRelease {
     func encode(into row: inout FieldWriter) {
         row.put(Tag.ballot, ballot)
         if let successor { row.put(Tag.successor, successor) }
@@ -357,7 +357,7 @@ extension CanvassReply {
         let serves = try row.required(Tag.serves).flag()
         var blank: Blank?
         if let list = try row.optional(Tag.list)?.digest() {
-            let member = try row.requiredRow(Tag.member, Member.init)
+            let member = try row.requiredRow(Tag.member, MemberEntry.init)
             let names = try row.list(Tag.listed, atMost: memberLimit, Field.hostName)
             blank = Blank(member: member, list: list, names: names)
         }
@@ -386,7 +386,7 @@ extension Join {
     }
 
     init(from row: inout FieldReader, versions: ClosedRange<UInt8>) throws(FieldError) {
-        self.init(member: try row.requiredRow(Tag.member, Member.init), versions: versions)
+        self.init(member: try row.requiredRow(Tag.member, MemberEntry.init), versions: versions)
         let milliseconds = try row.optional(Tag.milliseconds)?.number(UInt64.self)
         waited = .milliseconds(min(milliseconds ?? 0, UInt64(Self.longestWait.millisecondsUp)))
     }

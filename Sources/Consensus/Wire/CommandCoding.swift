@@ -203,10 +203,14 @@ extension MemberChange {
         role = try row.optional(EntryTag.role)?.choice()
         priority = try row.optional(EntryTag.priority)?.number()
         if try row.optional(EntryTag.hasAddresses) != nil {
-            addresses = try row.list(EntryTag.address, atMost: Member.addressLimit, Field.address)
+            addresses = try row.list(
+                EntryTag.address,
+                atMost: MemberEntry.addressLimit,
+                Field.address
+            )
         }
         if try row.optional(EntryTag.hasLabels) != nil {
-            labels = try row.list(EntryTag.label, atMost: Member.labelLimit, Field.label)
+            labels = try row.list(EntryTag.label, atMost: MemberEntry.labelLimit, Field.label)
         }
         try row.finish()
         guard row.skippedTag == nil else { throw .value(tag: Tag.change) }
@@ -232,6 +236,6 @@ extension SettingsChange {
 
 extension Field {
     fileprivate func labelKey() throws(FieldError) -> String {
-        try text(atMost: Member.labelLength)
+        try text(atMost: MemberEntry.labelLength)
     }
 }

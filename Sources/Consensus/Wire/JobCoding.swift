@@ -53,7 +53,9 @@ extension JobState {
         self.init(
             name.flatMap(Kind.init) ?? .unknown,
             unit: try row.optional(JobTag.unit)?.line(atMost: Self.textLimit) ?? "",
-            reason: JobReason(text: try row.optional(JobTag.reason)?.line(atMost: Self.textLimit) ?? ""),
+            reason: JobReason(
+                text: try row.optional(JobTag.reason)?.line(atMost: Self.textLimit) ?? ""
+            ),
             movesAt: try row.optional(JobTag.movesAt)?.instant()
         )
         self.since = since

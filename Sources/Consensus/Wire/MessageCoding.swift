@@ -12,7 +12,7 @@ import Paxos
 // truncated message is never valid.
 
 /// The result of decoding a received message.
-public enum Arrival: Hashable, Sendable {
+public enum DecodedMessage: Hashable, Sendable {
     case message(Message)
     case unusablePatch(UnusablePatch)
     /// An echo request for `electctl doctor`. It is not passed to the replica.
@@ -65,7 +65,7 @@ extension Message {
         spoken: ClosedRange<UInt8> = WireVersion.supported,
         bases: [PatchBase] = [],
         digest: Hash.Type
-    ) throws(WireError) -> Arrival {
+    ) throws(WireError) -> DecodedMessage {
         guard bytes.count <= lengthLimit else { throw .tooLong(bytes.count) }
         guard let version = bytes.first else { throw .empty }
         guard spoken.contains(version) else { throw .version(version, spoken: spoken) }
@@ -81,7 +81,7 @@ extension Field {
     fileprivate func arrival<Hash: DigestFunction>(
         bases: [PatchBase],
         digest: Hash.Type
-    ) throws(FieldError) -> Arrival {
+    ) throws(FieldError) -> DecodedMessage {
         let patched = PatchedKind(rawValue: tag)
         guard let kind = patched?.plain ?? MessageKind(rawValue: tag) else { return try probe() }
         var row = fields
@@ -107,10 +107,10 @@ extension Field {
         return .message(message)
     }
 
-    private func probe() throws(FieldError) -> Arrival {
+    private func probe() throws(FieldError) -> DecodedMessage {
         guard let kind = ProbeKind(rawValue: tag) else { return .unknownKind(tag) }
         var row = fields
-        let arrival: Arrival =
+        let arrival: DecodedMessage =
             switch kind {
             case .probe: .probe(try Probe(from: &row))
             case .probeReply: .probeReply(try ProbeReply(from: &row))
@@ -168,7 +168,7 @@ extension Message.Body {
         case .accepted: self = .accepted(try AcceptedReply(from: &row))
         case .heartbeat: self = .heartbeat(try Heartbeat(from: &row))
         case .ack: self = .ack(try Ack(from: &row))
-        case .release: self = .release(try Release(from: &row))
+        case .release: self = .release(try BallotRelease(from: &row))
         case .decided: self = .decided(try decree(row.required(Tag.decree)))
         case .refuse: self = .refuse(try Refusal(from: &row))
         case .ask: self = .ask(try Ask(from: &row))

@@ -83,7 +83,7 @@ package struct JobHost {
     }
 }
 
-extension Request {
+extension LocalRequest {
     package init(_ request: JobRequest) {
         switch request {
         case .update(let job): self = .report(job)

@@ -144,7 +144,11 @@ extension JobState {
         } else if let stopped {
             self.init(.stopped, unit: stopped.text)
         } else if let line = report.first(.masked, .skipped) {
-            self.init(.stopped, unit: line.unit.text, cause: line.statement == .masked ? .masked : .skipped)
+            self.init(
+                .stopped,
+                unit: line.unit.text,
+                cause: line.statement == .masked ? .masked : .skipped
+            )
         } else if let line = starting ?? failure {
             self.init(.starting, unit: line.unit.text)
         } else if let script = report.first(.runningWithoutProcess) {
@@ -170,6 +174,8 @@ extension UnitReport.Statement {
             case .notStarted(let state): ["\(state)", "not-started"]
             default: []
             }
-        return words.filter { !["failed", "inactive", "active", ""].contains($0) }.joined(separator: ": ")
+        return words.filter { !["failed", "inactive", "active", ""].contains($0) }.joined(
+            separator: ": "
+        )
     }
 }

@@ -102,7 +102,9 @@ package struct Placement: HostRanking, Sendable {
         return order(self[node]) < order(self[other])
     }
 
-    package func objection(to successor: NodeID, isNamed: Bool, rivals: [NodeID], mayWait: Bool) -> Refused? {
+    package func objection(to successor: NodeID, isNamed: Bool, rivals: [NodeID], mayWait: Bool)
+        -> Refused?
+    {
         if !isNamed, lacksJob(self[successor]), !lacksJob(self[me]) {
             return Refused(
                 "no other host with the job can take over; install the job on \(successor), or "

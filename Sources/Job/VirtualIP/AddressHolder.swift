@@ -162,7 +162,7 @@ struct AddressHolder: ~Copyable {
         guard now >= announceAt else { return announceAt }
         do throws(SystemError) {
             if let sender = try virtualIP.hardwareAddress() {
-                let announcement = Announcement(
+                let announcement = AddressAnnouncement(
                     of: virtualIP.address,
                     at: sender,
                     isRouter: virtualIP.isRouter

@@ -3,15 +3,15 @@
 // A thread that waits for the disk, so that the loop does not:
 //
 //      loop    submit 1, submit 2 ─────────── heartbeat ─── heartbeat ─── completions: 1, 2
-//      worker        └─ job 1: write, sync ─────────────┘└─ job 2 ─────┘
+//      worker        └─ item 1: write, sync ────────────┘└─ item 2 ────┘
 //
-// Jobs run one at a time, in the order of `submit`, because the protocol depends on the order of
+// Items of work run one at a time, in the order of `submit`, because the protocol depends on the order of
 // writes. If the disk hangs, only this thread hangs, and the process can still end.
 
 internal import Synchronization
 public import SystemPackage
 
-/// The result of the job that was submitted under `id`.
+/// The result of the work that was submitted under `id`.
 public struct Completion: Equatable, Sendable {
     public var id: UInt64
 
@@ -20,11 +20,11 @@ public struct Completion: Equatable, Sendable {
     public var duration: Span
 }
 
-/// Runs blocking jobs on a thread of its own. Its descriptor becomes readable when one has
+/// Does blocking work on a thread of its own. Its descriptor becomes readable when an item has
 /// completed.
 public struct Worker: ~Copyable, Sendable {
     /// A piece of work that may block. If it throws, the error is returned in its `Completion`.
-    public typealias Job = @Sendable () throws(SystemError) -> Void
+    public typealias Work = @Sendable () throws(SystemError) -> Void
 
     private let shared: Shared
 
@@ -49,7 +49,7 @@ public struct Worker: ~Copyable, Sendable {
     /// Whether the thread still runs. It should, as long as this value exists.
     public var isAlive: Bool { shared.state.withLock { state in !state.hasEnded } }
 
-    /// The start of the current job; nil if none runs. It shows the loop that the disk hangs.
+    /// The start of the current work; nil if none runs. It shows the loop that the disk hangs.
     public var busySince: Instant? { shared.state.withLock { state in state.busySince } }
 
     public var pending: Int {
@@ -58,8 +58,8 @@ public struct Worker: ~Copyable, Sendable {
         }
     }
 
-    public func submit(id: UInt64, _ job: @escaping Job) {
-        shared.state.withLock { state in state.waiting.append((id, job)) }
+    public func submit(id: UInt64, _ work: @escaping Work) {
+        shared.state.withLock { state in state.waiting.append((id, work)) }
         shared.work.signal()
     }
 
@@ -71,10 +71,10 @@ public struct Worker: ~Copyable, Sendable {
         }
     }
 
-    /// The state that the thread shares with the loop. It outlives the worker if a job hangs.
+    /// The state that the thread shares with the loop. It outlives the worker if the work hangs.
     private final class Shared: Sendable {
         struct State {
-            var waiting: [(id: UInt64, job: Job)] = []
+            var waiting: [(id: UInt64, work: Work)] = []
             var done: [Completion] = []
             var busySince: Instant?
             var isStopping = false
@@ -94,14 +94,14 @@ public struct Worker: ~Copyable, Sendable {
             defer { state.withLock { state in state.hasEnded = true } }
             while true {
                 work.clear()
-                while let (id, job) = next() {
-                    perform(id, job)
+                while let (id, work) = next() {
+                    perform(id, work)
                 }
                 if state.withLock({ state in state.isStopping }) { return }
             }
         }
 
-        private func next() -> (UInt64, Job)? {
+        private func next() -> (UInt64, Work)? {
             state.withLock { state in
                 guard !state.waiting.isEmpty else { return nil }
                 state.busySince = .now()
@@ -109,11 +109,11 @@ public struct Worker: ~Copyable, Sendable {
             }
         }
 
-        private func perform(_ id: UInt64, _ job: Job) {
+        private func perform(_ id: UInt64, _ work: Work) {
             var error: SystemError?
             let start = Instant.now()
             do throws(SystemError) {
-                try job()
+                try work()
             } catch let failure {
                 error = failure
             }

@@ -56,14 +56,14 @@ package struct ListedUnit: Equatable, Sendable {
     package let name: UnitName
     package let active: ActiveState
     package let sub: SubState
-    package let job: QueuedJob?
+    package let queuedJob: QueuedJob?
 
     /// - Parameter row: An element of the reply to ListUnitsByPatterns.
     package init(_ row: BusValue) {
         name = row[0].unit
         active = ActiveState(row[3].text)
         sub = SubState(row[4].text)
-        job = row[8].text.isEmpty ? nil : QueuedJob(row[8].text)
+        queuedJob = row[8].text.isEmpty ? nil : QueuedJob(row[8].text)
     }
 }
 
@@ -188,7 +188,7 @@ package enum UnitEvent: Equatable, Sendable {
     /// Returns those of the units that are loaded, and loads none. A template stands for all its
     /// instances.
     package func list(_ units: [UnitName]) throws(BusError) -> [ListedUnit] {
-        let patterns = units.map { $0.isTemplate ? $0.with(instance: "*") : $0 }
+        let patterns = units.map { $0.isTemplate ? $0.with(argument: "*") : $0 }
         let arguments: [BusValue] = [.list([]), .list(patterns.map { .text($0.text) })]
         let reply = try call("ListUnitsByPatterns", arguments)
         return (reply.read()?.list ?? []).map(ListedUnit.init)

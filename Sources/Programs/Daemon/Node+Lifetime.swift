@@ -44,7 +44,7 @@ extension Node {
         reporter.counters.begin(decided)
         for warning in state.warnings + network.warnings { warn(warning) }
         if let warning = reporter.history.warning { warn(warning) }
-        if let job = reporter.history.begin(decided) { writer.submit(.history, job) }
+        if let work = reporter.history.begin(decided) { writer.submit(.history, work) }
         var recovered = recovered
         recovered.versions = settings.versions
         step(.started(recovered), at: .now())

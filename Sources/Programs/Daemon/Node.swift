@@ -66,9 +66,9 @@ final class Node {
 
     func watch(_ loop: EventLoop) throws(SystemError) {
         try network.start(loop)
-        try loop.add(writer.descriptor, .readable, token: Token.worker)
+        try loop.add(writer.descriptor, .readable, token: PollToken.worker)
         if let changes = job.switchReader.descriptor {
-            try loop.add(changes, .readable, token: Token.switchFiles)
+            try loop.add(changes, .readable, token: PollToken.switchFiles)
         }
     }
 

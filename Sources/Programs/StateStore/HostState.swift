@@ -42,7 +42,7 @@ public struct HostState: Sendable {
     public var cluster: ClusterState? { record.decided?.state }
 
     /// This host's entry in the member list. An earlier identity with the same name does not count.
-    public var member: Member? { cluster?.member(record.node) }
+    public var member: MemberEntry? { cluster?.member(record.node) }
 
     public var clusterID: ClusterID? { record.decided?.cluster }
 

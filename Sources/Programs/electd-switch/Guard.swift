@@ -135,7 +135,7 @@ struct Guard: ~Copyable {
 
     private func states(of units: [UnitName], _ bus: borrowing UnitBus) -> [UnitName: UnitState]? {
         (try? bus.list(units))?.reduce(into: [:]) {
-            $0[$1.name] = UnitState(active: $1.active, sub: $1.sub, job: $1.job)
+            $0[$1.name] = UnitState(active: $1.active, sub: $1.sub, queuedJob: $1.queuedJob)
         }
     }
 }

@@ -21,7 +21,7 @@ struct ReplicaHost<R: Replicating>: Participant {
     let number: Int
     private let settings: Settings
     private let clocks: ClockBound
-    let order: Request?
+    let order: LocalRequest?
     private(set) var syncsLater = false
     private(set) var replica: R?
     private(set) var disk: Record
@@ -42,7 +42,7 @@ struct ReplicaHost<R: Replicating>: Participant {
         case order
     }
 
-    init(number: Int, disk: Record, settings: Settings, clocks: ClockBound, order: Request?) {
+    init(number: Int, disk: Record, settings: Settings, clocks: ClockBound, order: LocalRequest?) {
         self.number = number
         self.disk = disk
         self.settings = settings
@@ -110,7 +110,7 @@ struct ReplicaHost<R: Replicating>: Participant {
         let stands = claims(at: tick) && page.decree == disk.decided
         var recovered = Recovered(
             record: disk,
-            member: Member(id: ReplicaNodes.nodes[number]),
+            member: MemberEntry(id: ReplicaNodes.nodes[number]),
             clusterName: ReplicaNodes.clusterName,
             settings: settings,
             run: UInt64(number * 100 + runs),
@@ -285,8 +285,10 @@ enum ReplicaNodes {
         return Instant(nanoseconds: (Int64(host + 1) * 1000 + Int64(tick) * rate) * 1_000_000)
     }
 
-    static func members(voters: [Int]) -> [Member] {
-        nodes.enumerated().map { Member(id: $1, role: voters.contains($0) ? .voter : .observer) }
+    static func members(voters: [Int]) -> [MemberEntry] {
+        nodes.enumerated().map {
+            MemberEntry(id: $1, role: voters.contains($0) ? .voter : .observer)
+        }
     }
 
     /// All hosts begin with this decree, unless they are blank.

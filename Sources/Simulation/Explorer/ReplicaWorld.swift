@@ -28,7 +28,7 @@ struct ReplicaWorld: Sendable {
     /// How many times a host may die. It may start again at any time.
     var crashes: Int
     /// The command that the leader may receive once, or has received before the start.
-    var order: Request?
+    var order: LocalRequest?
     /// Whether each sync is a step of its own, not a part of the step that needs it.
     var syncsLater: Bool
     /// The clock error that the hosts assume. Their clocks always differ by the usual bound.
@@ -38,7 +38,7 @@ struct ReplicaWorld: Sendable {
         _ start: Start,
         ticks: Int,
         crashes: Int = 0,
-        order: Request? = nil,
+        order: LocalRequest? = nil,
         syncsLater: Bool = false,
         clocks: ClockBound = .slewed
     ) {
@@ -52,11 +52,11 @@ struct ReplicaWorld: Sendable {
 
     private var isOrdered: Bool { start == .obeyed || start == .pending }
 
-    static func voters(_ voters: Int...) -> Request {
+    static func voters(_ voters: Int...) -> LocalRequest {
         .members(ReplicaNodes.members(voters: voters), id: orderID)
     }
 
-    static func transfer(to name: String) -> Request {
+    static func transfer(to name: String) -> LocalRequest {
         .command(Ask(id: orderID, command: .transfer(to: name)))
     }
 

@@ -10,7 +10,7 @@ final class Host {
     let label: String
     /// Its place among the hosts of the story.
     let number: Int
-    var member: Member
+    var member: MemberEntry
     /// The record on its disk.
     var record: Record
     /// An older image of the disk.
@@ -58,7 +58,7 @@ final class Host {
         case good, slow, failing
     }
 
-    init(label: String, number: Int, member: Member, record: Record) {
+    init(label: String, number: Int, member: MemberEntry, record: Record) {
         self.label = label
         self.number = number
         self.member = member
@@ -109,7 +109,7 @@ extension Host {
     var epoch: UInt64 { record.decided?.epoch ?? 0 }
 
     /// A member by that decree.
-    func member(named name: String) -> Member? { record.decided?.state.member(named: name) }
+    func member(named name: String) -> MemberEntry? { record.decided?.state.member(named: name) }
 
     /// How a diagram draws its line now.
     var line: Diagram.Line {

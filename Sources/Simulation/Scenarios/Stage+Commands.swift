@@ -87,7 +87,10 @@ extension Stage {
             let host = try named(first)
             add(second, host.member, host.record)
         case "namesake":
-            add((second, Member(id: try named(first).member.id.rekeyed(by: 0x80))), origin: .join)
+            add(
+                (second, MemberEntry(id: try named(first).member.id.rekeyed(by: 0x80))),
+                origin: .join
+            )
         case "located":
             let address = rest.count > 2 ? rest[2] : nil
             step(try named(first), .located(try named(second).member.id, address: address))
@@ -148,12 +151,12 @@ extension Stage {
     }
 
     /// `n1`, `n2:witness`, `n3:observer`, `n4:0` (a priority), `n5:passing` (forgotten after 5 s).
-    private func entry(_ word: String) -> (label: String, member: Member) {
+    private func entry(_ word: String) -> (label: String, member: MemberEntry) {
         let parts = word.split(separator: ":").map(String.init)
         let key = PublicKey(words: (UInt64(parts[0].drop { !$0.isNumber }) ?? 0, 0, 0, 1))
-        var member = Member(id: host(parts[0])?.member.id ?? NodeID(name: parts[0], key: key))
+        var member = MemberEntry(id: host(parts[0])?.member.id ?? NodeID(name: parts[0], key: key))
         for part in parts.dropFirst() {
-            member.role = Role.allCases.first { "\($0)" == part } ?? member.role
+            member.role = VotingRole.allCases.first { "\($0)" == part } ?? member.role
             if part == "passing" { member.labels = [Label(key: ForgetAfter.label, value: "5s")] }
             member.priority = UInt16(part) ?? member.priority
         }
@@ -171,7 +174,7 @@ extension Stage {
         for entry in entries { add(entry, origin: .bootstrap(list)) }
     }
 
-    private func add(_ entry: (label: String, member: Member), origin: Origin) {
+    private func add(_ entry: (label: String, member: MemberEntry), origin: Origin) {
         add(entry.label, entry.member, Record(node: entry.member.id, origin: origin))
     }
 
@@ -265,8 +268,8 @@ extension Stage {
         }
     }
 
-    private func role(_ word: String) throws -> Role {
-        guard let role = Role.allCases.first(where: { "\($0)" == word }) else {
+    private func role(_ word: String) throws -> VotingRole {
+        guard let role = VotingRole.allCases.first(where: { "\($0)" == word }) else {
             throw Unplayable("'\(word)' is not a role")
         }
         return role

@@ -75,7 +75,7 @@ final class Stage {
     // Processes.
 
     /// Adds a host. Its clock is far ahead of that of the host before it.
-    func add(_ label: String, _ member: Member, _ record: Record) {
+    func add(_ label: String, _ member: MemberEntry, _ record: Record) {
         hosts.append(Host(label: label, number: hosts.count, member: member, record: record))
     }
 
@@ -448,7 +448,7 @@ extension Event {
         case .canvassing, .follows: nil
         case .started: .starts
         case .decided: .learns
-        case .standing: .stands
+        case .candidacy: .stands
         case .leads: .leads
         case .ceased: .ceases
         case .unsure: .unsure

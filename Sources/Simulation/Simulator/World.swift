@@ -149,7 +149,7 @@ struct World {
                 incarnation: 0,
                 isSealed: plan.isSealed
             )
-            var member = position < plan.founders ? plan.ordinary[position] : Member(id: node)
+            var member = position < plan.founders ? plan.ordinary[position] : MemberEntry(id: node)
             member.id = node
             member.addresses = [Place(position).text]
             let origin = position < plan.founders ? Origin.bootstrap(list) : .join

@@ -36,7 +36,7 @@ public enum Sample {
     public static let db3 = node("db3", 0xC3)
 
     /// A member with every field set.
-    public static let member = Member(
+    public static let member = MemberEntry(
         id: db1,
         priority: 100,
         addresses: ["10.0.0.1:7377", "[fd00::1]:7377"],
@@ -54,8 +54,8 @@ public enum Sample {
             name: "prod-db",
             settings: Settings(),
             members: [
-                member, Member(id: db2, addresses: ["10.0.0.2:7377"]),
-                Member(id: db3, role: .observer, addresses: ["10.0.0.3:7377"]),
+                member, MemberEntry(id: db2, addresses: ["10.0.0.2:7377"]),
+                MemberEntry(id: db3, role: .observer, addresses: ["10.0.0.3:7377"]),
             ],
             cause: .elected
         ),
@@ -113,7 +113,9 @@ public enum Sample {
         while state.encoded.count < Decree.lengthLimit - 3500 {
             let count = state.members.count
             let labels = (10..<26).map { label("label\($0)", 200) }
-            state.members.append(Member(id: node("host\(count)", UInt8(count)), labels: labels))
+            state.members.append(
+                MemberEntry(id: node("host\(count)", UInt8(count)), labels: labels)
+            )
         }
         // Fill the rest exactly. A label needs eight bytes in addition to its value.
         var left = Decree.lengthLimit - state.encoded.count

@@ -54,7 +54,7 @@ struct Rehearsal {
             )
             let recovered = Recovered(
                 record: record,
-                member: Member(id: record.node, addresses: ["10.0.0.\(host + 1):7377"]),
+                member: MemberEntry(id: record.node, addresses: ["10.0.0.\(host + 1):7377"]),
                 clusterName: "prod-db",
                 settings: Settings(),
                 run: UInt64(host + 1)

@@ -186,7 +186,7 @@ struct ControlServerTests {
             .set(ClusterSettings()),
         ]
         let key = RotateKey(key: [UInt8](repeating: 7, count: 32))
-        let requests: [Control.Request] = [.transfer(Transfer()), .rotateKey(key)]
+        let requests: [Request] = [.transfer(Transfer()), .rotateKey(key)]
         for request in requests + changes.map({ .change(ChangeRequest($0)) }) {
             try caller.send(Call(request))
             let reply = try #require(try caller.replies().first)

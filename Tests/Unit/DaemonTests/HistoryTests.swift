@@ -228,7 +228,7 @@ struct DecreeChangeTests {
         #expect(text { $0.leader = Samples.db2 } == "leader db1 to db2")
         #expect(text { $0.members.removeLast() } == "db3 removed")
         #expect(
-            text { $0.members.append(Member(id: Samples.node("db4", 4), role: .observer)) }
+            text { $0.members.append(MemberEntry(id: Samples.node("db4", 4), role: .observer)) }
                 == "db4 joined as observer"
         )
         #expect(text { $0.members[1].id = Samples.node("db2", 9) } == "db2 has a new identity")
@@ -259,7 +259,9 @@ struct DecreeChangeTests {
             } == "leader db1 to db2, db1 removed, heartbeat 100ms to 50ms"
         )
         let long = text { state in
-            state.members += (0..<100).map { Member(id: Samples.node("host\($0)", UInt8($0 + 9))) }
+            state.members += (0..<100).map {
+                MemberEntry(id: Samples.node("host\($0)", UInt8($0 + 9)))
+            }
         }
         #expect(long.count == 301 && long.hasSuffix("…"))
     }

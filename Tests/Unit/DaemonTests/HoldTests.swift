@@ -113,7 +113,7 @@ struct HoldTests {
     @Test("a hand-over stops waiting for a program that does not let go in time, and warns")
     func overdue() throws {
         change {
-            $0.jobs.holdLimit = .zero
+            $0.jobControl.holdLimit = .zero
             $0.handsOver = true
         }
         server.stepJobControl()
@@ -130,7 +130,7 @@ struct HoldTests {
         server.jobClock = now
         server.answer = FakeElectd.Samples.answer(.leader, leader: "db1", epoch: 6)
         server.handsOver = true
-        server.jobs.resume(
+        server.jobControl.resume(
             PreviousProcess(leaseEnd: .never),
             longestLease: .zero,
             at: now
@@ -140,7 +140,7 @@ struct HoldTests {
         let holder = try server.connect()
         try holder.send(Call(.hold, more: true))
         #expect(try holder.replies().count == 1)
-        let end = server.jobs.deadline
+        let end = server.jobControl.deadline
         server.stepJobControl(at: end)
         let reply = try Reply<HoldReply>(Array(#require(holder.replies().first).utf8))
         #expect(reply.content.state == .letGo)
@@ -154,22 +154,22 @@ struct HoldTests {
         let server = try SocketUnderTest()
         server.jobClock = now
         server.answer = FakeElectd.Samples.answer(.leader, leader: "db1", epoch: 6)
-        server.jobs.resume(
+        server.jobControl.resume(
             PreviousProcess(leaseEnd: .never),
             longestLease: .zero,
             at: now
         )
         server.stepJobControl(at: now)
-        server.stepJobControl(at: server.jobs.deadline)
+        server.stepJobControl(at: server.jobControl.deadline)
         #expect(server.heldWords == [true, false])
     }
 
     @Test("after a restart, the time limit of units begins when electd-switch can be asked")
     func unitsReturning() throws {
         server.unitsMayRun = true
-        server.jobs.holdLimit = .milliseconds(1)
+        server.jobControl.holdLimit = .milliseconds(1)
         server.handsOver = true
-        server.jobs.resume(
+        server.jobControl.resume(
             PreviousProcess(leaseEnd: .never),
             longestLease: .zero,
             at: now
@@ -192,7 +192,7 @@ struct HoldTests {
         change { $0.unitsMayRun = true }
         #expect(server.heldWords == [true, false, true])
         change { $0.handsOver = true }
-        #expect(server.jobs.deadline == now + server.jobs.holdLimit)
+        #expect(server.jobControl.deadline == now + server.jobControl.holdLimit)
         change { $0.unitsMayRun = false }
         #expect(server.heldWords == [true, false, true, false])
         #expect(server.aborts == 0)
@@ -205,9 +205,9 @@ struct HoldTests {
             $0.handsOver = true
         }
         change { $0.answer = FakeElectd.Samples.answer(.unsure) }
-        #expect(server.jobs.deadline == .never)
+        #expect(server.jobControl.deadline == .never)
         change { $0.unitsMayRun = false }
-        #expect(server.jobs.deadline == .never)
+        #expect(server.jobControl.deadline == .never)
     }
 
     @Test(
@@ -215,7 +215,7 @@ struct HoldTests {
         arguments: [false, true]
     )
     func failedDemotion(isStopping: Bool) throws {
-        if isStopping { server.jobs.stop() }
+        if isStopping { server.jobControl.stop() }
         change {
             $0.unitsMayRun = true
             $0.handsOver = true
@@ -233,7 +233,7 @@ struct HoldTests {
     func unitsTooLate() throws {
         change {
             $0.unitsMayRun = true
-            $0.jobs.holdLimit = .milliseconds(1)
+            $0.jobControl.holdLimit = .milliseconds(1)
             $0.handsOver = true
         }
         #expect(try words() == ["held…", "let_go…"])
@@ -247,8 +247,8 @@ struct HoldTests {
     func unitsKilled() throws {
         change {
             $0.unitsMayRun = true
-            $0.jobs.holdLimit = .milliseconds(1)
-            $0.jobs.stop()
+            $0.jobControl.holdLimit = .milliseconds(1)
+            $0.jobControl.stop()
             $0.handsOver = true
         }
         #expect(try words() == ["held…", "let_go…"])
@@ -265,8 +265,8 @@ struct HoldTests {
         holder.close()
         try server.settle()
         change { $0.unitsMayRun = true }
-        change { $0.jobs.stop() }
-        #expect(server.jobs.stopRequest == .final && !server.hasStopped)
+        change { $0.jobControl.stop() }
+        #expect(server.jobControl.stopRequest == .final && !server.hasStopped)
         server.stepJobControl(at: now + .seconds(10))
         #expect(server.hasStopped && server.heldWords.last == true)
     }
@@ -302,7 +302,7 @@ struct HoldTests {
         try server.connect().sendAndGo(
             SetReady(name: "electd:x", isReady: false, reason: long, milliseconds: 60_000).bytes()
         )
-        #expect(server.jobs.readiness.reasons == ["a b" + String(repeating: "c", count: 197)])
+        #expect(server.jobControl.readiness.reasons == ["a b" + String(repeating: "c", count: 197)])
     }
 
     @Test("a hold needs no permission to change things; a oneway or single-reply call is refused")

@@ -98,9 +98,9 @@ struct KeptHoldTests {
         _ = try call()
         server.handsOver = true
         server.stepJobControl()
-        server.stepJobControl(at: server.jobs.deadline)
+        server.stepJobControl(at: server.jobControl.deadline)
         #expect(server.heldWords == [true, false])
-        #expect(server.jobs.deadline == .never)
+        #expect(server.jobControl.deadline == .never)
         #expect(try call() == KeepHoldReply(.letGo, epoch: 6))
     }
 

@@ -87,7 +87,7 @@ struct NetworkTests {
         #expect(reached)
         // When the lookup ends, datagrams go to the named host too.
         let ready = try loop.wait(timeout: .seconds(20))
-        #expect(ready.map(\.token) == [Token.resolver])
+        #expect(ready.map(\.token) == [PollToken.resolver])
         let failures = network.applyResolverResults(at: .now())
         #expect(failures.isEmpty)
         #expect(try hears(&named))

@@ -99,7 +99,7 @@ final class NodeUnderTest {
         node.begin(
             Recovered(
                 record: record,
-                member: Member(id: record.node, addresses: ["10.0.0.1:7377"]),
+                member: MemberEntry(id: record.node, addresses: ["10.0.0.1:7377"]),
                 clusterName: "test",
                 settings: settings,
                 run: random.next()
@@ -115,9 +115,9 @@ final class NodeUnderTest {
         node.withdrawIfExpired()
         for one in ready {
             switch one.token {
-            case Token.worker: node.handleCompletions()
-            case Token.resolver: node.handleResolvedAddresses()
-            case Token.switchFiles: node.handleFileChanges()
+            case PollToken.worker: node.handleCompletions()
+            case PollToken.resolver: node.handleResolvedAddresses()
+            case PollToken.switchFiles: node.job.filesChanged()
             default: try node.receiveDatagrams(from: 0)
             }
         }

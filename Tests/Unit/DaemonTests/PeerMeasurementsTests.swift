@@ -45,7 +45,7 @@ struct PeerMeasurementsTests {
     )
     func addressesOfAName() throws {
         let addresses = (1...3).map { SocketAddress(ipv4: (10, 0, $0, 2), port: 7377) }
-        let member = Election.Member(id: Samples.db2, addresses: ["db2:7377"])
+        let member = MemberEntry(id: Samples.db2, addresses: ["db2:7377"])
         var probes = AddressProbes()
         probes.begin([member]) { _ in addresses }
         for sent in probes.probes(at: at(1)) where sent.address == addresses[0] {

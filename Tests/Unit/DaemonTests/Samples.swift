@@ -30,7 +30,7 @@ enum Samples {
         cause: Cause = .expired
     ) -> Decree {
         let members = [db1, db2, db3].enumerated().map { index, id in
-            Member(
+            MemberEntry(
                 id: id,
                 addresses: ["10.0.0.\(index + 1):7377"],
                 labels: [Label(key: "url", value: "postgres://\(id.name)")]

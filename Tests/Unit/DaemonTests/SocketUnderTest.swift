@@ -31,16 +31,16 @@ final class SocketUnderTest: ControlHost {
     var sequence: UInt64 = 12
     /// Whether this host is about to give up leadership.
     var handsOver = false
-    var jobs = JobControl(holdLimit: .seconds(5))
+    var jobControl = JobControl(holdLimit: .seconds(5))
     var publishedAt = Instant.now()
-    /// The time that `jobs` sees, so that no limit passes on a slow machine; nil for the real clock.
+    /// The time that `jobControl` sees, so that no limit passes on a slow machine; nil for the real clock.
     var jobClock: Instant?
     var unitsMayRun = false
     var hasFailedDemotion = false
     private(set) var aborts = 0
     private(set) var hasStopped = false
 
-    /// Takes steps of `jobs`, as the daemon does at the end of each turn.
+    /// Takes steps of `jobControl`, as the daemon does at the end of each turn.
     func stepJobControl(at time: Instant? = nil) {
         let now = time ?? jobClock ?? .now()
         var facts = JobControl.Facts()
@@ -54,7 +54,7 @@ final class SocketUnderTest: ControlHost {
                 .init(epoch: answer.epoch, writtenAt: publishedAt, validUntil: end)
             )
         }
-        let effects = jobs.step(facts, at: now)
+        let effects = jobControl.step(facts, at: now)
         for effect in effects {
             switch effect {
             case .reply(let news, let token): control?.reply(news, to: token)
@@ -141,7 +141,7 @@ final class SocketUnderTest: ControlHost {
         return lastID
     }
 
-    func ask(_ request: Election.Request) {
+    func ask(_ request: LocalRequest) {
         switch request {
         case .command(let ask, let retriesIfPostponed):
             commands.append(ask.command)

@@ -101,7 +101,7 @@ struct WireFormatTests {
                 SocketLimit.connections, ControlServer.connectionsPerUser, ControlServer.reserve,
             ],
             "a call": [FrameSplitter.requestLimit],
-            "unread replies": [Connection.outputMax],
+            "unread replies": [ClientConnection.outputMax],
         ]
         let rows = try page.section("== Bounds").rows
         for (buffer, numbers) in limits {

@@ -13,7 +13,11 @@ struct JobTests {
     private let now = Instant.zero + .seconds(12)
 
     /// db2 leads, and db1 can take over.
-    private func status(_ job: JobState?, outlook: JobState.Outlook? = nil, _ change: (inout Status) -> Void = { _ in }) -> Status {
+    private func status(
+        _ job: JobState?,
+        outlook: JobState.Outlook? = nil,
+        _ change: (inout Status) -> Void = { _ in }
+    ) -> Status {
         var status = Samples.status()
         status.members[2].reachable = true
         status.quorum.reachable = 3

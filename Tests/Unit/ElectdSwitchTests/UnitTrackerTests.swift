@@ -45,7 +45,7 @@ import Testing
     mutating func closedGate() {
         files.gates = [:]
         turn("list app.service=active/running/stop", after: .zero)
-        #expect(systemd.tracker.isCurrent && state?.job == .stop)
+        #expect(systemd.tracker.isCurrent && state?.queuedJob == .stop)
     }
 
     @Test("the tracker lets systemd start the job before it asks again")

@@ -38,7 +38,7 @@ import Testing
     @Test("a stored decree with such an address still opens") func stored() throws {
         stage.run("founded n1 n2 n3")
         let id = stage["n1"].member.id
-        let members = [Member(id: id, addresses: [bad])]
+        let members = [MemberEntry(id: id, addresses: [bad])]
         let decree = LoneHost.decree(1, leader: id, epoch: 1, members: members)
         let read = try Decree(decoding: decree.bytes, digest: ToyDigest.self)
         #expect(read.state.members == members)

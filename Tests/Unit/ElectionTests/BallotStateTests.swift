@@ -49,7 +49,7 @@ import Testing
     @Test("a departed leader is remembered until a decree names its successor or another leader")
     func departed() {
         var candidate = Candidate()
-        let release = Release(ballot: Ballot(round: 1, owner: n1), successor: n2)
+        let release = BallotRelease(ballot: Ballot(round: 1, owner: n1), successor: n2)
         candidate.leaderReleased(release, me: n3, until: .zero)
         let decree = ThreeVoters.decree()
         candidate.decreeLearned(decree)
@@ -125,7 +125,7 @@ import Testing
         var founding = Founding(record, ToyDigest.self)
         var canvass = Canvassing(slot: 1, since: .zero)
         func answer(_ node: NodeID, _ list: Digest?, at moment: Instant) {
-            let blank = list.map { Blank(member: Member(id: node), list: $0) }
+            let blank = list.map { Blank(member: MemberEntry(id: node), list: $0) }
             let reply = CanvassReply(
                 durableSlot: 0,
                 promised: .zero,
@@ -137,9 +137,9 @@ import Testing
         }
         answer(n2, founding.digest, at: at(3))
         answer(n3, ToyDigest.digest([1]), at: at(4))
-        #expect(founding.answers(to: canvass, own: Member(id: n1)) == nil)
+        #expect(founding.answers(to: canvass, own: MemberEntry(id: n1)) == nil)
         answer(n3, founding.digest, at: at(5))
-        let answers = founding.answers(to: canvass, own: Member(id: n1))
+        let answers = founding.answers(to: canvass, own: MemberEntry(id: n1))
         #expect(answers?.members.map(\.id) == nodes && answers?.readyAt == at(5))
         let mustWrite = [founding.end(), founding.end()]
         #expect(mustWrite == [true, false] && founding.list == nil)

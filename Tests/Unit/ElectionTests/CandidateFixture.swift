@@ -21,7 +21,7 @@ struct CandidateFixture {
 
     var host: LoneHost
     let decree: Decree
-    private let role: Role
+    private let role: VotingRole
 
     /// A host that has decree 5 and was just greeted. It canvasses.
     ///
@@ -31,7 +31,7 @@ struct CandidateFixture {
     ///   - held: The proposal that this host has accepted for slot 6.
     ///   - last: The record of its last process, if that differs from what the others report.
     init(
-        _ role: Role,
+        _ role: VotingRole,
         leader: NodeID = third,
         held: Held = .nothing,
         from last: Record? = nil
@@ -54,7 +54,7 @@ struct CandidateFixture {
         _ slot: Slot,
         leader: NodeID,
         epoch: UInt64,
-        _ role: Role,
+        _ role: VotingRole,
         after previous: DecreeID
     ) -> Decree {
         LoneHost.decree(
@@ -62,7 +62,9 @@ struct CandidateFixture {
             after: previous,
             leader: leader,
             epoch: epoch,
-            members: [Member(id: peer, role: role), Member(id: third), Member(id: me)]
+            members: [
+                MemberEntry(id: peer, role: role), MemberEntry(id: third), MemberEntry(id: me),
+            ]
         )
     }
 
@@ -71,7 +73,7 @@ struct CandidateFixture {
     static func reported(
         _ held: Held,
         slot: Slot,
-        _ role: Role,
+        _ role: VotingRole,
         after decree: Decree
     ) -> Proposal<Decree>? {
         let previous = slot == 6 ? decree.id : .none

@@ -90,7 +90,7 @@ import Testing
             )
         }
         // It is the first candidate, so nothing else delays its canvass.
-        let release = Release(
+        let release = BallotRelease(
             ballot: Ballot(round: 5, owner: ThreeVoters.n1),
             successor: ThreeVoters.n2
         )

@@ -22,7 +22,9 @@ import Testing
             versions: 1...1
         )
     }
-    private var members = [ThreeVoters.n1, ThreeVoters.n2, ThreeVoters.n3].map { Member(id: $0) }
+    private var members = [ThreeVoters.n1, ThreeVoters.n2, ThreeVoters.n3].map {
+        MemberEntry(id: $0)
+    }
     private var joiners: [Joiner] = []
 
     private static let n5 = node("n5", 5)
@@ -110,7 +112,7 @@ import Testing
 
     @Test("a host that speaks another version of the protocol gets no vote")
     mutating func version() {
-        members.append(Member(id: ThreeVoters.n4, role: .observer))
+        members.append(MemberEntry(id: ThreeVoters.n4, role: .observer))
         let promote = Command.set(name: "n4", MemberChange(role: .voter))
         #expect(refusal(promote, force: true) == nil)
         hosts[3].versions = 2...3
@@ -123,7 +125,7 @@ import Testing
     mutating func promote() {
         for host in [ThreeVoters.n4, Self.n5] {
             #expect(rules.promoting(next) == nil)
-            members.append(Member(id: host, role: .observer))
+            members.append(MemberEntry(id: host, role: .observer))
             members[members.count - 1].asked = .voter
         }
         #expect(rules.promoting(next)?.voters.count == 5)
@@ -136,7 +138,7 @@ import Testing
         members[2].priority = 7
         joiners = [
             Joiner(
-                member: Member(id: node("n3", 33), addresses: ["10.0.0.3:7377"]),
+                member: MemberEntry(id: node("n3", 33), addresses: ["10.0.0.3:7377"]),
                 versions: 1...1,
                 since: .zero,
                 askedAt: .zero,

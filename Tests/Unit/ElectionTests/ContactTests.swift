@@ -14,7 +14,11 @@ import Testing
         leader: nodes[0],
         epoch: 3,
         members: nodes.prefix(3).map {
-            Member(id: $0, role: $0 == nodes[0] ? .voter : .observer, addresses: ["\($0.name):1"])
+            MemberEntry(
+                id: $0,
+                role: $0 == nodes[0] ? .voter : .observer,
+                addresses: ["\($0.name):1"]
+            )
         }
     )
 
@@ -55,7 +59,7 @@ import Testing
     @Test("observers without a leader do not all ask the same observer")
     func spread() {
         let members = Self.nodes.map {
-            Member(id: $0, role: $0 == Self.nodes[0] ? .voter : .observer)
+            MemberEntry(id: $0, role: $0 == Self.nodes[0] ? .voter : .observer)
         }
         let decree = LoneHost.decree(5, leader: Self.nodes[0], epoch: 3, members: members)
         let askedFirst = Self.nodes.dropFirst().compactMap { node in

@@ -123,10 +123,10 @@ struct ElectorTests {
 /// Hosts that want to join a cluster whose decree has almost the greatest length.
 @Suite("joining a cluster that is nearly full")
 struct FullClusterTests {
-    private func host(_ index: UInt8, labels: Int) -> Member {
+    private func host(_ index: UInt8, labels: Int) -> MemberEntry {
         let key = PublicKey([9, index] + [UInt8](repeating: 0, count: 30)) ?? .none
         let value = String(repeating: "v", count: 240)
-        return Member(
+        return MemberEntry(
             id: NodeID(name: "x\(index)", key: key),
             role: .observer,
             labels: (0..<labels).map { Label(key: "label\($0)", value: value) }
@@ -142,7 +142,7 @@ struct FullClusterTests {
         return candidate
     }
 
-    private func ask(_ leader: inout LoneHost, _ member: Member) {
+    private func ask(_ leader: inout LoneHost, _ member: MemberEntry) {
         leader.hear(.join(Join(member: member, versions: 1...1)), slot: 5, from: member.id)
     }
 

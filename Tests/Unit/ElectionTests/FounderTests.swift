@@ -42,7 +42,7 @@ struct FounderTests {
             leader: VoterFixture.asker,
             name: "test",
             settings: Settings(),
-            members: Self.all.map { Member(id: $0) },
+            members: Self.all.map { MemberEntry(id: $0) },
             cause: .elected
         )
         return Decree(state, digest: ToyDigest.self)
@@ -124,7 +124,7 @@ struct FounderTests {
     func strangerStands() {
         // The asker lost its disk after the canvass, and sends the Prepare with its new identity.
         let answers = prepare([node("asker", 9), VoterFixture.other, VoterFixture.me], names)
-        #expect(refusal(answers) == .standing && answers.allSatisfy { $0.promise == nil })
+        #expect(refusal(answers) == .ineligible && answers.allSatisfy { $0.promise == nil })
     }
 
     @Test("all hosts on a list of eighty founders are remembered")

@@ -8,7 +8,7 @@ import Testing
 /// The voter guard checks Prepare, Accept and Heartbeat alike (R8), and compares identities (R2).
 @Suite("nodes that a voter serves")
 struct GuardTests {
-    enum Request: String, CaseIterable, Sendable {
+    enum Kind: String, CaseIterable, Sendable {
         case prepare, accept, heartbeat
 
         /// The request under this ballot, which is higher than the promised one.
@@ -40,7 +40,7 @@ struct GuardTests {
 
     /// The reason for which a request of `sender` is refused; nil if it is served.
     private func refused(
-        _ request: Request,
+        _ request: Kind,
         by sender: NodeID,
         _ fixture: inout VoterFixture
     ) -> Refusal.Reason? {
@@ -49,26 +49,29 @@ struct GuardTests {
         return refusal(fixture.answers(effects, to: sender))
     }
 
-    @Test("while a grant runs, no other node is served (R8)", arguments: Request.allCases)
-    func bound(_ request: Request) {
+    @Test("while a grant runs, no other node is served (R8)", arguments: Kind.allCases)
+    func bound(_ request: Kind) {
         var fixture = VoterFixture(.voter)
         #expect(refused(.heartbeat, by: VoterFixture.asker, &fixture) == nil)
         #expect(refused(request, by: VoterFixture.other, &fixture) == .bound)
     }
 
-    @Test("a node that may not lead is not served, voter or not (R8)", arguments: Request.allCases)
-    func witness(_ request: Request) {
+    @Test(
+        "a node that may not lead is not served, voter or not (R8)",
+        arguments: Kind.allCases
+    )
+    func witness(_ request: Kind) {
         var fixture = VoterFixture(.voter, third: .witness)
-        #expect(refused(request, by: VoterFixture.other, &fixture) == .standing)
+        #expect(refused(request, by: VoterFixture.other, &fixture) == .ineligible)
     }
 
     @Test(
         "a host that lost its disk is another node with the old name (R2)",
-        arguments: Request.allCases
+        arguments: Kind.allCases
     )
-    func wiped(_ request: Request) {
+    func wiped(_ request: Kind) {
         var fixture = VoterFixture(.voter)
         let reborn = node(VoterFixture.asker.name, 9)
-        #expect(refused(request, by: reborn, &fixture) == .standing)
+        #expect(refused(request, by: reborn, &fixture) == .ineligible)
     }
 }

@@ -62,7 +62,7 @@ import Testing
     func oldRelease() throws {
         var replica = try #require(stage["n1"].replica)
         let n2 = stage["n2"].member.id
-        let release = Release(ballot: .zero, successor: nil, isUnfit: false)
+        let release = BallotRelease(ballot: .zero, successor: nil, isUnfit: false)
         replica.ask(n2, .release, .release(release), at: replica.lastStep)
         replica.handover = .endingJob(for: [.chosenDecree])
         _ = replica.step(.deadline, at: replica.lastStep)
@@ -108,7 +108,7 @@ import Testing
             var replica = try #require(stage[host].replica)
             let ballot = Ballot(round: round, owner: stage["n1"].member.id)
             replica.handleRelease(
-                Release(ballot: ballot, successor: nil, isUnfit: false),
+                BallotRelease(ballot: ballot, successor: nil, isUnfit: false),
                 at: replica.lastStep
             )
             let isUnchanged = replica == stage[host].replica

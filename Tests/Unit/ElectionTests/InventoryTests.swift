@@ -66,7 +66,9 @@ import Placement
         stage.run("units n2")
         install("a.service", on: "n1")
         install((0...64).map { "w@\($0).service" }.joined(separator: " "), on: "n3")
-        #expect(differences(on: "n1") == [] && stage["n1"].replica?.placement.membersWithoutJob == [])
+        #expect(
+            differences(on: "n1") == [] && stage["n1"].replica?.placement.membersWithoutJob == []
+        )
     }
 
     @Test("a host that has not announced the ability gets no inventory")

@@ -102,9 +102,9 @@ import Testing
             stage.run("spare \(name)")
             if name != "n13" {
                 let host = stage[name]
-                let address = String(repeating: "a", count: Member.addressLength)
-                host.member.addresses = Array(repeating: address, count: Member.addressLimit)
-                host.member.labels = (1...Member.labelLimit).map { key in
+                let address = String(repeating: "a", count: MemberEntry.addressLength)
+                host.member.addresses = Array(repeating: address, count: MemberEntry.addressLimit)
+                host.member.labels = (1...MemberEntry.labelLimit).map { key in
                     Label(key: "\(key)", value: String(repeating: "v", count: 250))
                 }
             }

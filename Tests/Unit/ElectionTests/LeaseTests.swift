@@ -97,7 +97,7 @@ struct LeaseTests {
     func release(_ it: Case) {
         var fixture = VoterFixture(it.role, held: it.held)
         _ = fixture.receive(heartbeat(VoterFixture.promised, slot: 5), slot: 5)
-        let release = Release(ballot: VoterFixture.ballot(it.ballot), successor: nil)
+        let release = BallotRelease(ballot: VoterFixture.ballot(it.ballot), successor: nil)
         let slot = it.askedSlot - 1
         let effects = fixture.receive(.release(release), slot: slot)
         let written = effects.records.map(\.promised)
@@ -124,7 +124,7 @@ struct LeaseTests {
     func lateAccept() {
         var fixture = VoterFixture(.voter)
         _ = fixture.receive(heartbeat(VoterFixture.promised, slot: 5), slot: 5)
-        let release = Release(ballot: VoterFixture.promised, successor: nil)
+        let release = BallotRelease(ballot: VoterFixture.promised, successor: nil)
         _ = fixture.receive(.release(release), slot: 5)
         let accept = Accept(ballot: VoterFixture.promised, slot: 6, value: fixture.proposal)
         let request = AcceptRequest(accept: accept, sentAt: .zero, lease: VoterFixture.lease)
@@ -138,7 +138,7 @@ struct LeaseTests {
     func silenceGoesOn() {
         var fixture = VoterFixture(.voter, maxLease: .milliseconds(9000))
         for sender in [VoterFixture.other, VoterFixture.asker] {
-            let release = Release(ballot: Ballot(round: 11, owner: sender), successor: nil)
+            let release = BallotRelease(ballot: Ballot(round: 11, owner: sender), successor: nil)
             _ = fixture.receive(.release(release), slot: 5, from: sender)
             let asked = fixture.receive(.canvass(Canvass()), slot: 5, from: VoterFixture.other)
             let serves = asked.first(\.canvassReply)?.said.serves
@@ -151,7 +151,7 @@ struct LeaseTests {
         var fixture = VoterFixture(.voter)
         _ = fixture.receive(heartbeat(VoterFixture.promised, slot: 5), slot: 5)
         let foreign = Ballot(round: 11, owner: VoterFixture.other)
-        let release = Release(ballot: foreign, successor: nil)
+        let release = BallotRelease(ballot: foreign, successor: nil)
         _ = fixture.receive(.release(release), slot: 5, from: VoterFixture.other)
         let asked = fixture.receive(.canvass(Canvass()), slot: 5, from: VoterFixture.other)
         #expect(asked.first(\.canvassReply)?.said?.serves == false)

@@ -13,7 +13,7 @@ struct LimitTests {
         5,
         leader: ThreeVoters.n1,
         epoch: 3,
-        members: [Member(id: ThreeVoters.n1)]
+        members: [MemberEntry(id: ThreeVoters.n1)]
     )
 
     private var rules: ChangeRules {
@@ -65,7 +65,7 @@ struct LimitTests {
         var state = decided.state
         let old = [Label(key: "rack", value: "1")]
         state.members[0].labels = old
-        var member = Member(id: node("n1", 11))
+        var member = MemberEntry(id: node("n1", 11))
         member.labels = [Label(key: "zone", value: "a")]
         Joiner(
             member: member,

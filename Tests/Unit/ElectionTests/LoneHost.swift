@@ -50,7 +50,7 @@ struct LoneHost {
     ///   - others: The answers of other hosts.
     init(
         _ record: Record,
-        role: Role = .voter,
+        role: VotingRole = .voter,
         disk: Disk = .held,
         at start: Instant = Self.start,
         others: @escaping Others = { _, _ in nil }
@@ -66,7 +66,7 @@ struct LoneHost {
             .started(
                 Recovered(
                     record: record,
-                    member: Member(id: record.node, role: role),
+                    member: MemberEntry(id: record.node, role: role),
                     clusterName: "test",
                     settings: Settings(),
                     run: 42
@@ -161,7 +161,7 @@ struct LoneHost {
         after previous: DecreeID = .none,
         leader: NodeID,
         epoch: UInt64,
-        members: [Member]
+        members: [MemberEntry]
     ) -> Decree {
         Decree(
             ClusterState(

@@ -10,17 +10,17 @@ import Testing
 /// may end because of what other hosts have in their entries.
 @Suite struct LongDecreeTests {
     /// A host with all labels and addresses that are allowed: about 6 kB.
-    private static func large(_ number: Int) -> Member {
+    private static func large(_ number: Int) -> MemberEntry {
         var bytes = [UInt8](repeating: 1, count: PublicKey.length)
         bytes[1] = UInt8(number)
-        var member = Member(id: NodeID(name: "m\(number)", key: PublicKey(bytes) ?? .none))
+        var member = MemberEntry(id: NodeID(name: "m\(number)", key: PublicKey(bytes) ?? .none))
         member.role = .observer
         member.addresses = Array(
-            repeating: String(repeating: "a", count: Member.addressLength),
-            count: Member.addressLimit
+            repeating: String(repeating: "a", count: MemberEntry.addressLength),
+            count: MemberEntry.addressLimit
         )
-        member.labels = (10..<10 + Member.labelLimit).map { key in
-            Label(key: "\(key)", value: String(repeating: "v", count: Member.labelLength - 3))
+        member.labels = (10..<10 + MemberEntry.labelLimit).map { key in
+            Label(key: "\(key)", value: String(repeating: "v", count: MemberEntry.labelLength - 3))
         }
         return member
     }
@@ -44,7 +44,7 @@ import Testing
         }
         for index in [0, 1, 2, last] {
             state.members[index].labels = []
-            for _ in 0..<Member.labelLimit where room() > 500 { fill(200, index) }
+            for _ in 0..<MemberEntry.labelLimit where room() > 500 { fill(200, index) }
         }
         while room() > 250 { fill(200, 0) }
         fill(room(), 0)

@@ -20,8 +20,8 @@ import Testing
     private var sent = SentTable()
     private var heard = HeardTable()
 
-    private static func member(_ number: UInt8) -> Member {
-        Member(id: node("n\(number)", number), role: number <= 3 ? .voter : .observer)
+    private static func member(_ number: UInt8) -> MemberEntry {
+        MemberEntry(id: node("n\(number)", number), role: number <= 3 ? .voter : .observer)
     }
 
     private mutating func beat(to index: Int) -> Heartbeat {

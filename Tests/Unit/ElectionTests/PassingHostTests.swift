@@ -11,7 +11,7 @@ extension Stage {
     var newest: ClusterState? { decrees.values.max { $0.slot < $1.slot }?.state }
     var voters: [String] { newest?.voters.map(\.name) ?? [] }
 
-    func member(_ name: String) -> Member? { newest?.member(named: name) }
+    func member(_ name: String) -> MemberEntry? { newest?.member(named: name) }
 
     func join(_ entries: String...) {
         for entry in entries {

@@ -248,7 +248,7 @@ import Placement
         let node = stage["n2"].member.id
         var recovered = Recovered(
             record: Record(node: node, origin: .join),
-            member: Member(id: node),
+            member: MemberEntry(id: node),
             clusterName: "story",
             settings: Settings(),
             run: 99

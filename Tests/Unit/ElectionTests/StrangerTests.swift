@@ -52,7 +52,7 @@ struct StrangerTests {
         #expect(fixture.host.answer.standing == .follower)
         for (round, standing) in [(UInt64(10), Standing.follower), (11, .unsure)] {
             let ballot = Ballot(round: round, owner: VoterFixture.asker)
-            _ = fixture.receive(.release(Release(ballot: ballot, successor: nil)), slot: 5)
+            _ = fixture.receive(.release(BallotRelease(ballot: ballot, successor: nil)), slot: 5)
             #expect(fixture.host.answer.standing == standing)
         }
     }

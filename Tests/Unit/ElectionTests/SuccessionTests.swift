@@ -8,9 +8,9 @@ import Testing
 
 /// The order of candidates.
 @Suite struct SuccessionTests {
-    private func decree(_ change: (inout [Member]) -> Void) -> Decree {
+    private func decree(_ change: (inout [MemberEntry]) -> Void) -> Decree {
         var state = ThreeVoters.decree().state
-        state.members.append(Member(id: ThreeVoters.nodes[3]))
+        state.members.append(MemberEntry(id: ThreeVoters.nodes[3]))
         change(&state.members)
         return Decree(state, digest: ToyDigest.self)
     }

@@ -24,7 +24,7 @@ enum ThreeVoters {
             after: previous?.id ?? .none,
             leader: leader,
             epoch: leader == n1 ? 3 : 4,
-            members: previous?.state.members ?? [n1, n2, n3].map { Member(id: $0) }
+            members: previous?.state.members ?? [n1, n2, n3].map { MemberEntry(id: $0) }
         )
     }
 

@@ -20,7 +20,7 @@ enum Asker: CaseIterable, Sendable {
 }
 
 struct Case: CustomTestStringConvertible, Sendable {
-    let role: Role
+    let role: VotingRole
     let ballot: Relation
     let slot: Relation
     let held: Held
@@ -39,7 +39,7 @@ struct Case: CustomTestStringConvertible, Sendable {
         }
     }
 
-    static let all = Role.allCases.flatMap { role in
+    static let all = VotingRole.allCases.flatMap { role in
         Relation.allCases.flatMap { ballot in
             Relation.allCases.flatMap { slot in
                 Held.allCases.map { Case(role: role, ballot: ballot, slot: slot, held: $0) }
@@ -70,14 +70,14 @@ struct VoterFixture {
     ///   - third: The role of `other`.
     ///   - maxLease: The longest lease that it has granted.
     init(
-        _ role: Role,
-        third: Role = .voter,
+        _ role: VotingRole,
+        third: VotingRole = .voter,
         held: Held = .nothing,
         maxLease: Span = .zero
     ) {
         let members = [
-            Member(id: Self.asker), Member(id: Self.other, role: third),
-            Member(id: Self.me, role: role),
+            MemberEntry(id: Self.asker), MemberEntry(id: Self.other, role: third),
+            MemberEntry(id: Self.me, role: role),
         ]
         let decree = LoneHost.decree(5, leader: Self.asker, epoch: 3, members: members)
         func next(_ leader: NodeID, epoch: UInt64) -> Decree {

@@ -23,7 +23,7 @@ import Testing
         5,
         leader: leader,
         epoch: 3,
-        members: [leader, other].map { Member(id: $0) }
+        members: [leader, other].map { MemberEntry(id: $0) }
     )
 
     init() {

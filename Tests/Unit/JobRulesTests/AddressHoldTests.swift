@@ -6,7 +6,7 @@ import Testing
 @testable import JobRules
 
 @Suite struct AddressHoldTests {
-    private let host = JobHost()
+    private let host = JobUnderTest()
     private let digest = AddressNote.digest(of: ["::1"])
 
     /// With a lease of 8 s, an address has expired after 12 s.

@@ -6,7 +6,7 @@ import Testing
 @testable import JobRules
 
 @Suite("the back-off after MoveAfter=") struct BackoffTests {
-    private let host = JobHost()
+    private let host = JobUnderTest()
 
     private func holdBack() {
         host.report()

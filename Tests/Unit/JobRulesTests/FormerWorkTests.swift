@@ -6,7 +6,7 @@ import Testing
 @testable import JobRules
 
 @Suite struct FormerWorkTests {
-    private let host = JobHost()
+    private let host = JobUnderTest()
 
     private func stop(after run: PreviousProcess) {
         host.jobs.resume(run, longestLease: .seconds(3), at: host.now)

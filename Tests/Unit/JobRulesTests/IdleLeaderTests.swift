@@ -6,7 +6,7 @@ import Testing
 @testable import JobRules
 
 @Suite("whether a leader runs no part of the job") struct IdleLeaderTests {
-    private let host = JobHost(leads: true)
+    private let host = JobUnderTest(leads: true)
 
     private func configure(programs: String...) {
         var settings = ReadySettings()

@@ -6,7 +6,7 @@ import Testing
 @testable import JobRules
 
 @Suite("the daemon's rules about the job") struct JobControlTests {
-    private let host = JobHost(leads: true)
+    private let host = JobUnderTest(leads: true)
 
     /// A leader whose job is a program on connection 7.
     private func holdByProgram() -> [JobControl.Effect] {
@@ -33,7 +33,7 @@ import Testing
     func unitsComeFirst() {
         var job = LocalJob()
         job.isHeld = true
-        #expect(JobHost(leads: true, runsUnits: true).effects.first == .ask(.update(job)))
+        #expect(JobUnderTest(leads: true, runsUnits: true).effects.first == .ask(.update(job)))
     }
 
     @Test("a withdrawal ends a hold even if this host leads again at the next step")
@@ -55,7 +55,10 @@ import Testing
         #expect(
             host.change { $0.pass(1) }.first == .log("\(waiting) of leadership, for up to 20s")
         )
-        #expect(host.jobs.local.state == JobState(.stopping, reason: JobReason(text: "hand-over; \(waiting)")))
+        #expect(
+            host.jobs.local.state
+                == JobState(.stopping, reason: JobReason(text: "hand-over; \(waiting)"))
+        )
         #expect(host.change { $0.jobs.close(9) } == [.ask(.update(host.jobs.local))])
         #expect(host.change { $0.facts.program = { _ in "looked up again" } } == [])
     }
@@ -91,7 +94,7 @@ import Testing
 
     @Test("the state of the job follows each of its sources")
     func state() {
-        func kind(after change: (JobHost) -> Void) -> JobState.Kind? {
+        func kind(after change: (JobUnderTest) -> Void) -> JobState.Kind? {
             host.change(change)
             return host.jobs.local.state?.kind
         }
@@ -118,7 +121,7 @@ import Testing
 
     @Test("jobs=off asks the guard for help only when electd-switch is missing")
     func block() {
-        let host = JobHost(leads: true, runsUnits: true)
+        let host = JobUnderTest(leads: true, runsUnits: true)
         #expect(host.change { $0.facts.election.isOff = true }.first == .write(.stopping, nil))
         #expect(host.change { $0.pass(4000) }.first == .write(.stopping, .unattended))
         #expect(host.change { $0.facts.files.units = .none }.contains(.write(.stopped, nil)))
@@ -126,7 +129,7 @@ import Testing
 
     @Test("an abort is explained, and stays in the state until the host is ready again")
     func abort() {
-        let host = JobHost(leads: true, runsUnits: true)
+        let host = JobUnderTest(leads: true, runsUnits: true)
         host.state("electd:switch", "broken")
         host.facts.files.units = .stopping(["a", "b"], undemoted: ["b"])
         let why =
@@ -140,7 +143,7 @@ import Testing
 
     @Test("a stop that gives up on the units says so, and keeps the voters bound")
     func givesUp() {
-        let host = JobHost(leads: true, runsUnits: true)
+        let host = JobUnderTest(leads: true, runsUnits: true)
         host.change { $0.jobs.stop() }
         host.pass(24_999)
         let warning = "electd-switch has not ended the units: the next leader waits for the lease"

@@ -53,7 +53,9 @@ import Testing
         }
         let note = "a hand-over was aborted: why"
         #expect(aborted("running a") == JobState(.running, reason: JobReason(text: note)))
-        #expect(aborted("starting a") == JobState(.starting, unit: "a", reason: JobReason(text: note)))
+        #expect(
+            aborted("starting a") == JobState(.starting, unit: "a", reason: JobReason(text: note))
+        )
         #expect(aborted("missing a failed signal").reason.text == "signal; \(note)")
         #expect(aborted("stuck a").reason.cause == .cannotEnd)
     }
@@ -67,9 +69,12 @@ import Testing
         masked.load = .masked
         seen.set = UnitSet([Side.leader.target: target, "a.service": masked])
         seen.files.gates[.leader] = OpenGate(epoch: 7, since: 0)
-        seen.units["b.service"] = UnitState(active: .active, sub: .running, job: nil)
+        seen.units["b.service"] = UnitState(active: .active, sub: .running, queuedJob: nil)
         let report = UnitReport(seen.targetLine + seen.states).text
-        #expect(state(report) == JobState(.stopped, unit: "a.service", reason: JobReason(text: "masked")))
+        #expect(
+            state(report)
+                == JobState(.stopped, unit: "a.service", reason: JobReason(text: "masked"))
+        )
         seen.units = [:]
         seen.set = UnitSet([Side.leader.target: target, "a.service": masked, "b.service": masked])
         #expect(seen.targetLine.isEmpty)
@@ -114,7 +119,8 @@ import Testing
     func stops() {
         let ending = "target t ending\nstopping address is active\nstopping a is deactivating"
         #expect(
-            state(ending) { $0.isOff = true } == JobState(.stopping, unit: "a", reason: JobReason(text: "jobs=off"))
+            state(ending) { $0.isOff = true }
+                == JobState(.stopping, unit: "a", reason: JobReason(text: "jobs=off"))
         )
         #expect(state(ending) == JobState(.stopping, unit: "a"))
         #expect(state(ending + "\nstuck a waits").kind == .failed)

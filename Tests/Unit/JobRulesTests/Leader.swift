@@ -26,7 +26,9 @@ struct Leader {
         seen.hold = .held
         seen.set = UnitSet(facts)
         seen.isCurrent = true
-        seen.units = facts.mapValues { _ in UnitState(active: .active, sub: .running, job: nil) }
+        seen.units = facts.mapValues { _ in
+            UnitState(active: .active, sub: .running, queuedJob: nil)
+        }
         seen.files.gates[.leader] = OpenGate(epoch: 7, since: 10_000_000)
         seen.files.listed = seen.names(.leader)
     }

@@ -6,7 +6,7 @@ import Testing
 @testable import JobRules
 
 @Suite("what a host tells the others about its job") struct LocalInventoryTests {
-    private let host = JobHost()
+    private let host = JobUnderTest()
     private var failures: Failures { host.jobs.local.failures }
 
     /// The check `ping` fails for good, and `app` holds.

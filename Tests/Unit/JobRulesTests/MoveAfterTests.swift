@@ -43,7 +43,7 @@ struct MoveAfterTests {
             if time % 5 == 0 { host.end() }
         }
         let queued = run([0, 50, 99, 100]) { time, host in
-            if time % 100 == 0 { host.end() } else { host[job] = UnitState(job: .start) }
+            if time % 100 == 0 { host.end() } else { host[job] = UnitState(queuedJob: .start) }
         }
         #expect(besideStop.unready == [5] && queued.unready == [100])
     }
@@ -51,7 +51,7 @@ struct MoveAfterTests {
     @Test("restarts count even if the unit is seen with a queued start in between")
     func queuedRestarts() {
         let result = run(0...6) { time, host in
-            if time % 2 == 1 { host[job] = UnitState(job: .start) }
+            if time % 2 == 1 { host[job] = UnitState(queuedJob: .start) }
             host[job].restarts = UInt64(time / 2)
         }
         #expect(result.unready == [6])

@@ -59,7 +59,7 @@ struct OutageTests {
         #expect(host.starts() == [.restart(job)])
 
         // Once it was seen to run, a start that leaves no process has failed too.
-        host.seen.units[job] = UnitState(active: .active, sub: .running, job: nil)
+        host.seen.units[job] = UnitState(active: .active, sub: .running, queuedJob: nil)
         #expect(host.starts() == [])
         host.seen.units[job]?.sub = .exited
         host.restartSwitch()
@@ -94,7 +94,10 @@ struct OutageTests {
             facts.report = UnitReport([.init("a.target", is: .target(.open(epoch: 1)))] + lines)
             return JobState(facts, at: .zero)
         }
-        #expect(state(report) == JobState(.failed, unit: socket.text, reason: JobReason(text: "not-listening")))
+        #expect(
+            state(report)
+                == JobState(.failed, unit: socket.text, reason: JobReason(text: "not-listening"))
+        )
         #expect(state(report, crash).unit == job.text)
         #expect(actions(.listening, on: ["b"]) == [], "its service remains after its exit")
         host.seen.units["on.service"] = UnitState()
@@ -180,11 +183,11 @@ struct OutageTests {
             }
             host.end("db.service", at: 15)
             host.seen.units["db.service"]?.stops.wasStopped = !isCrash
-            host.seen.units[job]?.job = .stop
+            host.seen.units[job]?.queuedJob = .stop
             #expect(host.starts() == [])
             host.end(as: .inactive, result: .success)
             #expect(host.detail == (isCrash ? "inactive dependency" : "inactive stopped"))
-            host.seen.units["db.service"] = UnitState(active: .active, job: nil)
+            host.seen.units["db.service"] = UnitState(active: .active, queuedJob: nil)
             #expect(host.starts(within: 0) == (isCrash ? [.start(job)] : []))
         }
     }
@@ -235,7 +238,7 @@ struct OutageTests {
         #expect(host.detail == "inactive stopped db.service" && host.seen.failure == nil)
         host.seen.units[job]?.stops = StopHistory()
         host.seen.units[job]?.stops.wasStoppedAgain = isStoppedAgain
-        host.seen.units["db.service"] = UnitState(active: .active, job: nil)
+        host.seen.units["db.service"] = UnitState(active: .active, queuedJob: nil)
         #expect(host.starts(within: 0) == (isStoppedAgain ? [] : [.start(job)]))
     }
 
@@ -248,7 +251,7 @@ struct OutageTests {
         }
         host.seen.units[job]?.stops.earlierStops = ["db.service"]
         #expect(host.starts() == [])
-        host.seen.units["db.service"] = UnitState(active: .active, job: nil)
+        host.seen.units["db.service"] = UnitState(active: .active, queuedJob: nil)
         #expect(host.starts(within: 0) == (time < 20 ? [.start(job)] : []))
     }
 
@@ -395,7 +398,7 @@ struct OutageTests {
             host.seen.units[Leader.target]?.leftAt += 1
             for unit in [job, Leader.target] { host.seen.units[unit]?.stops.wasStopped = true }
             #expect(host.starts() == (isCrash ? [.start(job)] : []))
-            host.seen.units[job] = UnitState(active: .active, job: nil)
+            host.seen.units[job] = UnitState(active: .active, queuedJob: nil)
             #expect(host.starts(within: 0) == (isCrash ? [.startAlone(Leader.target)] : []))
         }
     }

@@ -110,7 +110,7 @@ import Testing
     mutating func unkillable() {
         seen.files.listed = [a]
         seen.isSwitchTerminating = true
-        seen.units[a] = UnitState(active: .deactivating, job: .stop)
+        seen.units[a] = UnitState(active: .deactivating, queuedJob: .stop)
         expect()
         expect(.kill([a]), .warn("cannot end \(a): exiting anyway"), .exit, second: 16)
     }

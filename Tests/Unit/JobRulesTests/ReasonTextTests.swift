@@ -30,7 +30,8 @@ import Testing
 
     @Test("a text that is cut anywhere, or is unknown, is printed as it came")
     func anyText() {
-        let whole = "missing program: a  b; a hand-over was aborted: c; d belongs to two clusters: e"
+        let whole =
+            "missing program: a  b; a hand-over was aborted: c; d belongs to two clusters: e"
         for length in 0...whole.count {
             for text in [whole.prefix(length), whole.suffix(length)].map(String.init) {
                 #expect(JobReason(text: text).text == text)

@@ -18,7 +18,7 @@ struct RestartTests {
         var host = Leader()
         host.end()
         host.saveNotes()
-        host[job] = UnitState(job: .start)
+        host[job] = UnitState(queuedJob: .start)
         #expect(!host.isRestarted)
         #expect(host.seen.dueNotes[job]?.end?.kind == .failed, "the start may still be cancelled")
     }
@@ -106,7 +106,7 @@ struct RestartTests {
         var host = Leader(requiring: db)
         host.stop(after: [db])
         #expect(host.isRestarted)
-        host[db].job = .stop
+        host[db].queuedJob = .stop
         #expect(!host.isRestarted)
     }
 
@@ -134,7 +134,7 @@ struct RestartTests {
         host.seen.lease = nil
         host.seen.files = SwitchState()
         host.seen.files.gates[.follower] = OpenGate(epoch: 0, since: 10_000_000)
-        var stopping = host.with { $0[Observation.shutdown].job = .start }
+        var stopping = host.with { $0[Observation.shutdown].queuedJob = .start }
         #expect(host.starts(within: 0) == [.start(job)])
         #expect(stopping.starts() == [])
         host.end(as: .inactive, result: .success)
@@ -196,7 +196,7 @@ struct RestartTests {
         var host = Leader()
         _ = host.step()
         host.seen.set = Leader { $0[target]?.needs.append(job) }.seen.set
-        host[job].job = .stop
+        host[job].queuedJob = .stop
         #expect(host.starts() == [])
     }
 }

@@ -51,7 +51,7 @@ extension UnitState {
         restarts: UInt64 = 0,
         lastStart: LastStart = LastStart()
     ) {
-        self.init(active: active, sub: sub, job: nil)
+        self.init(active: active, sub: sub, queuedJob: nil)
         self.hasProcesses = hasProcesses
         self.hasAddress = hasAddress
         self.startAttemptedAt = startAttemptedAt

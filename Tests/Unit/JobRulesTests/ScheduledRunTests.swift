@@ -42,7 +42,7 @@ struct ScheduledRunTests {
 
     @Test("two holds of one command are one run, which stays listed during a hand-over")
     func commands() {
-        let host = JobHost(leads: true)
+        let host = JobUnderTest(leads: true)
         let run = ScheduledRun(name: "report", id: 7)
         for connection: UInt64 in [1, 2] {
             host.jobs.markOneOff(connection, as: run)

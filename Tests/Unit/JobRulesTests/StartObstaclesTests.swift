@@ -29,7 +29,7 @@ import Testing
     mutating func boot(hasJobBegun: Bool) {
         seen.files.listed = hasJobBegun ? ["job.service"] : nil
         let blocked = [QueuedJob.start, .start, nil, .start].map { job in
-            seen.units["network-online.target"] = UnitState(job: job)
+            seen.units["network-online.target"] = UnitState(queuedJob: job)
             return obstacle() != nil
         }
         #expect(blocked == [!hasJobBegun, !hasJobBegun, false, false])
@@ -39,7 +39,7 @@ import Testing
         "a host that shuts down is unready when its units have ended, and a leader a second later"
     )
     mutating func shutdown() {
-        seen.units[Observation.shutdown] = UnitState(job: .start)
+        seen.units[Observation.shutdown] = UnitState(queuedJob: .start)
         seen.files.listed = ["job.service"]
         #expect(obstacle() == nil)
         seen.files.listed = nil

@@ -17,7 +17,7 @@ struct StopCauseTests {
         func isByHand(_ before: (inout Leader) -> Void) -> Bool {
             var host = Leader(requiring: db).with(before)
             host.saveNotes()
-            host[job].job = .stop
+            host[job].queuedJob = .stop
             return host.seen.stoppedByHand[job] != nil
         }
         #expect(isByHand { _ in })
@@ -28,7 +28,7 @@ struct StopCauseTests {
     @Test("a stop of the target excuses the crash of its units, but not that of a dependency")
     func stoppingTarget() {
         var host = Leader(requiring: db)
-        host[target].job = .stop
+        host[target].queuedJob = .stop
         host.end()
         host.end(db)
         #expect(host.reason == .stopped)
@@ -61,11 +61,15 @@ struct StopCauseTests {
         #expect(!isBlamed(host, down: 15...16))
         #expect(!isBlamed(host.with { $0[job].startAttemptedAt = 19_800_000 }, down: 19.5...19.7))
         #expect(
-            !isBlamed(host.with { $0[job] = UnitState(active: .active, job: .stop) }, down: 5...6)
+            !isBlamed(
+                host.with { $0[job] = UnitState(active: .active, queuedJob: .stop) },
+                down: 5...6
+            )
         )
         #expect(!isBlamed(host.with { $0[job].refusal = .condition }, down: 15...25))
         #expect(
-            host.with { $0[db] = UnitState(active: .deactivating, job: .stop) }.reason == .stopped
+            host.with { $0[db] = UnitState(active: .deactivating, queuedJob: .stop) }.reason
+                == .stopped
         )
     }
 
@@ -132,9 +136,11 @@ struct StopCauseTests {
     func ownStop() {
         let host = crashInCycle
         #expect(host.reason == .failed && host.isRestarted)
-        #expect(host.with { $0[group] = UnitState(active: .active, job: .stop) }.reason == .failed)
+        #expect(
+            host.with { $0[group] = UnitState(active: .active, queuedJob: .stop) }.reason == .failed
+        )
         #expect(host.with { $0.stop(target, after: [group]) }.reason == .failed)
-        #expect(host.with { $0[job].job = .stop }.seen.dueNotes[job]?.cause == nil)
+        #expect(host.with { $0[job].queuedJob = .stop }.seen.dueNotes[job]?.cause == nil)
     }
 
     @Test("any sign of an administrator's stop keeps a unit in a cycle down")
@@ -156,7 +162,7 @@ struct StopCauseTests {
     @Test("a unit that still runs has not stopped the target that is bound to it")
     func runningUnit() {
         var host = Leader { $0[target]?.boundTo = [job] }
-        host[target].job = .stop
+        host[target].queuedJob = .stop
         host[job].active = .reloading
         #expect(host.seen.dueNotes[target]?.cause == nil)
     }

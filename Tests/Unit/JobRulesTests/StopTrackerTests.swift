@@ -97,7 +97,7 @@ import Testing
     func reloadBeforeStop() {
         var log = StopTracker()
         var states: [UnitName: UnitState] = [
-            "a": UnitState(active: .active, sub: .running, job: .stop)
+            "a": UnitState(active: .active, sub: .running, queuedJob: .stop)
         ]
         log.observeState(of: "a", isDown: false, isReloading: true, job: 1)
         log.addHistories(to: &states)
@@ -114,7 +114,7 @@ import Testing
         log.recordConnection(stops: [(2, "db"), (3, "app")])
         log.recordEnd(of: 1, for: "app", result: .canceled)
         var states: [UnitName: UnitState] = [
-            "app": UnitState(job: .stop), "db": UnitState(job: .stop),
+            "app": UnitState(queuedJob: .stop), "db": UnitState(queuedJob: .stop),
         ]
         log.addHistories(to: &states)
         #expect(states["app"]?.stops.earlierStops == ["db"])
@@ -127,7 +127,7 @@ import Testing
         log.recordQueued(1, for: "app")
         log.observeState(of: "app", isDown: false, isReloading: true, job: hasJob ? 1 : 0)
         var states: [UnitName: UnitState] = [
-            "app": UnitState(active: .reloading, job: hasJob ? .reload : nil)
+            "app": UnitState(active: .reloading, queuedJob: hasJob ? .reload : nil)
         ]
         log.addHistories(to: &states)
         finish(1, of: "app")

@@ -49,11 +49,11 @@ struct SupervisorTests {
     @Test("a shutdown closes the gate, and a stopping service may then exceed HoldLimit=")
     func slowShutdown() {
         var seen = leading(["a.service": UnitFacts()])
-        seen.units[Observation.shutdown] = UnitState(job: .start)
+        seen.units[Observation.shutdown] = UnitState(queuedJob: .start)
         #expect(step(seen).first == .close(.leader))
         seen.files.gates = [:]
         seen.isSwitchTerminating = true
-        seen.units["a.service"] = UnitState(active: .deactivating, job: .stop)
+        seen.units["a.service"] = UnitState(active: .deactivating, queuedJob: .stop)
         var supervisor = Supervisor(holdLimit: .seconds(3))
         let actions = (0..<20).flatMap { supervisor.step(seen, at: second($0)) }
         #expect(!actions.contains(.exit) && !actions.contains(.kill([target, "a.service"])))
@@ -129,8 +129,8 @@ struct SupervisorTests {
         seen.hold = .letGo
         seen.files.gates = [:]
         seen.units[target] = nil
-        seen.units["a.service"]?.job = .stop
-        seen.units["b.service"] = UnitState(active: .deactivating, job: .stop)
+        seen.units["a.service"]?.queuedJob = .stop
+        seen.units["b.service"] = UnitState(active: .deactivating, queuedJob: .stop)
         #expect(step(seen) == [.list(["b.service", "a.service"])])
         #expect(seen.states.map(\.detail) == ["stops after another unit", "is deactivating"])
     }
@@ -146,7 +146,7 @@ struct SupervisorTests {
     @Test(
         "a hand-over waits for a queued start, a process and an address, and names it",
         arguments: [
-            (UnitState(job: .start), "has a queued job"),
+            (UnitState(queuedJob: .start), "has a queued job"),
             (UnitState(active: .failed, hasProcesses: true), "has left processes"),
             (UnitState(hasAddress: true), "has left its address"),
         ]
@@ -183,7 +183,7 @@ struct SupervisorTests {
         var seen = leading(["a.service": UnitFacts(), "b.mount": UnitFacts(before: ["a.service"])])
         seen.isSwitchTerminating = true
         seen.files.gates = [:]
-        seen.units[Observation.shutdown] = UnitState(job: .start)
+        seen.units[Observation.shutdown] = UnitState(queuedJob: .start)
         var supervisor = Supervisor(holdLimit: .seconds(90))
         #expect(
             supervisor.step(seen, at: .zero) == [

@@ -9,7 +9,7 @@ import Testing
 @Suite struct SwitchLivenessTests {
     @Test("a host with units needs a report every four seconds", arguments: [false, true])
     func reports(leads: Bool) {
-        let host = JobHost(leads: leads)
+        let host = JobUnderTest(leads: leads)
         host.pass(3000)
         host.report()
         host.jobs.close(1)
@@ -22,7 +22,7 @@ import Testing
 
     @Test("an electd-switch that crashes at each start proves nothing")
     func crashes() {
-        let host = JobHost()
+        let host = JobUnderTest()
         for connection in 1...UInt64(4) {
             host.state(SwitchLiveness.name, from: connection)
             host.jobs.close(connection)
@@ -33,7 +33,7 @@ import Testing
 
     @Test("a leader whose units were started waits for MoveAfter=, and forever without it")
     func startedUnits() {
-        let host = JobHost(leads: true, runsUnits: true)
+        let host = JobUnderTest(leads: true, runsUnits: true)
         host.pass(86_400_000)
         #expect(host.isReady && host.jobs.readiness.switchLiveness.isMissing)
         host.facts.moveAfter = .seconds(30)
@@ -46,7 +46,7 @@ import Testing
 
     @Test("a leader counts the silence from the end of a stall", arguments: [false, true])
     func stall(leads: Bool) {
-        let host = JobHost(leads: leads)
+        let host = JobUnderTest(leads: leads)
         var settings = ReadySettings()
         settings.conditions = [.init(kind: .command, value: "x")]
         settings.isStrict = true
@@ -65,19 +65,19 @@ import Testing
     )
     func carrier() {
         for (silence, tolerance) in [(900, 900), (15_000, 2000)] {
-            let host = JobHost(leads: true)
+            let host = JobUnderTest(leads: true)
             host.facts.survivableOutage = .milliseconds(silence)
             host.state(Readiness.addressName, "no carrier")
             host.fails(after: tolerance)
         }
-        let follower = JobHost()
+        let follower = JobUnderTest()
         follower.state(Readiness.addressName, "no carrier")
         #expect(!follower.isReady)
     }
 
     @Test("a carrier that is mostly lost counts, however short each loss is")
     func flapping() {
-        let host = JobHost(leads: true)
+        let host = JobUnderTest(leads: true)
         host.state(Readiness.addressName, "no carrier")
         host.pass(700)
         host.state(Readiness.addressName)
@@ -88,7 +88,7 @@ import Testing
 
     @Test("without electd-switch, a leader steps down when the guard has stopped the units")
     func guardStops() {
-        let host = JobHost(leads: true, runsUnits: true)
+        let host = JobUnderTest(leads: true, runsUnits: true)
         host.facts.election.handsOver = true
         host.step()
         #expect(host.jobs.stopRequest == .revocable)
@@ -101,7 +101,7 @@ import Testing
 
     @Test("in a pause, a transfer without electd-switch is aborted before the guard acts")
     func pause() {
-        let host = JobHost(leads: true, runsUnits: true)
+        let host = JobUnderTest(leads: true, runsUnits: true)
         host.pass(4000)
         host.facts.election.handsOver = true
         host.facts.election.isPaused = true
@@ -111,7 +111,7 @@ import Testing
 
     @Test("if systemd hangs, HoldLimit= ends as the guard has said", arguments: [false, true])
     func guardKills(canKill: Bool) {
-        let host = JobHost(leads: true, runsUnits: true)
+        let host = JobUnderTest(leads: true, runsUnits: true)
         host.facts.election.handsOver = true
         host.facts.files.units = .stopping(["a.service"], verdict: canKill ? .killable : nil)
         host.state(SwitchLiveness.name, "cannot reach systemd")
@@ -126,7 +126,9 @@ import Testing
     func verdicts() {
         var files = SwitchState()
         func verdict(_ active: ActiveState?, hasFence: Bool = false) -> GuardRules.Progress? {
-            let states = active.map { [UnitName("a.service"): UnitState(active: $0, job: .stop)] }
+            let states = active.map {
+                [UnitName("a.service"): UnitState(active: $0, queuedJob: .stop)]
+            }
             return GuardRules.progress(
                 files,
                 hasFence: hasFence,
@@ -152,7 +154,7 @@ import Testing
 
     @Test("a failed write of the files is repeated")
     func failedWrite() {
-        let host = JobHost()
+        let host = JobUnderTest()
         host.effects = []
         host.jobs.retryWrite(at: host.now)
         host.pass(100)

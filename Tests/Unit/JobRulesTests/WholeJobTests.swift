@@ -7,7 +7,7 @@ import Testing
 
 @Suite("the job runs only if all of it does")
 struct WholeJobTests {
-    private let host = JobHost(leads: true)
+    private let host = JobUnderTest(leads: true)
 
     init() { host.change { $0.facts.files.hasJob = false } }
 

@@ -80,7 +80,13 @@ import Testing
 
     @Test("a hand-over before a reboot is no failure")
     func shutdown() {
-        #expect(JobMemory.Origin(reason: MoveReason(text: "unready: this host is shutting down")) == .failover)
-        #expect(JobMemory.Origin(reason: MoveReason(text: "unready: Link=eth0: no carrier")) == .unreadyLeader)
+        #expect(
+            JobMemory.Origin(reason: MoveReason(text: "unready: this host is shutting down"))
+                == .failover
+        )
+        #expect(
+            JobMemory.Origin(reason: MoveReason(text: "unready: Link=eth0: no carrier"))
+                == .unreadyLeader
+        )
     }
 }

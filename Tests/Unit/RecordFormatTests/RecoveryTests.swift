@@ -62,9 +62,9 @@ import Testing
 
     @Test(
         "a copy with a wrong bit is ignored, and the other is used",
-        arguments: Side.allCases
+        arguments: RecordSide.allCases
     )
-    func rotten(side: Side) throws {
+    func rotten(side: RecordSide) throws {
         let record = voter.numbered(8)
         let whole = Areas(record, record)
         for index in whole.a.indices {
@@ -227,7 +227,7 @@ import Testing
     @Test("successive records alternate, and only the last one is copied to both sides")
     func busy() {
         var slots = slots(8, 8)
-        var sides: [Side] = []
+        var sides: [RecordSide] = []
         for number in UInt64(9)...12 {
             let write = slots.next(voter.numbered(number))
             sides.append(write.side)
@@ -267,7 +267,9 @@ import Testing
 
     @Test("a start writes the record over both copies, the older or damaged one first")
     func renew() throws {
-        for (a, b, first) in [(8, 9, Side.a), (9, 8, .b), (9, 9, .a)] as [(UInt64, UInt64, Side)] {
+        for (a, b, first) in [(8, 9, RecordSide.a), (9, 8, .b), (9, 9, .a)]
+            as [(UInt64, UInt64, RecordSide)]
+        {
             var slots = slots(a, b)
             let (record, writes) = slots.renew(voter.numbered(9))
             #expect(record.id == RecordID(10))

@@ -91,7 +91,7 @@ import Testing
     @Test("a bad sector in one copy is ignored, in both it is an error")
     func badSectors() throws {
         let directory = try created()
-        for side in Side.allCases {
+        for side in RecordSide.allCases {
             directory.badSides = [side]
             guard case .whole(_, let record, var slots) = try memory(directory) else {
                 Issue.record("nothing remembered without \(side)")
@@ -101,7 +101,7 @@ import Testing
             let (_, writes) = slots.renew(record)
             #expect(writes.map(\.side) == [side, side.other])
         }
-        directory.badSides = Side.allCases
+        directory.badSides = RecordSide.allCases
         #expect(throws: FakeDirectory.Fault.badSector) { try memory(directory) }
     }
 
@@ -198,7 +198,7 @@ final class FakeDirectory: StateDirectory, Disk {
     /// All writes and syncs, in order.
     var log: [String] = []
     /// Areas of `record` that cannot be read.
-    var badSides: [Side] = []
+    var badSides: [RecordSide] = []
 
     private func step() throws(Fault) {
         guard stepsLeft > 0 else { throw .powerFailed }

@@ -281,7 +281,7 @@ struct ReassemblyTests {
             let session = peer.sessions.count - 1
             let datagram = town.hosts[0].sessions.peers[0].sessions[session]
                 .seal(bytes, as: .fragment)
-            let outgoing = Outgoing(datagram: datagram, endpoint: town.hosts[1].endpoint)
+            let outgoing = OutgoingDatagram(datagram: datagram, endpoint: town.hosts[1].endpoint)
             town.post(outgoing, by: 0)
         }
         town.deliver()

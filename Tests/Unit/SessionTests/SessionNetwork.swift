@@ -105,7 +105,7 @@ struct SessionNetwork {
         carryOut(effects, at: one)
     }
 
-    mutating func suspect(_ other: Int, by one: Int) -> [Outgoing] {
+    mutating func suspect(_ other: Int, by one: Int) -> [OutgoingDatagram] {
         let key = hosts[other].key
         return hosts[one].sessions.suspect(key, at: now, using: &random).outgoing
     }
@@ -132,7 +132,7 @@ struct SessionNetwork {
         for outgoing in sealed.outgoing { post(outgoing, by: one) }
     }
 
-    mutating func post(_ outgoing: Outgoing, by one: Int) {
+    mutating func post(_ outgoing: OutgoingDatagram, by one: Int) {
         let packet = Packet(
             from: hosts[one].endpoint,
             to: outgoing.endpoint,

@@ -138,7 +138,7 @@ import Wire
         world.start(0).hasHeardOfFailure = true
         world.hosts[0].record = nil
         let ballot = Ballot(round: 1, owner: world.hosts[0].node)
-        world.checkSent(0, envelope(.release(Release(ballot: ballot, successor: nil))))
+        world.checkSent(0, envelope(.release(BallotRelease(ballot: ballot, successor: nil))))
         #expect(world.violation == nil)
         let id = RequestID(1)
         world.checkSent(0, envelope(.answer(AskAnswer(id: id, outcome: .noLeader))))
@@ -414,7 +414,7 @@ import Wire
         copy[11] += 1
         copy += MixDigest.checksum(copy)
         #expect(copy.count == whole.count)
-        for side in Side.allCases {
+        for side in RecordSide.allCases {
             world.hosts[0].drive.write(RecordWrite(side: side, id: RecordID(1), bytes: copy))
         }
         world.readRecord(0)

@@ -132,7 +132,7 @@ import Wire
     mutating func overtaking() {
         let bodies: [Message.Body] = [
             .decided(second), .decided(second),
-            .release(Release(ballot: ballot(2, 1), successor: nil)),
+            .release(BallotRelease(ballot: ballot(2, 1), successor: nil)),
         ]
         world.queue = EventQueue()
         world.hosts[0].holdups = [Holdup(kind: .decided, senders: [1], passes: 1, until: .max)]

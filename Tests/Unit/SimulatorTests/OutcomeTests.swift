@@ -109,7 +109,7 @@ extension World {
         case "dependency-failure": crashDependency(on: host, failingStarts: .max)
         case "reload": stall(.systemd, on: host, for: 5 * Self.second)
         default:
-            hosts[host].machine[Observation.shutdown].job = .start
+            hosts[host].machine[Observation.shutdown].queuedJob = .start
             request(.stop, of: JobSetup.service, on: host)
         }
     }

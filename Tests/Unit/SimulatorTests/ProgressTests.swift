@@ -38,7 +38,7 @@ import Testing
         _ = world.pass(world.plan.lease * 10)
         try #require(world.history.newest?.quorum.voters.count == 3)
         #expect(world.mayLoseDisk(0))
-        for side in Side.allCases { world.hosts[1].drive.rot(side, &world.faultDice) }
+        for side in RecordSide.allCases { world.hosts[1].drive.rot(side, &world.faultDice) }
         #expect(!world.mayLoseDisk(0))
         #expect(world.mayLoseDisk(1))
     }

@@ -116,7 +116,7 @@ import Testing
 
     @Test("one damaged copy is ignored, two are a lost record")
     mutating func rot() {
-        for side in Side.allCases {
+        for side in RecordSide.allCases {
             var (drive, _) = filled()
             drive.rot(side, &dice)
             #expect(drive.number(side, of: node) == nil)

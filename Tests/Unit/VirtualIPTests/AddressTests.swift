@@ -94,7 +94,7 @@ struct AddressTests {
     @Test("an IPv4 address is announced by ARP")
     func arp() throws {
         let address = try #require(SocketAddress(numericHost: "10.0.0.100", port: 0))
-        let sent = Announcement(of: address, at: [2, 0, 0, 0, 0, 7])
+        let sent = AddressAnnouncement(of: address, at: [2, 0, 0, 0, 0, 7])
         #expect(sent.type == 0x0806 && sent.destination == [UInt8](repeating: 255, count: 6))
         #expect(
             sent.payload == [
@@ -107,7 +107,7 @@ struct AddressTests {
     @Test("an IPv6 address is announced by a neighbour advertisement, with its checksum")
     func neighbourAdvertisement() throws {
         let address = try #require(SocketAddress(numericHost: "fd00::100", port: 0))
-        let sent = Announcement(of: address, at: [2, 0, 0, 0, 0, 7])
+        let sent = AddressAnnouncement(of: address, at: [2, 0, 0, 0, 0, 7])
         #expect(sent.type == 0x86dd && sent.destination == [0x33, 0x33, 0, 0, 0, 1])
         // The checksum was computed by another program.
         #expect(

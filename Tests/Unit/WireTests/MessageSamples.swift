@@ -465,13 +465,13 @@ struct MessageSample: CustomTestStringConvertible {
             "release",
             "db1 gives up leadership, and names db2 as the next leader (R18, release).",
             slot: 2,
-            .release(Release(ballot: ballot, successor: Sample.db2))
+            .release(BallotRelease(ballot: ballot, successor: Sample.db2))
         ),
         MessageSample(
             "release-unfit",
             "db1 gives up leadership, because its disk has failed.",
             slot: 2,
-            .release(Release(ballot: ballot, successor: nil, isUnfit: true))
+            .release(BallotRelease(ballot: ballot, successor: nil, isUnfit: true))
         ),
         MessageSample(
             "refuse",

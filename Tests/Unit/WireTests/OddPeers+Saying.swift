@@ -125,7 +125,7 @@ extension OddPeers {
             )
         case 10:
             return .release(
-                Release(
+                BallotRelease(
                     ballot: ballot,
                     successor: chance.below(2) == 0 ? me : nil,
                     isUnfit: chance.below(4) == 0
@@ -139,7 +139,7 @@ extension OddPeers {
             )
         case 13: return .ask(Ask(id: request(), command: readable, force: chance.below(2) == 0))
         case 14: return .answer(AskAnswer(id: request(), outcome: .done(slot: slot)))
-        default: return .join(Join(member: Member(id: node, role: .voter), versions: 1...1))
+        default: return .join(Join(member: MemberEntry(id: node, role: .voter), versions: 1...1))
         }
     }
 
@@ -156,7 +156,7 @@ extension OddPeers {
             case 3: return .replace(name: name, by: "db3")
             case 4:
                 member.labels = [Label(key: "k", value: String(repeating: "\u{301}", count: 120))]
-            default: member.addresses = [String(repeating: "a", count: Member.addressLength)]
+            default: member.addresses = [String(repeating: "a", count: MemberEntry.addressLength)]
             }
             return .set(name: name, member)
         }
@@ -239,7 +239,7 @@ extension OddPeers {
                 )
             )
         case 4:
-            var member = Member(id: chance.below(4) == 0 ? anybody() : node)
+            var member = MemberEntry(id: chance.below(4) == 0 ? anybody() : node)
             if chance.below(4) == 0 { member.role = .observer }
             let blank = Blank(
                 member: member,

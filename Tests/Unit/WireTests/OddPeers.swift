@@ -49,7 +49,7 @@ struct OddPeers {
         promised = record.promised
         var start = Recovered(
             record: record,
-            member: Member(id: me),
+            member: MemberEntry(id: me),
             clusterName: "odd",
             settings: Settings(),
             run: 1
@@ -60,9 +60,9 @@ struct OddPeers {
     }
 
     private static func decree(_ role: OddRole, _ me: NodeID) -> Decree {
-        var members = hosts.map { Member(id: $0) }
+        var members = hosts.map { MemberEntry(id: $0) }
         switch role {
-        case .alone: members = [Member(id: me), Member(id: Sample.db2, role: .observer)]
+        case .alone: members = [MemberEntry(id: me), MemberEntry(id: Sample.db2, role: .observer)]
         case .observer: members[0].role = .observer
         case .removed: members.removeFirst()
         default: break

@@ -17,9 +17,9 @@ import Wire
         return Decree(state, digest: ToyDigest.self)
     }
 
-    private static func observer(_ number: Int) -> Member {
+    private static func observer(_ number: Int) -> MemberEntry {
         let key = PublicKey([UInt8(number)] + [UInt8](repeating: 255, count: 31)) ?? .none
-        return Member(
+        return MemberEntry(
             id: NodeID(name: "m\(number)", key: key),
             role: .observer,
             addresses: ["10.0.1.\(number):7377"]
@@ -37,7 +37,7 @@ import Wire
         return envelope
     }
 
-    private func read(_ bytes: [UInt8], with base: Decree) throws -> Arrival {
+    private func read(_ bytes: [UInt8], with base: Decree) throws -> DecodedMessage {
         try Message.decode(bytes, bases: [PatchBase(base)], digest: ToyDigest.self)
     }
 
@@ -114,7 +114,9 @@ import Wire
         let base = Self.cluster(of: 6)
         let next = Self.decree(after: base) { $0.members[3].isUp = false }
         let bytes = envelope(.decided(next), against: base).encoded()
-        let unusable = Arrival.unusablePatch(UnusablePatch(cluster: base.cluster, base: base.slot))
+        let unusable = DecodedMessage.unusablePatch(
+            UnusablePatch(cluster: base.cluster, base: base.slot)
+        )
         for other in [Sample.genesis, Self.cluster(of: 5), Self.cluster(of: 7)] {
             #expect(try read(bytes, with: other) == unusable)
         }

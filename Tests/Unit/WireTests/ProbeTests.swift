@@ -9,7 +9,7 @@ import Wire
 @Suite struct ProbeTests {
     private let probe = Probe(sentAt: Instant(nanoseconds: 0x0102), requestsMeasurement: true)
 
-    private func decode(_ bytes: [UInt8]) throws(WireError) -> Arrival {
+    private func decode(_ bytes: [UInt8]) throws(WireError) -> DecodedMessage {
         try Message.decode(bytes, digest: ToyDigest.self)
     }
 

@@ -29,7 +29,7 @@ package struct UnitName: Hashable, Sendable {
     package var isTarget: Bool { kind == .target }
     /// Whether the unit starts a service on demand.
     package var isSocketOrPath: Bool { kind == .socket || kind == .path }
-    package var isTemplate: Bool { instance == "" }
+    package var isTemplate: Bool { argument == "" }
 
     /// Whether this is the scope of a container. The scope of Podman's monitor, conmon, is not one.
     package var isContainerScope: Bool {
@@ -44,26 +44,27 @@ package struct UnitName: Hashable, Sendable {
         String(text[..<(text.utf8.lastIndex(of: UInt8(ascii: ".")) ?? text.endIndex)])
     }
 
-    /// The name without its instance and suffix, such as `postgresql`.
+    /// The name without its argument and suffix, such as `postgresql`.
     package var prefix: String { String(stem.prefix { $0 != "@" }) }
 
-    /// The part after the `@`, such as `15-main`; nil without an `@`.
-    package var instance: String? { instanceRange.map { String(text[$0]) } }
+    /// The part after the `@`, such as `15-main`; nil without an `@`. systemd calls this the
+    /// instance, but in electd an `Instance` is one of the clusters of a host.
+    package var argument: String? { argumentRange.map { String(text[$0]) } }
 
-    /// The template of an instance, such as `postgresql@.service`. Any other unit is its own template.
-    package var template: UnitName { with(instance: "") }
+    /// The template of the unit, such as `postgresql@.service`. Any other unit is its own template.
+    package var template: UnitName { with(argument: "") }
 
-    package func with(instance: String) -> UnitName {
-        guard let range = instanceRange else { return self }
-        return "\(text[..<range.lowerBound])\(instance)\(text[range.upperBound...])"
+    package func with(argument: String) -> UnitName {
+        guard let range = argumentRange else { return self }
+        return "\(text[..<range.lowerBound])\(argument)\(text[range.upperBound...])"
     }
 
     /// The address of a unit such as `electd-address@10.0.0.100-24.service`.
     package var virtualIP: String? {
-        text.hasPrefix("electd-address@") ? instance.map { String($0.prefix { $0 != "-" }) } : nil
+        text.hasPrefix("electd-address@") ? argument.map { String($0.prefix { $0 != "-" }) } : nil
     }
 
-    private var instanceRange: Range<String.Index>? {
+    private var argumentRange: Range<String.Index>? {
         guard let sign = text.utf8.firstIndex(of: UInt8(ascii: "@")),
             let dot = text.utf8.lastIndex(of: UInt8(ascii: ".")), sign < dot
         else { return nil }

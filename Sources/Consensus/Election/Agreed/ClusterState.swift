@@ -66,9 +66,9 @@ public struct RequestID: Hashable, Sendable {
 /// A host that an operator has approved, before it joins.
 public struct Announcement: Hashable, Sendable {
     public var name: String
-    public var role: Role
+    public var role: VotingRole
 
-    public init(name: String, role: Role) {
+    public init(name: String, role: VotingRole) {
         self.name = name
         self.role = role
     }
@@ -108,7 +108,7 @@ public struct ClusterState: Hashable, Sendable {
     public var name: String
     public var settings: Settings
     /// The members, in the order in which they joined. Names and keys are unique (R2, identity).
-    public var members: [Member]
+    public var members: [MemberEntry]
     public var cause: Cause
     /// The stored form of `initiator`. It is kept verbatim, so that decoding and encoding a decree
     /// does not change its bytes.
@@ -126,7 +126,7 @@ public struct ClusterState: Hashable, Sendable {
         leader: NodeID,
         name: String,
         settings: Settings,
-        members: [Member],
+        members: [MemberEntry],
         cause: Cause,
         lastRequest: RequestID? = nil
     ) {
@@ -162,17 +162,17 @@ public struct ClusterState: Hashable, Sendable {
         return voters
     }
 
-    public func member(_ id: NodeID) -> Member? {
+    public func member(_ id: NodeID) -> MemberEntry? {
         index(of: id).map { members[$0] }
     }
 
-    /// The member's index in `members`, which lets callers avoid copying the large `Member` value.
+    /// The member's index in `members`, which lets callers avoid copying the large `MemberEntry` value.
     func index(of id: NodeID) -> Int? {
         for position in members.indices where members[position].id == id { return position }
         return nil
     }
 
-    public func member(named name: String) -> Member? { members.first { $0.id.name == name } }
+    public func member(named name: String) -> MemberEntry? { members.first { $0.id.name == name } }
 
     /// With this limit every decree fits into a message.
     public static let memberLimit = 200

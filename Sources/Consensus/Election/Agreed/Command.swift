@@ -9,7 +9,7 @@ public enum Command: Hashable, Sendable {
     /// successor.
     case transfer(to: String?)
     /// Announces a host, so that it may join with this role even if the cluster requires approval.
-    case admit(name: String, role: Role)
+    case admit(name: String, role: VotingRole)
     /// Removes a member or an announcement. A leader names its successor in the same decree
     /// (R21, successor).
     case remove(name: String)
@@ -48,7 +48,7 @@ extension Command {
 
 extension MemberChange {
     fileprivate func objection(of name: String) -> String? {
-        Member(
+        MemberEntry(
             id: NodeID(name: name, key: .none),
             addresses: addresses ?? [],
             labels: labels ?? []
@@ -58,7 +58,7 @@ extension MemberChange {
 
 /// A change of a member's entry. Nil leaves a value as it is. A list replaces the old one.
 public struct MemberChange: Hashable, Sendable {
-    public var role: Role?
+    public var role: VotingRole?
     public var priority: UInt16?
     /// Setting the addresses also removes the member's learned address.
     public var addresses: [String]?
@@ -69,10 +69,10 @@ public struct MemberChange: Hashable, Sendable {
 
     /// The maximum count of `labelKeys`, which lets one command remove every label and add a full
     /// set of new ones.
-    public static let labelKeyLimit = 2 * Member.labelLimit
+    public static let labelKeyLimit = 2 * MemberEntry.labelLimit
 
     public init(
-        role: Role? = nil,
+        role: VotingRole? = nil,
         priority: UInt16? = nil,
         addresses: [String]? = nil,
         labels: [Label]? = nil,
@@ -125,7 +125,7 @@ extension Command: CustomStringConvertible {
     }
 }
 
-extension Request: CustomStringConvertible {
+extension LocalRequest: CustomStringConvertible {
     public var description: String {
         switch self {
         case .command(let ask, _): "\(ask.command)" + (ask.force ? " --force" : "")

@@ -12,7 +12,9 @@ extension NodeID {
 extension Field {
     public func name() throws(FieldError) -> String { try text(atMost: NodeID.nameLimit) }
 
-    public func address() throws(FieldError) -> String { try text(atMost: Member.addressLength) }
+    public func address() throws(FieldError) -> String {
+        try text(atMost: MemberEntry.addressLength)
+    }
 
     public func node() throws(FieldError) -> NodeID {
         let (key, name) = try split(at: PublicKey.length)
@@ -39,7 +41,7 @@ extension Field {
     /// Decodes `key=value`, splitting at the first `=`. The search is by bytes, because Swift
     /// treats `=` and a following combining mark as a single character.
     public func label() throws(FieldError) -> Label {
-        let text = try text(atMost: Member.labelLength)
+        let text = try text(atMost: MemberEntry.labelLength)
         guard let end = text.utf8.firstIndex(of: Label.equals) else { throw .value(tag: tag) }
         let value = text[text.utf8.index(after: end)...]
         return Label(key: String(text[..<end]), value: String(value))
@@ -83,7 +85,7 @@ extension Label {
     public var text: String { key + "=" + value }
 }
 
-extension Member {
+extension MemberEntry {
     private enum Tag {
         static let id: UInt8 = 1, role: UInt8 = 2, priority: UInt8 = 3, address: UInt8 = 4
         static let label: UInt8 = 5, isUp: UInt8 = 6, isDrained: UInt8 = 7, asked: UInt8 = 8
@@ -156,7 +158,7 @@ extension ClusterState {
             leader: try row.required(Tag.leader).node(),
             name: try row.optional(Tag.name)?.name() ?? "",
             settings: try row.optionalRow(Tag.settings, Settings.init) ?? Settings(),
-            members: try row.rows(Tag.member, atMost: Self.memberLimit, Member.init),
+            members: try row.rows(Tag.member, atMost: Self.memberLimit, MemberEntry.init),
             cause: .elected
         )
         if let field = try row.optional(Tag.cause) {

@@ -94,7 +94,7 @@ struct Candidate: Hashable, Sendable {
     /// Records the leader's Release. If it names another host as the successor, this host waits until
     /// `end`, so that even a successor with a slow disk can go first. A repeated Release does not
     /// extend the wait.
-    mutating func leaderReleased(_ release: Release, me: NodeID, until end: Instant) {
+    mutating func leaderReleased(_ release: BallotRelease, me: NodeID, until end: Instant) {
         departedLeader = release.ballot.owner
         departureCause = release.isUnfit ? .unhealthy : .stop
         if let named = release.successor, named != me {
@@ -189,7 +189,7 @@ struct ContactRetry: Hashable, Sendable {
         return hasAsked && isResting
     }
 
-    mutating func next(of members: [Member]) -> NodeID {
+    mutating func next(of members: [MemberEntry]) -> NodeID {
         turn += 1
         return members[turn % members.count].id
     }

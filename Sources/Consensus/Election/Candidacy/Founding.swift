@@ -10,7 +10,7 @@ struct Founding: Hashable, Sendable {
     /// cluster, or already has a decree.
     private(set) var list: InitialList?
     private(set) var digest: Digest?
-    private(set) var members: [Member] = []
+    private(set) var members: [MemberEntry] = []
     private var reported: [NodeID] = []
     /// The size in bytes of the largest set of labels that another founder has reported.
     private var labelBytes = 0
@@ -31,12 +31,12 @@ struct Founding: Hashable, Sendable {
     /// what makes a decree long.
     var expectedLength: Int { labelBytes * (list?.entries.count ?? 0) }
 
-    mutating func add(_ founder: Member) {
+    mutating func add(_ founder: MemberEntry) {
         let bytes = founder.labels.reduce(0) { $0 + $1.key.utf8.count + $1.value.utf8.count }
         labelBytes = max(labelBytes, bytes)
     }
 
-    func blank(_ own: Member) -> Blank? {
+    func blank(_ own: MemberEntry) -> Blank? {
         digest.map { Blank(member: own, list: $0, names: names) }
     }
 
@@ -52,9 +52,11 @@ struct Founding: Hashable, Sendable {
     /// A candidate waits until all founders are free, because it needs a promise from every one.
     /// Otherwise two candidates could block each other again and again, each holding a promise that
     /// the other needs.
-    func answers(to canvass: Canvassing, own: Member) -> (members: [Member], readyAt: Instant)? {
+    func answers(to canvass: Canvassing, own: MemberEntry) -> (
+        members: [MemberEntry], readyAt: Instant
+    )? {
         guard let list else { return nil }
-        var members = [Member]()
+        var members = [MemberEntry]()
         var complete = canvass.since
         for name in list.entries.map(\.name) {
             if name == own.id.name {
@@ -73,13 +75,13 @@ struct Founding: Hashable, Sendable {
         return (members, complete)
     }
 
-    mutating func choose(_ members: [Member]) { self.members = members }
+    mutating func choose(_ members: [MemberEntry]) { self.members = members }
 
     func refusal(of request: PrepareRequest.Genesis, from node: NodeID, to me: NodeID) -> Refusal
         .Reason?
     {
         guard request.list == digest, request.ids.contains(me) else { return .list }
-        return request.ids.contains(node) ? nil : .standing
+        return request.ids.contains(node) ? nil : .ineligible
     }
 
     /// Returns whether to log that this node is misconfigured. Each node is logged only once, and

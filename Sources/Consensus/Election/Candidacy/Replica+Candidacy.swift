@@ -203,7 +203,7 @@ extension Replica {
         }
         phase = .holdingBallot
         stopResendingCandidacy()
-        emit(.standing(ballot), after: recordState.after(.promised))
+        emit(.candidacy(ballot), after: recordState.after(.promised))
         fetchPromises(at: now)
     }
 

@@ -54,7 +54,7 @@ extension Replica {
         // rest of the lease to stop. So let the lease expire instead of releasing the voters.
         if leader.isHeld { return resign(isUnfit ? .unfit : isStopping ? .stop : .steppedDown) }
         voter.release(highest)
-        let release = Release(ballot: highest, successor: successor, isUnfit: isUnfit)
+        let release = BallotRelease(ballot: highest, successor: successor, isUnfit: isUnfit)
         for node in learner.decided?.quorum.voters ?? [] where node != me {
             ask(node, .release, .release(release), at: now)
         }
@@ -87,7 +87,7 @@ extension Replica {
 
     /// Frees this voter from a released ballot. The sender does not matter, because other hosts may
     /// forward a Release on behalf of the ballot's owner.
-    mutating func handleRelease(_ release: Release, at now: Instant) {
+    mutating func handleRelease(_ release: BallotRelease, at now: Instant) {
         let node = release.ballot.owner
         guard node != me else { return }
         // The node has taken a higher ballot since, so this Release was delayed.
@@ -111,7 +111,7 @@ extension Replica {
         guard ballot > .zero, ballot.owner != me, voter.voterGuard.isReleased(ballot) else {
             return
         }
-        let release = Release(
+        let release = BallotRelease(
             ballot: voter.voterGuard.released,
             successor: candidate.successor,
             isUnfit: candidate.departureCause == .unhealthy

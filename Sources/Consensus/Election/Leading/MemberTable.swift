@@ -56,7 +56,7 @@ struct SentTable: Hashable, Sendable {
     private var rows: [Row] = []
 
     /// Updates the rows and their versions from the full table of a heartbeat about to be sent.
-    mutating func update(to heartbeat: Heartbeat, of members: [Member]) {
+    mutating func update(to heartbeat: Heartbeat, of members: [MemberEntry]) {
         if ballot != heartbeat.ballot { self = SentTable() }
         let next = version + 1
         if slot != heartbeat.slot {
@@ -137,7 +137,9 @@ struct HeardTable: Hashable, Sendable {
     /// Updates this copy from a heartbeat, and returns an entry for each member. Returns nil if
     /// this host has missed a change. Its ack then carries no version, which makes the leader send
     /// the whole table.
-    mutating func merge(_ heartbeat: Heartbeat, of members: [Member]) -> [Heartbeat.TableEntry]? {
+    mutating func merge(_ heartbeat: Heartbeat, of members: [MemberEntry]) -> [Heartbeat
+        .TableEntry]?
+    {
         if let own = version(under: heartbeat.ballot), let sent = heartbeat.tableVersion,
             sent < own, heartbeat.slot == slot
         {
@@ -159,7 +161,8 @@ struct HeardTable: Hashable, Sendable {
 
     /// Rebuilds the full table from a heartbeat and this copy. If that fails, the result has fewer
     /// entries than there are members.
-    private func wholeTable(of heartbeat: Heartbeat, _ members: [Member]) -> [Heartbeat.TableEntry]
+    private func wholeTable(of heartbeat: Heartbeat, _ members: [MemberEntry]) -> [Heartbeat
+        .TableEntry]
     {
         guard let changes = heartbeat.changes else { return heartbeat.table }
         guard let own = version(under: heartbeat.ballot), changes.since <= own else { return [] }

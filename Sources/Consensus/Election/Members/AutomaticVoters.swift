@@ -13,7 +13,7 @@ import Paxos
 //      observer ── asks for a vote ──▶ waits ── promoted, or a vote is vacated ──▶ voter
 //          └────────── ephemeral, and down for its time: forgotten ◀─────────────────┘
 
-extension Member {
+extension MemberEntry {
     /// How long an ephemeral member may be down before it is removed; nil for a permanent member.
     public var forgetAfter: Span? {
         labels.first { $0.key == ForgetAfter.label }.flatMap { ForgetAfter.time($0.value) }
@@ -34,7 +34,7 @@ extension ClusterState {
 
     /// The indices of the one or two members whose promotion gives the next odd number of voters.
     /// Empty if too few are fit, or if the settings forbid it.
-    fileprivate func promotion(where isFit: (Member) -> Bool) -> [Int] {
+    fileprivate func promotion(where isFit: (MemberEntry) -> Bool) -> [Int] {
         let count = voters.count
         let size = count.isMultiple(of: 2) ? 1 : 2
         guard settings.autoPromote, count + size <= Int(settings.maxVoters) else { return [] }
@@ -48,7 +48,7 @@ extension ClusterState {
     /// Finds a permanent member that waits for a vote, and an ephemeral voter that should give up
     /// its vote to it, preferably one that is down or drained. The leader keeps its vote, because
     /// the exchange is not worth moving the job.
-    fileprivate func exchange(where isFit: (Member) -> Bool) -> (taker: Int, giver: Int)? {
+    fileprivate func exchange(where isFit: (MemberEntry) -> Bool) -> (taker: Int, giver: Int)? {
         guard settings.autoPromote else { return nil }
         for taker in waiting where !members[taker].isEphemeral && isFit(members[taker]) {
             let givers = members.indices.filter { index in
@@ -76,7 +76,7 @@ extension ClusterState {
 
     /// The indices of the waiting members that could be promoted to this role, after a voter that
     /// had it was removed from this state.
-    func replacements(to role: Role) -> [Int] {
+    func replacements(to role: VotingRole) -> [Int] {
         guard settings.autoPromote, voters.count < Int(settings.maxVoters) else { return [] }
         return waiting.filter { members[$0].asked == role }
     }
@@ -109,7 +109,7 @@ extension ChangeRules {
 
     /// Removes the first of these members whose removal passes the checks of `electctl remove`
     /// without `--force`. A voter is removed only if at least three voters remain.
-    func forgetting(oneOf due: [Member], _ next: ClusterState) -> ClusterState? {
+    func forgetting(oneOf due: [MemberEntry], _ next: ClusterState) -> ClusterState? {
         for member in due {
             guard let state = try? change(next, by: .remove(name: member.id.name), force: false)
             else { continue }

@@ -145,7 +145,12 @@ struct ChangeRules {
             successor = next
         }
         let rivals = ([leader] + Succession.successors(of: decided)).filter(canTakeOver)
-        let objection = ranking.objection(to: successor, isNamed: name != nil, rivals: rivals, mayWait: mayWait)
+        let objection = ranking.objection(
+            to: successor,
+            isNamed: name != nil,
+            rivals: rivals,
+            mayWait: mayWait
+        )
         if let objection, !force { throw objection }
         state.leader = successor
         state.epoch += 1
@@ -155,7 +160,7 @@ struct ChangeRules {
     private func announce(
         _ state: inout ClusterState,
         _ name: String,
-        _ role: Role
+        _ role: VotingRole
     ) throws(Refused) {
         if let objection = HostName.objection(to: name) { throw Refused(objection) }
         if state.member(named: name) != nil {

@@ -12,8 +12,8 @@ struct QueuedCommand: Hashable, Sendable {
     /// Whether this is the transfer that a stopping leader queues for itself.
     var isStop = false
     /// If set, the new list of members, which is applied instead of the command
-    /// (`Request.members`).
-    var members: [Member]?
+    /// (`LocalRequest.members`).
+    var members: [MemberEntry]?
     /// Why a hand-over was aborted while this command was waiting. If the command needs a hand-over
     /// too, it is refused for the same reason.
     fileprivate(set) var abortedHandover: String?

@@ -32,8 +32,8 @@ struct PendingCommand: Hashable, Sendable {
     /// because a leader would only repeat its answer to a number that it knows.
     private(set) var ask: Ask
     /// If set, the new list of members, which is applied instead of the command
-    /// (`Request.members`).
-    let members: [Member]?
+    /// (`LocalRequest.members`).
+    let members: [MemberEntry]?
     /// Whether the caller wants to wait while the leader refuses the command for now.
     let retriesIfPostponed: Bool
     /// Whether the command removes this host from the cluster. If it was given while the host was
@@ -46,7 +46,7 @@ struct PendingCommand: Hashable, Sendable {
     /// The reason for the last temporary refusal.
     private var postponement: String?
 
-    init(_ ask: Ask, members: [Member]?, retriesIfPostponed: Bool, in slot: Slot) {
+    init(_ ask: Ask, members: [MemberEntry]?, retriesIfPostponed: Bool, in slot: Slot) {
         id = ask.id
         self.ask = ask
         self.members = members

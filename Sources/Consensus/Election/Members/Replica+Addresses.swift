@@ -31,7 +31,7 @@ extension Replica {
 
     mutating func located(_ node: NodeID, _ address: String?, at now: Instant) {
         let length = address?.utf8.count ?? 0
-        guard node != me, isMember(node), length <= Member.addressLength else { return }
+        guard node != me, isMember(node), length <= MemberEntry.addressLength else { return }
         withPeer(node) { $0.address.heard(from: address, at: now) }
     }
 

@@ -13,7 +13,8 @@ extension Replica {
         commands.mayHaveRemovedSelf || commands.all.contains(where: \.isLeave)
     }
 
-    mutating func open(_ ask: Ask, members: [Member]? = nil, retriesIfPostponed: Bool = false) {
+    mutating func open(_ ask: Ask, members: [MemberEntry]? = nil, retriesIfPostponed: Bool = false)
+    {
         if let objection = ask.command.objection {
             return emit(.answered(ask.id, .refused(objection)))
         }

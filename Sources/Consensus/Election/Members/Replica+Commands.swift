@@ -11,7 +11,7 @@ extension Replica {
         leaseEnd(at: now) != nil && phase == .holdingBallot
     }
 
-    mutating func handleLocalRequest(_ request: Request, at now: Instant) {
+    mutating func handleLocalRequest(_ request: LocalRequest, at now: Instant) {
         switch request {
         case .restart(let grace): prepareRestart(grace: grace, at: now)
         case .report(let local): update(local, at: now)

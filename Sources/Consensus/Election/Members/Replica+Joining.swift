@@ -18,7 +18,7 @@ import Paxos
 
 /// A host whose request to join the leader has accepted, but that is not in a decree yet.
 struct Joiner: Hashable, Sendable {
-    var member: Member
+    var member: MemberEntry
     let versions: ClosedRange<UInt8>
     let since: Instant
     var askedAt: Instant
@@ -43,7 +43,7 @@ struct Joiner: Hashable, Sendable {
         var labels = member.labels + old.filter { !keys.contains($0.key) }
         while labels.count >= member.labels.count {
             state.members[index].labels = labels
-            if labels.count <= Member.labelLimit, fits(state) { return }
+            if labels.count <= MemberEntry.labelLimit, fits(state) { return }
             guard labels.popLast() != nil else { break }
         }
         state.members[index].labels = old.filter {
@@ -55,7 +55,7 @@ struct Joiner: Hashable, Sendable {
 extension Join {
     /// The entry with which the host is admitted. Every host begins as an observer, and `asked`
     /// records the voting role that it wants.
-    var newMember: Member {
+    var newMember: MemberEntry {
         var new = member
         if member.role.votes {
             new.asked = member.role
@@ -228,7 +228,9 @@ extension Replica {
     /// - The old member was kept by `electctl recover`, so its identity cannot return. It is
     ///   recognized by waiting for a role in a recovered cluster, although other members may do
     ///   that too.
-    private func isReserved(_ old: Member, from new: Member, in state: ClusterState) -> Bool {
+    private func isReserved(_ old: MemberEntry, from new: MemberEntry, in state: ClusterState)
+        -> Bool
+    {
         if state.isRecovered, old.asked != nil { return false }
         return !old.isEphemeral || (old.asked ?? old.role) != (new.asked ?? new.role)
     }
@@ -290,7 +292,7 @@ extension Replica {
 
     /// Whether a member seems to be really gone: the decree marks it as down, this host does not
     /// hear it, and no recently heard peer reports hearing it.
-    private func isAbsent(_ member: Member, at now: Instant) -> Bool {
+    private func isAbsent(_ member: MemberEntry, at now: Instant) -> Bool {
         if member.isUp || isHeard(member.id, within: settings.downAfter, at: now) { return false }
         return !peers.contains { peer in
             peer.alsoHears.contains(member.id)

@@ -71,7 +71,7 @@ extension Refusal {
         case .promised: "\(what)promised \(promised)"
         case .bound: "\(what)bound for \(freeIn)"
         case .behind: "\(what)behind"
-        case .standing: "\(what)may not ask"
+        case .ineligible: "\(what)may not ask"
         case .list: "\(what)another list"
         case .copied: "\(what)copied"
         case .stranger: "\(what)no member"

@@ -42,7 +42,7 @@ public struct Message: Hashable, Sendable {
         case accepted(AcceptedReply)
         case heartbeat(Heartbeat)
         case ack(Ack)
-        case release(Release)
+        case release(BallotRelease)
         /// The newest decree, for a node that shows a lower slot.
         case decided(Decree)
         case refuse(Refusal)
@@ -198,11 +198,11 @@ public struct CanvassReply: Hashable, Sendable {
 /// How a founder introduces itself before the first decree: its member entry, and the initial list
 /// that `electctl init` gave it (R10, founding; R20, who may found).
 public struct Blank: Hashable, Sendable {
-    public var member: Member
+    public var member: MemberEntry
     public var list: Digest
     public var names: [String]
 
-    public init(member: Member, list: Digest, names: [String] = []) {
+    public init(member: MemberEntry, list: Digest, names: [String] = []) {
         self.member = member
         self.list = list
         self.names = names
@@ -410,7 +410,7 @@ public struct Ack: Hashable, Sendable {
 }
 
 /// The sender no longer uses this ballot, or any lower one of its own (R18, release).
-public struct Release: Hashable, Sendable {
+public struct BallotRelease: Hashable, Sendable {
     public var ballot: Ballot
     /// The host that should lead next. It is only a hint.
     public var successor: NodeID?
@@ -443,7 +443,7 @@ public struct Refusal: Hashable, Sendable {
         /// The sender lags and needs the decree.
         case behind = 3
         /// The receiver is not a voter, or may not lead.
-        case standing = 4
+        case ineligible = 4
         /// The initial lists differ, or one of the two hosts is not among the founders in the
         /// Prepare (R10, founding).
         case list = 5
@@ -532,7 +532,7 @@ public struct AskAnswer: Hashable, Sendable {
 /// Asks to become a member. Only the leader can decide it.
 public struct Join: Hashable, Sendable {
     /// The sender's member entry, with the role that it asks for.
-    public var member: Member
+    public var member: MemberEntry
     public var versions: ClosedRange<UInt8>
     /// If the sender wants to replace a member of the same name, for how long it has known that
     /// member to be down. The sender counts this time, so that a failover does not restart the
@@ -541,7 +541,7 @@ public struct Join: Hashable, Sendable {
 
     public static let longestWait = Span.milliseconds(3_600_000)
 
-    public init(member: Member, versions: ClosedRange<UInt8>) {
+    public init(member: MemberEntry, versions: ClosedRange<UInt8>) {
         self.member = member
         self.versions = versions
     }

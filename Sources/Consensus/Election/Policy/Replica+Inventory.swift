@@ -52,7 +52,8 @@ extension Replica {
         for topic in Inventory.Topic.allCases {
             let version = report.inventory.versions[topic]
             guard version > 0, isVoter else { continue }
-            for index in peers.indices where peers[index].report.inventory.acknowledged[topic] < version {
+            for index in peers.indices
+            where peers[index].report.inventory.acknowledged[topic] < version {
                 guard isDue(topic, toPeerAt: index, at: now) else { continue }
                 peers[index].report.inventory.sent[topic] = version
                 var update = InventoryUpdate(run: own.run, topic: topic, version: version)
@@ -67,7 +68,9 @@ extension Replica {
         guard peers[index].abilities.contains(.inventories), peers[index].copyDetector.run != nil,
             topic.isForObservers ? isMember(node) : learner.decided?.quorum.contains(node) == true
         else { return false }
-        if peers[index].report.inventory.sent[topic] < report.inventory.versions[topic] { return true }
+        if peers[index].report.inventory.sent[topic] < report.inventory.versions[topic] {
+            return true
+        }
         // If retransmission has given up, send the update again once the peer is reachable.
         // Followers rarely hear each other, so they also rely on the leader's heartbeats to know
         // that.

@@ -103,7 +103,7 @@ extension Replica {
         )
     }
 
-    private func hostReport(of member: Member) -> HostReport {
+    private func hostReport(of member: MemberEntry) -> HostReport {
         var host = HostReport(id: member.id)
         host.isUp = member.isUp
         host.isEligible = member.role == .voter && member.priority > 0

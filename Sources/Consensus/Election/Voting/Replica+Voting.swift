@@ -41,7 +41,7 @@ extension Replica {
         } else {
             // If the sender knows a higher slot, `receive` asks it for its decree.
             guard slot == voter.slot, isVoter || request.isForFutureVoter else { return }
-            guard mayLead(node) else { return refuse(node, ballot, .standing) }
+            guard mayLead(node) else { return refuse(node, ballot, .ineligible) }
         }
         let wait = voter.waitOfPrepare(by: node, to: me, at: now)
         if let refusal = voter.refusal(of: ballot, wait: wait) {
@@ -77,7 +77,7 @@ extension Replica {
             guard isFounder, decree.quorum.contains(me) else { return }
         } else {
             guard isVoter else { return }
-            guard mayLead(node) else { return refuse(node, ballot, .standing) }
+            guard mayLead(node) else { return refuse(node, ballot, .ineligible) }
         }
         let wait = voter.voterGuard.wait(of: node, promised: voter.promised, at: now)
         if let refusal = voter.refusal(of: ballot, wait: wait) {
@@ -121,7 +121,7 @@ extension Replica {
         var after: RecordID?
         let grants = isVoter || heartbeat.isForFutureVoter
         if grants {
-            guard mayLead(node) else { return refuse(node, heartbeat.ballot, .standing) }
+            guard mayLead(node) else { return refuse(node, heartbeat.ballot, .ineligible) }
             let wait = voter.voterGuard.wait(of: node, promised: voter.promised, at: now)
             if let refusal = voter.refusal(of: heartbeat.ballot, wait: wait) {
                 return send(to: node, .refuse(refusal))

@@ -38,7 +38,7 @@ extension Observation {
         dueNotes.filter { unit, note in
             // If the unit has not run since the gate opened, its stop job may be left over from the
             // last time that the gate closed, rather than come from an administrator.
-            if self[unit].job == .stop { return note.hasRun && note.cause == nil }
+            if self[unit].queuedJob == .stop { return note.hasRun && note.cause == nil }
             return isStoppedOnPurpose(unit, .leader)
         }
     }
@@ -73,7 +73,7 @@ extension Observation {
         case .notStarted: return .zero
         case .stopped, .unobserved, .skipped: return nil
         case .awaits(let other):
-            return self[other].active == .active && self[other].job == nil ? .zero : nil
+            return self[other].active == .active && self[other].queuedJob == nil ? .zero : nil
         case .noProcess, .interrupted: return delay
         case .notListening:
             // systemd would stop the socket, and then refuse to start it while its service is active.
@@ -110,7 +110,8 @@ extension Observation {
     /// requires.
     private func recordedReason(of unit: UnitName, _ side: Side) -> DownReason? {
         let state = self[unit]
-        guard let gate = files.gates[side], state.job == nil, set[side].observed.contains(unit)
+        guard let gate = files.gates[side], state.queuedJob == nil,
+            set[side].observed.contains(unit)
         else { return nil }
         let note = note(on: unit, side, gate)
         if let open = note.listeners?.addresses, open.isEmpty || open != state.listenAddresses {

@@ -22,7 +22,7 @@ package struct StartObstacles {
         // If the job has already been started, the pending starts may be its own dependencies
         // rather than part of the boot.
         let candidates = booting ?? (seen.files.listed == nil ? seen.set.predecessors : [])
-        booting = candidates.filter { seen[$0].job == .start }
+        booting = candidates.filter { seen[$0].queuedJob == .start }
         let leftover = Self.leftover(seen)
         blockedSince = leftover == nil ? nil : blockedSince ?? now
 

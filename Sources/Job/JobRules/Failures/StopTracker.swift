@@ -30,7 +30,7 @@ package struct StopHistory: Equatable {
 /// numbers the requested job before those that follow from it, so the oldest of several overlapping
 /// stops is the cause of the others.
 package struct StopTracker {
-    private struct Job {
+    private struct Entry {
         let id: UInt64
         /// The older jobs that were queued at the same time.
         var earlier: Set<UInt64> = []
@@ -54,10 +54,10 @@ package struct StopTracker {
         }
     }
 
-    private var queued: [UnitName: Job] = [:]
+    private var queued: [UnitName: Entry] = [:]
     /// The last completed stop job of each unit. It is kept after the unit has started again,
     /// because it may explain why other units have stopped.
-    private var lastStops: [UnitName: Job] = [:]
+    private var lastStops: [UnitName: Entry] = [:]
     private var histories: [UnitName: StopHistory] = [:]
     private var reloading: Set<UnitName> = []
 
@@ -68,7 +68,7 @@ package struct StopTracker {
     package mutating func recordQueued(_ id: UInt64, for unit: UnitName) {
         guard queued[unit]?.id != id else { return }
         for (other, job) in queued where id < job.id { queued[other]?.earlier.insert(id) }
-        queued[unit] = Job(id: id, earlier: Set(queued.values.map(\.id).filter { $0 < id }))
+        queued[unit] = Entry(id: id, earlier: Set(queued.values.map(\.id).filter { $0 < id }))
     }
 
     /// Records the stop jobs that are already queued when a connection to systemd begins. Their
@@ -125,14 +125,14 @@ package struct StopTracker {
     /// Fills in `UnitState.stops`. The states also show which of the queued jobs are stops.
     package mutating func addHistories(to states: inout [UnitName: UnitState]) {
         // A service can reload by itself while its stop job waits for other units.
-        for (unit, state) in states where state.job == .stop && queued[unit]?.progress == .reloaded
-        {
+        for (unit, state) in states
+        where state.queuedJob == .stop && queued[unit]?.progress == .reloaded {
             queued[unit]?.progress = .up
         }
-        let stops = lastStops.merging(queued.filter { states[$0.key]?.job == .stop }) { $1 }
+        let stops = lastStops.merging(queued.filter { states[$0.key]?.queuedJob == .stop }) { $1 }
         for (unit, state) in states {
             var history = histories[unit] ?? StopHistory()
-            if history.wasStopped || state.job == .stop, let own = stops[unit] {
+            if history.wasStopped || state.queuedJob == .stop, let own = stops[unit] {
                 history.wasQueuedUnseen = own.wasQueuedUnseen
                 history.earlierStops = stops.filter { own.earlier.contains($1.id) }
                     .sorted { $0.value.id < $1.value.id }.map(\.key)

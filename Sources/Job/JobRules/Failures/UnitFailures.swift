@@ -128,7 +128,7 @@ package struct UnitFailures {
             let isStopped = seen.states.contains { $0.unit == unit && $0.kind == .missing }
             if isStopped || until <= now {
                 series = nil
-            } else if seen[unit].isStarting || seen[unit].job == .start {
+            } else if seen[unit].isStarting || seen[unit].queuedJob == .start {
                 // Keep the series open, because this start may still time out.
                 let later = now + repairWindow
                 series?.until = later

@@ -85,14 +85,14 @@ extension Observation {
         let state = self[unit]
         var note = UnitNote(gate: gate.since)
         if let old = files.notes[unit], old.gate == gate.since { note = old }
-        if let end = note.end, end.start != state.startAttemptedAt, state.job != .start {
+        if let end = note.end, end.start != state.startAttemptedAt, state.queuedJob != .start {
             note.end = nil
             note.cause = nil
         }
         // Record the cause while the stop job is still queued. The job may have to wait for other
         // units, and by then the dependency that caused it may be running again.
-        if state.job == .stop { note.cause = note.cause ?? cause(ofStopOf: unit, side) }
-        guard state.job == nil else { return note }
+        if state.queuedJob == .stop { note.cause = note.cause ?? cause(ofStopOf: unit, side) }
+        guard state.queuedJob == nil else { return note }
         if state.active.isUp { note.hasRun = true }
         if state.sub == .running, set[unit].isForking { note.isDaemon = true }
         note.listeners = listeners(of: unit, after: note.listeners)
@@ -177,7 +177,7 @@ extension Observation {
     }
 
     private func isTargetStopped(_ side: Side) -> Bool {
-        self[set[side].target].job == .stop || self[set[side].target].stops.wasStopped
+        self[set[side].target].queuedJob == .stop || self[set[side].target].stops.wasStopped
     }
 
     /// Whether an administrator has stopped the target while the unit was waiting for its dependency.
@@ -203,7 +203,7 @@ extension Observation {
         return ([target] + others).contains { name in
             let other = self[name]
             let hasFollowed =
-                other.job == .stop || (other.stops.wasStopped && state.leftAt < other.leftAt)
+                other.queuedJob == .stop || (other.stops.wasStopped && state.leftAt < other.leftAt)
             return set[name].boundTo.contains(unit) && hasFollowed
                 && !other.stops.earlierStops.contains(unit) && !other.stops.wasStoppedWhileDown
         }
@@ -220,8 +220,9 @@ extension Observation {
         let ended = ([unit] + chain).flatMap { set[$0].boundTo }.first { name in
             let other = self[name]
             if hasCausedOwnStop(name, side) { return true }
-            guard name != unit, set[side].observed.contains(name), other.job != .stop,
-                !other.stops.wasStopped, state.job == .stop || state.startAttemptedAt < state.leftAt
+            guard name != unit, set[side].observed.contains(name), other.queuedJob != .stop,
+                !other.stops.wasStopped,
+                state.queuedJob == .stop || state.startAttemptedAt < state.leftAt
             else { return false }
             let isJustBack =
                 state.startAttemptedAt < min(state.leftAt, other.leftAt)

@@ -85,7 +85,9 @@ package struct JobControl {
         let programs = readiness.missingPrograms(at: now)
         if !programs.isEmpty { return JobState(.failed, cause: .missingPrograms(programs)) }
         let holdsAddress = claims.contains { $0.method == .holdAddress }
-        if let virtualIP, !holdsAddress { return JobState(.failed, unit: virtualIP, cause: .missingVirtualIP) }
+        if let virtualIP, !holdsAddress {
+            return JobState(.failed, unit: virtualIP, cause: .missingVirtualIP)
+        }
         return service.map { JobState(.failed, unit: $0, cause: .missingService) }
     }
 

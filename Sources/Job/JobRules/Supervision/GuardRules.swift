@@ -113,7 +113,8 @@ package struct GuardRules {
     ) -> Progress? {
         let unfenced = hasFence ? [] : files.promoted
         // The guard's own stop job may still be queued, even for a unit that is already down.
-        guard let states, states.values.allSatisfy({ $0.isDown && [nil, .stop].contains($0.job) })
+        guard let states,
+            states.values.allSatisfy({ $0.isDown && [nil, .stop].contains($0.queuedJob) })
         else {
             let escapes = report.map { !$0.all(.escapes).isEmpty } ?? true
             let hasMount = (files.listed ?? []).contains(where: \.isMount)

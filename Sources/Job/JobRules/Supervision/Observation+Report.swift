@@ -84,14 +84,14 @@ extension Observation {
             }
             return state.isDown ? .idle : statement(atWork: unit)
         }
-        if state.job == .stop {
+        if state.queuedJob == .stop {
             let cause = files.gates[side].flatMap { note(on: unit, side, $0).cause }
             return cause.map { statement(on: unit, awaiting: $0, side) } ?? .stoppedByHand
         }
         if state.awaitsRestart {
             // A worker that exits after each batch still counts as running during `RestartSec=`,
             // just as a timer does between its runs.
-            if isRestartRoutine(unit), state.job == nil { return .running }
+            if isRestartRoutine(unit), state.queuedJob == nil { return .running }
 
             return hasJustFailed(unit)
                 ? .failed(state: "restarting", reason: failureReason(of: unit)) : .starting
@@ -102,7 +102,7 @@ extension Observation {
         }
         if state.active == .deactivating {
             // There is no stop job, so the unit is either exiting by itself or being restarted.
-            return state.job == nil && state.result != .success
+            return state.queuedJob == nil && state.result != .success
                 ? failed(state.result.description) : .starting
         }
         guard let downReason = downReason(of: unit, side) else {
@@ -129,10 +129,10 @@ extension Observation {
         -> UnitReport.Statement
     {
         let other = self[dependency]
-        if other.job == .stop || isStoppedOnPurpose(dependency, side) {
+        if other.queuedJob == .stop || isStoppedOnPurpose(dependency, side) {
             return .stoppedWith(dependency)
         }
-        guard (other.isDown && other.job == nil) || hasJustFailed(dependency) else {
+        guard (other.isDown && other.queuedJob == nil) || hasJustFailed(dependency) else {
             return .starting
         }
         return .failed(state: self[unit].active.description, reason: UnitReport.dependencyFailure)
@@ -147,7 +147,7 @@ extension Observation {
     /// Whether the unit waits for `RestartSec=` after a failure. Once its start is queued, it only
     /// waits for other units, which may start slowly.
     private func hasJustFailed(_ unit: UnitName) -> Bool {
-        self[unit].awaitsRestart && self[unit].job == nil && !isRestartRoutine(unit)
+        self[unit].awaitsRestart && self[unit].queuedJob == nil && !isRestartRoutine(unit)
     }
 
     /// Whether a timer's service has failed in a run that began after the gate opened.

@@ -48,7 +48,7 @@ package struct UnitState: Equatable {
 
     package var active: ActiveState
     package var sub: SubState
-    package var job: QueuedJob?
+    package var queuedJob: QueuedJob?
     /// Whether its control group has processes. Only read if systemd expects none.
     package var hasProcesses = false
     package var hasAddress = false
@@ -65,10 +65,14 @@ package struct UnitState: Equatable {
     /// Only read for a promotion.
     package var lastStart = LastStart()
 
-    package init(active: ActiveState = .inactive, sub: SubState = .dead, job: QueuedJob? = nil) {
+    package init(
+        active: ActiveState = .inactive,
+        sub: SubState = .dead,
+        queuedJob: QueuedJob? = nil
+    ) {
         self.active = active
         self.sub = sub
-        self.job = job
+        self.queuedJob = queuedJob
     }
 
     package subscript<Value>(dynamicMember path: WritableKeyPath<Details, Value>) -> Value {
@@ -84,11 +88,11 @@ package struct UnitState: Equatable {
     package var isStarting: Bool { active == .activating && !awaitsRestart }
     /// Whether the unit waits for an automatic restart whose job no longer exists. systemd 257
     /// stays in this state forever if a dependency has failed during the restart.
-    var hasLostRestart: Bool { sub == .autoRestartQueued && job == nil }
+    var hasLostRestart: Bool { sub == .autoRestartQueued && queuedJob == nil }
     /// Whether the unit's stop is queued, but waits for the units that are ordered after it.
-    var awaitsStop: Bool { active.isUp && job == .stop }
+    var awaitsStop: Bool { active.isUp && queuedJob == .stop }
     package var runs: Bool { !isDown || hasProcesses || hasAddress }
-    package var hasEnded: Bool { !runs && job == nil }
+    package var hasEnded: Bool { !runs && queuedJob == nil }
 }
 
 /// This host's lease, with the times at which the units must be stopped and killed unless it is
@@ -152,7 +156,7 @@ package struct Observation {
 
     var handsOver: Bool { stopRequest != nil }
 
-    package var isShuttingDown: Bool { self[Self.shutdown].job == .start }
+    package var isShuttingDown: Bool { self[Self.shutdown].queuedJob == .start }
 
     /// Whether this host leads, and the units were started under another epoch.
     var hasNewEpoch: Bool {
@@ -176,14 +180,14 @@ package struct Observation {
         return names
             + former.filter { unit in
                 !set.mayOutliveLeadership(unit)
-                    && instances(of: [unit]).contains { !self[$0].hasEnded }
+                    && expandingTemplates(in: [unit]).contains { !self[$0].hasEnded }
             }
     }
 
     /// Like `names`, but with each template replaced by its instances.
-    package func all(_ side: Side) -> [UnitName] { instances(of: names(side)) }
+    package func all(_ side: Side) -> [UnitName] { expandingTemplates(in: names(side)) }
 
-    private func instances(of names: [UnitName]) -> [UnitName] {
+    private func expandingTemplates(in names: [UnitName]) -> [UnitName] {
         names.flatMap { name in
             guard name.isTemplate else { return [name] }
             return units.keys.filter { $0.template == name && !names.contains($0) }.sorted()

@@ -430,13 +430,14 @@ package struct Supervisor {
         let alone = seen.isShuttingDown || !seen.set[side].vital.isEmpty
         for unit in units {
             let state = seen[unit]
-            if seen.isCurrent, state.isDown, state.job == nil, state.runs {
+            if seen.isCurrent, state.isDown, state.queuedJob == nil, state.runs {
                 isPolling = true
                 if state.hasProcesses { endLeftovers(of: unit, at: now) }
                 continue
             }
             let waits =
-                alone ? seen.set[unit].before.contains(where: units.contains) : state.job == .stop
+                alone
+                ? seen.set[unit].before.contains(where: units.contains) : state.queuedJob == .stop
             guard !waits, isDue(.stop(unit), at: now) else { continue }
             if state.isFrozen { actions.append(.thaw(unit)) }
             actions.append(.stop(unit, alone: alone))

@@ -13,7 +13,7 @@ package struct DropIn: Equatable {
     }
 
     package static func isGenerated(_ name: String) -> Bool {
-        let instance = Instance(name: UnitName(name).instance)
+        let instance = Instance(name: UnitName(name).argument)
         return name.hasPrefix("zz-electd")
             || Side.allCases.contains { memberName($0, in: instance) == name }
     }
@@ -26,7 +26,7 @@ package struct DropIn: Equatable {
     static func owner(ofGate name: String) -> Instance? {
         let file = UnitName(name)
         let isGate = ["zz-electd", "zz-electd-leader", "zz-electd-follower"].contains(file.prefix)
-        return isGate ? Instance(name: file.instance) : nil
+        return isGate ? Instance(name: file.argument) : nil
     }
 
     /// The drop-in for a dependency that only the job needs. `systemctl isolate` would stop such a

@@ -15,7 +15,7 @@ extension Instance {
     /// Returns nil unless the unit is the leader or follower target of an instance.
     package init?(target: UnitName) {
         guard target.isTarget, !target.isTemplate else { return nil }
-        self.init(name: target.instance)
+        self.init(name: target.argument)
         guard targets.contains(target) else { return nil }
     }
 }

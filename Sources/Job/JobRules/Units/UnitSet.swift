@@ -170,7 +170,7 @@ package struct UnitSet {
     /// stops.
     private static func isAlwaysThere(_ unit: UnitName) -> Bool {
         unit.kind == .slice || VitalUnits.targets.contains(unit)
-            || [Instance(name: unit.instance).gateTarget, "-.mount"].contains(unit)
+            || [Instance(name: unit.argument).gateTarget, "-.mount"].contains(unit)
     }
 }
 

@@ -17,7 +17,7 @@ package struct VitalUnits {
         "-.mount", "-.slice", "system.slice", "user.slice", "init.scope", "user@.service",
     ]
 
-    /// Vital services and sockets, named without their instance and suffix.
+    /// Vital services and sockets, named without their argument and suffix.
     private static let names: Set = [
         "user-runtime-dir", "dbus", "dbus-broker", "polkit",
         "systemd-journald", "systemd-udevd", "systemd-logind", "systemd-user-sessions",

@@ -53,7 +53,7 @@ struct History: ~Copyable {
 
     /// Adds the decree found on disk at startup if the history lacks it, as after a crash or
     /// `electctl recover`. Returns the write that the worker thread must perform, if any.
-    mutating func begin(_ decided: Decree?) -> Worker.Job? {
+    mutating func begin(_ decided: Decree?) -> Worker.Work? {
         guard let decided else { return needsRewriting ? rewrite() : nil }
         defer { last = decided.state }
         guard newest.map({ $0.decree < decided.slot }) ?? true else {
@@ -64,7 +64,7 @@ struct History: ~Copyable {
 
     /// Corrects the timestamps written since the daemon started if the wall clock has been set
     /// since. A host without a hardware clock, for example, boots in 1970.
-    mutating func correct(by seconds: Int, at now: Instant = .now()) -> Worker.Job? {
+    mutating func correct(by seconds: Int, at now: Instant = .now()) -> Worker.Work? {
         setClock(seconds, at: now)
         return needsRewriting ? rewrite() : nil
     }
@@ -104,7 +104,7 @@ struct History: ~Copyable {
         _ decree: Decree,
         at seconds: Int,
         _ now: Instant = .now()
-    ) -> Worker.Job {
+    ) -> Worker.Work {
         setClock(seconds, at: now)
         var entry = HistoryEntry(
             time: timestamp(unixSeconds: seconds),
@@ -148,7 +148,7 @@ struct History: ~Copyable {
         return !hasLostLines
     }
 
-    private mutating func rewrite() -> Worker.Job {
+    private mutating func rewrite() -> Worker.Work {
         linesInFile = lines.count
         needsRewriting = false
         let file = file
@@ -219,7 +219,7 @@ struct DecreeChange {
         return text.count <= lengthMax ? text : text.prefix(lengthMax) + "…"
     }
 
-    private mutating func add(_ event: MemberEvent, of member: Election.Member) {
+    private mutating func add(_ event: MemberEvent, of member: MemberEntry) {
         parts.append(event.text(of: member.id.name))
     }
 
@@ -256,8 +256,7 @@ struct DecreeChange {
         }
     }
 
-    private mutating func compare(_ old: Election.Member, _ new: Election.Member, hasStopped: Bool)
-    {
+    private mutating func compare(_ old: MemberEntry, _ new: MemberEntry, hasStopped: Bool) {
         let name = new.id.name
         if old.id.key != new.id.key { parts.append("\(name) has a new identity") }
         if old.role != new.role {

@@ -30,9 +30,9 @@ struct RecordWriter: ~Copyable {
 
         /// The task's ID for the worker thread. IDs count down from the maximum, so that they
         /// cannot collide with writes of records, which use the record's number.
-        fileprivate var jobID: UInt64 { .max - rawValue }
+        fileprivate var workID: UInt64 { .max - rawValue }
 
-        fileprivate init?(jobID: UInt64) { self.init(rawValue: .max - jobID) }
+        fileprivate init?(workID: UInt64) { self.init(rawValue: .max - workID) }
     }
 
     /// The result of a write that the worker thread has finished.
@@ -50,7 +50,7 @@ struct RecordWriter: ~Copyable {
     private(set) var syncs = Measurements()
 
     static let mirrorDelay = Span.milliseconds(15)
-    private static let mirrorJob: UInt64 = 0
+    private static let mirrorID: UInt64 = 0
 
     init(to destination: any RecordDestination) throws(SystemError) {
         worker = try Worker()
@@ -73,7 +73,7 @@ struct RecordWriter: ~Copyable {
             recordInProgress == nil,
             "\(record.id) must not be written while \(recordInProgress, default: "") is being written"
         )
-        invariant(record.id.number != Self.mirrorJob, "a record without a number: \(record)")
+        invariant(record.id.number != Self.mirrorID, "a record without a number: \(record)")
         recordInProgress = record.id
         mirrorAt = nil
         let destination = destination
@@ -86,24 +86,24 @@ struct RecordWriter: ~Copyable {
         guard let due = mirrorAt, due <= now else { return }
         mirrorAt = nil
         let destination = destination
-        worker.submit(id: Self.mirrorJob) { () throws(SystemError) in try destination.mirror() }
+        worker.submit(id: Self.mirrorID) { () throws(SystemError) in try destination.mirror() }
     }
 
     /// Queues a background task for the worker thread, behind the writes that are already waiting.
-    func submit(_ task: BackgroundTask, _ job: @escaping Worker.Job) {
-        worker.submit(id: task.jobID, job)
+    func submit(_ task: BackgroundTask, _ work: @escaping Worker.Work) {
+        worker.submit(id: task.workID, work)
     }
 
     mutating func takeOutcomes() -> [Outcome] {
         var outcomes: [Outcome] = []
         for completion in worker.completions() {
-            if let task = BackgroundTask(jobID: completion.id) {
+            if let task = BackgroundTask(workID: completion.id) {
                 if let error = completion.error {
                     outcomes.append(.backgroundTaskFailed(task, error))
                 }
             } else if let error = completion.error {
                 outcomes.append(.failed(error))
-            } else if completion.id != Self.mirrorJob {
+            } else if completion.id != Self.mirrorID {
                 outcomes.append(.stored(RecordID(completion.id)))
                 recordInProgress = nil
                 syncs.record(completion.duration)

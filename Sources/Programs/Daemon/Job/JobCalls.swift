@@ -10,7 +10,7 @@ internal import Linux
 internal import JobHost
 
 extension Node {
-    var jobs: JobControl {
+    var jobControl: JobControl {
         get { job.host.control }
         // Changed in place, because each connection that closes would otherwise copy it.
         _modify { yield &job.host.control }
@@ -21,35 +21,39 @@ extension ControlServer {
     private static let reasonLimit = 200
     static let unlistedLimit = 32
 
-    func hold(on connection: Connection) {
+    func hold(on connection: ClientConnection) {
         connection.waitsFor = .hold
-        host.jobs.hold(connection.token)
+        host.jobControl.hold(connection.token)
     }
 
-    func keepHold(on connection: Connection, at now: Instant) {
+    func keepHold(on connection: ClientConnection, at now: Instant) {
         connection.waitsFor = .keepHold
-        host.jobs.keepHold(connection.token, at: now)
+        host.jobControl.keepHold(connection.token, at: now)
     }
 
-    func holdAddress(_ call: HoldAddress, of connection: Connection) {
-        host.jobs.holdAddress(call.address, on: connection.token)
+    func holdAddress(_ call: HoldAddress, of connection: ClientConnection) {
+        host.jobControl.holdAddress(call.address, on: connection.token)
         send(HoldAddress.reply, to: connection)
     }
 
-    func endHolds(of connection: Connection) { host.jobs.close(connection.token) }
+    func endHolds(of connection: ClientConnection) { host.jobControl.close(connection.token) }
 
-    func setReady(_ call: SetReady, of connection: Connection) {
-        guard host.jobs.readiness.allowsUnprivilegedReport(call.name) || allows(connection) else {
+    func setReady(_ call: SetReady, of connection: ClientConnection) {
+        guard host.jobControl.readiness.allowsUnprivilegedReport(call.name) || allows(connection)
+        else {
             return
         }
         if call == .oneOffHold {
             let id = UInt64(clamping: process(of: connection.token))
-            host.jobs.markOneOff(connection.token, as: ScheduledRun(name: "a program", id: id))
+            host.jobControl.markOneOff(
+                connection.token,
+                as: ScheduledRun(name: "a program", id: id)
+            )
         }
-        if let run = call.run { host.jobs.markOneOff(connection.token, as: run) }
-        if call == .stoppingHold { host.jobs.markStopping(connection.token) }
+        if let run = call.run { host.jobControl.markOneOff(connection.token, as: run) }
+        if call == .stoppingHold { host.jobControl.markStopping(connection.token) }
         let reason = (call.reason ?? "not ready").utf8.prefix(Self.reasonLimit)
-        host.jobs.readiness.record(
+        host.jobControl.readiness.record(
             call.name,
             failure: call.isReady ? nil : String(decoding: reason, as: UTF8.self).printable,
             for: call.milliseconds.map(Span.milliseconds),
@@ -57,9 +61,9 @@ extension ControlServer {
             at: .now()
         )
         let reply = SetReadyReply(
-            counts: host.jobs.readiness.affectsReadiness(call.name),
+            counts: host.jobControl.readiness.affectsReadiness(call.name),
             configuredAt: ReadySettings.Condition.isCheck(named: call.name)
-                ? UInt64(host.jobs.readiness.configuredAt) : nil
+                ? UInt64(host.jobControl.readiness.configuredAt) : nil
         )
         if !reply.counts, let name = try? OperatorValue.name(call.name) { warnOfUnlisted(name) }
         send(reply.reply(), to: connection)

@@ -43,7 +43,9 @@ final class JobService {
 
     /// Whether the next process may inherit the lease. It may be an older release, which would start
     /// the job in spite of `jobs=off`.
-    var allowsInheritance: Bool { node.replica.inspect { $0.runsJobs } || host.control.local.isHeld }
+    var allowsInheritance: Bool {
+        node.replica.inspect { $0.runsJobs } || host.control.local.isHeld
+    }
 
     /// For `Recovered.savedPolicy`.
     var savedPolicy: String { node.reporter.publisher.directory.jobMemory }
@@ -145,7 +147,7 @@ final class JobService {
         case .reply(let news, let token): node.control?.reply(news, to: token)
         case .log(let text): node.log(.notice, text)
         case .warn(let text): node.warn(text)
-        case .ask(let request): node.ask(Election.Request(request))
+        case .ask(let request): node.ask(LocalRequest(request))
         }
     }
 

@@ -18,7 +18,9 @@ struct RuntimeJobFiles {
     /// The file `timers` tells electd-switch when each timer last fired on any host.
     mutating func save(timerRuns new: [Inventory.Item], in directory: borrowing Directory) {
         guard new != timerRuns else { return }
-        let runs = TimerRuns(times: Dictionary(uniqueKeysWithValues: new.map { ($0.name, $0.time) }))
+        let runs = TimerRuns(
+            times: Dictionary(uniqueKeysWithValues: new.map { ($0.name, $0.time) })
+        )
         timerRuns = directory.set(TimerRuns.fileName, to: new.isEmpty ? nil : runs.text) ? new : nil
     }
 }

@@ -36,7 +36,7 @@ final class EventLoop {
 }
 
 /// Identifies the source of an event in the poller.
-enum Token {
+enum PollToken {
     static let timer: UInt64 = 1
     static let signals: UInt64 = 2
     static let worker: UInt64 = 3

@@ -54,8 +54,8 @@ final class Server {
     }
 
     func run() throws(SystemError) -> ExitCode {
-        try loop.add(timer.descriptor, .readable, token: Token.timer)
-        try loop.add(signals.descriptor, .readable, token: Token.signals)
+        try loop.add(timer.descriptor, .readable, token: PollToken.timer)
+        try loop.add(signals.descriptor, .readable, token: PollToken.signals)
         try node.watch(loop)
         try control.start()
         manager.ready(node.status(at: .now()), at: .now())
@@ -71,9 +71,9 @@ final class Server {
             node.recordWake(due: max(due, turnBegan))
             turnBegan = .now()
             // Handle network and disk events first, so that no local program delays a heartbeat.
-            for event in ready where event.token < Token.listener { try handle(event) }
+            for event in ready where event.token < PollToken.listener { try handle(event) }
             control.beginTurn()
-            for event in ready where event.token >= Token.listener { control.handle(event) }
+            for event in ready where event.token >= PollToken.listener { control.handle(event) }
             node.handleTimers(firing: timers)
             node.finishTurn()
             let now = Instant.now()
@@ -92,7 +92,7 @@ final class Server {
     /// timer for this, because heartbeats wake the loop often enough.
     private func checkFiles(at now: Instant) {
         for warning in files.takeWarnings() { node.warn(warning) }
-        if let job = files.poll(at: now) { node.writer.submit(.fileCheck, job) }
+        if let work = files.poll(at: now) { node.writer.submit(.fileCheck, work) }
     }
 
     var wasAskedToExit: Bool { node.lifetime.isStopping || node.lifetime.isRestarting }
@@ -108,15 +108,15 @@ final class Server {
 
     private func handle(_ ready: Ready) throws(SystemError) {
         switch ready.token {
-        case Token.timer:
+        case PollToken.timer:
             timer.acknowledge()
             manager.recordTimerExpiry()
-        case Token.signals: try handleSignals()
-        case Token.worker: node.handleCompletions()
-        case Token.resolver: node.handleResolvedAddresses()
-        case Token.switchFiles: node.job.filesChanged()
-        case Token.sockets:
-            let port = Int(ready.token - Token.sockets.lowerBound)
+        case PollToken.signals: try handleSignals()
+        case PollToken.worker: node.handleCompletions()
+        case PollToken.resolver: node.handleResolvedAddresses()
+        case PollToken.switchFiles: node.job.filesChanged()
+        case PollToken.sockets:
+            let port = Int(ready.token - PollToken.sockets.lowerBound)
             if ready.error { node.receiveErrors(from: port) }
             try node.receiveDatagrams(from: port)
         default: broken("unknown token \(ready.token)")

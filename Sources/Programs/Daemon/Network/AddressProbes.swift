@@ -31,7 +31,7 @@ struct AddressProbes {
     /// list could otherwise grow without limit.
     private static let probesMax = 8
 
-    mutating func begin(_ members: [Election.Member], resolving: (String) -> [SocketAddress]) {
+    mutating func begin(_ members: [MemberEntry], resolving: (String) -> [SocketAddress]) {
         targets = []
         for member in members {
             for text in member.addresses {
@@ -68,7 +68,7 @@ struct AddressProbes {
     }
 
     /// The test result for each address of a member. Unresolved host names are left out.
-    func results(for member: Election.Member, hasAnswered: (SocketAddress) -> Bool)
+    func results(for member: MemberEntry, hasAnswered: (SocketAddress) -> Bool)
         -> [MeasuredAddress]
     {
         func result(_ text: String, _ own: [Target]) -> MeasuredAddress {

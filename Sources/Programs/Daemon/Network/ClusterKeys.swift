@@ -230,11 +230,11 @@ extension Node {
         )
     }
 
-    private var currentMembers: [Election.Member] {
+    private var currentMembers: [MemberEntry] {
         replica.view(at: .now()).decree?.state.members ?? []
     }
 
-    private func keyChange(of members: [Election.Member], force: Bool = false) -> KeyChange {
+    private func keyChange(of members: [MemberEntry], force: Bool = false) -> KeyChange {
         KeyChange(
             name: me.name,
             keys: clusterKeys,
@@ -262,7 +262,7 @@ extension Node {
         }
     }
 
-    func withoutNewKey(of members: [Election.Member]) -> [String] {
+    func withoutNewKey(of members: [MemberEntry]) -> [String] {
         keyChange(of: members).without
     }
 

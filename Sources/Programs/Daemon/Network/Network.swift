@@ -68,7 +68,7 @@ struct Network: ~Copyable {
 
     mutating func start(_ loop: EventLoop) throws(SystemError) {
         try sockets.start(loop)
-        try loop.add(resolver.descriptor, .readable, token: Token.resolver)
+        try loop.add(resolver.descriptor, .readable, token: PollToken.resolver)
     }
 
     /// Rebinds the sockets of interfaces that were recreated, and returns a warning for each.
@@ -282,7 +282,7 @@ struct Network: ~Copyable {
         pending += effects.events
     }
 
-    private mutating func send(_ outgoing: [Outgoing], at now: Instant) {
+    private mutating func send(_ outgoing: [OutgoingDatagram], at now: Instant) {
         for one in outgoing {
             switch sockets.send(one.datagram, to: one.endpoint, at: now) {
             case .sent: datagramsSent += 1

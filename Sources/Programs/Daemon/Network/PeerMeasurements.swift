@@ -258,7 +258,9 @@ extension Node {
             setup?.otherKey = "\(obstacle.source)"
         }
         // A client can report readiness under any name, so suggest only names valid in `Program=`.
-        let unlisted = jobs.readiness.unlistedPrograms.compactMap { try? OperatorValue.name($0) }
+        let unlisted = jobControl.readiness.unlistedPrograms.compactMap {
+            try? OperatorValue.name($0)
+        }
         if !unlisted.isEmpty {
             setup?.unlistedPrograms = Array(unlisted.prefix(ControlServer.unlistedLimit))
         }

@@ -94,7 +94,7 @@ struct Sockets {
     }
 
     private func watch(_ index: Int) throws(SystemError) {
-        try loop?.add(ports[index].socket.descriptor, .readable, token: Token.socket(index))
+        try loop?.add(ports[index].socket.descriptor, .readable, token: PollToken.socket(index))
     }
 
     /// Rebinds the sockets of interfaces that were recreated, because a socket keeps the old

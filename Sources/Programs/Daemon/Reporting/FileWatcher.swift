@@ -97,7 +97,7 @@ struct FileWatcher {
         checkAt = now + interval
     }
 
-    mutating func poll(at now: Instant) -> Worker.Job? {
+    mutating func poll(at now: Instant) -> Worker.Work? {
         guard checkAt <= now, results.begin() else { return nil }
         interval = Backoff(from: Self.intervalMin, to: Self.intervalMax).delay(after: interval)
         checkAt = now + interval

@@ -119,7 +119,7 @@ extension Event {
         case .ceased: "\(me.name) \(self)"
         case .unsure: "leader lost: \(me.name) hears no leader; see 'electctl status'"
         case .canvassing: "\(me.name) asks the other voters for support"
-        case .standing(let ballot): "\(me.name) is a candidate for leader: ballot=\(ballot)"
+        case .candidacy(let ballot): "\(me.name) is a candidate for leader: ballot=\(ballot)"
         default: description
         }
     }
@@ -130,7 +130,7 @@ extension Event {
         case .started: "started"
         case .decided: "decided"
         case .canvassing: "canvassing"
-        case .standing: "standing"
+        case .candidacy: "standing"
         case .leads: "leads"
         case .ceased: "ceased"
         case .follows: "follows"
@@ -160,7 +160,7 @@ extension Event {
         case .ceased(_, let why): why.code
         case .answered(_, .refused): "refused"
         case .answered(_, .noLeader), .answered(_, .unknown): "no_leader"
-        case .answered, .started, .canvassing, .standing, .leads, .follows, .unsure, .stopped,
+        case .answered, .started, .canvassing, .candidacy, .leads, .follows, .unsure, .stopped,
             .listsDiffer, .foundedBefore, .notBlank, .olderImage, .olderImageOf, .copied, .removed,
             .superseded, .storageFailed,
             .otherCluster, .joinRefused, .chosenTwice, .contradiction, .leaseAdapted:
@@ -176,7 +176,7 @@ extension Event {
             .unsure, .leaseAdapted:
             .warning
         case .leads, .ceased, .follows, .decided: .notice
-        case .started, .canvassing, .standing, .answered, .stopped: .info
+        case .started, .canvassing, .candidacy, .answered, .stopped: .info
         }
     }
 }
@@ -222,7 +222,7 @@ extension Event {
         case .started: "3443308d2f634a48b649342354f1480d"
         case .decided: "fa36fb4575f847fab77534bb079234cb"
         case .canvassing: "75ae6fdc014544e9b424a5f852edf9b3"
-        case .standing: "d11a9e872a3c411ba8b684563517e7c1"
+        case .candidacy: "d11a9e872a3c411ba8b684563517e7c1"
         case .leads: "bda7e76926124c80b529c0f5ee76ab68"
         case .ceased: "1fb8278b60c54d6ba6dafbd64b68cd11"
         case .follows: "51d3d76f63664f68a2d4ad331fc21de3"

@@ -90,7 +90,7 @@ struct LeasePage: ~Copyable {
     func inherited(by node: NodeID, decided: Decree?, at now: Instant) -> Instant? {
         let sequence = mapping.load32(at: LeasePageLayout.sequenceOffset, .acquire)
         guard sequence & 1 == 0, let decided, decided.leader == node else { return nil }
-        let found = standing
+        let found = current
         let deadline = Instant(found.validUntil)
         let answer = Answer(standing: .leader, decree: decided, validUntil: deadline)
         var expected = Self.fields(answer, as: .leader, of: identity, at: Instant(found.writtenAt))
@@ -100,9 +100,9 @@ struct LeasePage: ~Copyable {
         return found == expected && now < deadline ? deadline : nil
     }
 
-    var writtenAt: Instant { Instant(standing.writtenAt) }
+    var writtenAt: Instant { Instant(current.writtenAt) }
 
-    private var standing: LeaseFields { Self.fields(of: mapping) }
+    private var current: LeaseFields { Self.fields(of: mapping) }
 
     private static func fields(of mapping: borrowing SharedMapping) -> LeaseFields {
         let words = (0..<LeasePageLayout.wordCount).map { index in

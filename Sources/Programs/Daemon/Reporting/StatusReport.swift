@@ -34,7 +34,7 @@ struct StatusReport {
     private struct CachedDecree {
         var decree: Decree
         var clusterID: String
-        var members: [Control.Member]
+        var members: [Member]
         var locks: [LockClaim]
     }
 
@@ -125,7 +125,7 @@ struct StatusReport {
             decree: decree,
             clusterID: decree.cluster.description,
             members: decree.state.members.map { member in
-                var entry = Control.Member(
+                var entry = Member(
                     name: member.id.name,
                     role: member.role.onSocket,
                     up: member.isUp,
@@ -145,7 +145,7 @@ struct StatusReport {
         return new
     }
 
-    private func members(_ known: CachedDecree, _ view: View) -> [Control.Member] {
+    private func members(_ known: CachedDecree, _ view: View) -> [Member] {
         var members = known.members
         for (index, member) in known.decree.state.members.enumerated() {
             guard let seen = view.members.first(where: { $0.id == member.id }) else { continue }
@@ -216,7 +216,7 @@ struct AnswerKey: Hashable {
 }
 
 extension Standing {
-    fileprivate var role: Control.Role {
+    fileprivate var role: Role {
         switch self {
         case .unsure: .unsure
         case .follower: .follower
@@ -225,7 +225,7 @@ extension Standing {
     }
 }
 
-extension Election.Role {
+extension VotingRole {
     var onSocket: MemberRole {
         switch self {
         case .voter: .voter

@@ -10,7 +10,7 @@ internal import Paxos
 extension ControlServer {
     private static let keyProbeTime = Span.seconds(1)
 
-    func begin(_ call: Call, of connection: Connection) {
+    func begin(_ call: Call, of connection: ClientConnection) {
         let now = Instant.now()
         connection.isOneway = call.oneway
         switch call.request {
@@ -94,7 +94,7 @@ extension ControlServer {
 
     /// Returns whether the caller may make this change. If it lacks permission, or there is an
     /// `objection`, this also sends the error reply.
-    func allows(_ connection: Connection, unless objection: String? = nil) -> Bool {
+    func allows(_ connection: ClientConnection, unless objection: String? = nil) -> Bool {
         let denied = ControlError.permissionDenied(
             "only root and members of the group \(AdminRights.groupName) may change anything: "
                 + "use sudo, or 'usermod -aG \(AdminRights.groupName) USER' and log in again"
@@ -121,7 +121,7 @@ extension ControlServer {
 extension Change {
     /// Converts the request to the replica's command. `here` is this host's name, which drain and
     /// undrain use by default.
-    func command(here: String, among members: [Control.Member]) -> Command {
+    func command(here: String, among members: [Member]) -> Command {
         switch self {
         case .addMember(let name, let role): .admit(name: name, role: role.electionRole)
         case .removeMember(let name): .remove(name: name)
@@ -138,7 +138,7 @@ extension Change {
 }
 
 extension MemberSettings {
-    fileprivate func change(of member: Control.Member?) -> MemberChange {
+    fileprivate func change(of member: Member?) -> MemberChange {
         MemberChange(
             role: role?.electionRole,
             priority: priority,
@@ -150,7 +150,7 @@ extension MemberSettings {
 }
 
 extension MemberRole {
-    fileprivate var electionRole: Election.Role {
+    fileprivate var electionRole: VotingRole {
         switch self {
         case .voter: .voter
         case .observer: .observer
@@ -177,7 +177,7 @@ extension Change {
 }
 
 extension MemberSettings {
-    fileprivate func objection(for name: String, among members: [Control.Member]) -> String? {
+    fileprivate func objection(for name: String, among members: [Member]) -> String? {
         for text in addresses ?? [] {
             let address: Endpoint
             do { address = try Endpoint(text) } catch { return error.description }

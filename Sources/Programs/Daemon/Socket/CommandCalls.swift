@@ -10,7 +10,7 @@ internal import Paxos
 ///
 /// The replica delivers the command and repeats it (R26, commands). The socket only decides how long
 /// the caller waits, and puts the result into words.
-struct PendingCommand {
+struct AwaitedCommand {
     let id: RequestID
     let isTransfer: Bool
     let until: Instant?
@@ -33,12 +33,16 @@ struct PendingCommand {
 }
 
 extension ControlServer {
-    func begin(_ command: Command, force: Bool = false, timeout: UInt64?, of connection: Connection)
-    {
+    func begin(
+        _ command: Command,
+        force: Bool = false,
+        timeout: UInt64?,
+        of connection: ClientConnection
+    ) {
         let now = Instant.now()
         let ask = Ask(id: host.makeRequestID(), command: command, force: force)
         let isTransfer = if case .transfer = command { true } else { false }
-        let pending = PendingCommand(
+        let pending = AwaitedCommand(
             id: ask.id,
             isTransfer: isTransfer,
             until: timeLimit(timeout, from: now),
@@ -51,7 +55,7 @@ extension ControlServer {
     }
 
     /// Ends the wait if its time is over, or if there will be no leader until an operator acts.
-    func checkCommand(_ command: PendingCommand, of connection: Connection, at now: Instant) {
+    func checkCommand(_ command: AwaitedCommand, of connection: ClientConnection, at now: Instant) {
         var command = command
         let isLate = command.until ?? .never <= now
         if let slot = command.slot, isLate {
@@ -61,7 +65,7 @@ extension ControlServer {
         }
         let obstacle = command.slot == nil ? lastingObstacle() : nil
         let givesUp = isLate || (obstacle != nil && command.wasBlocked)
-        command.checkAt = now + PendingCommand.checkInterval
+        command.checkAt = now + AwaitedCommand.checkInterval
         command.wasBlocked = obstacle != nil
         if givesUp { command.obstacle = obstacle ?? .timedOut(Self.timedOutText) }
         connection.waitsFor = .command(command)
@@ -115,7 +119,7 @@ extension ControlServer {
     }
 
     /// Replies to a command that was carried out, as soon as this host has its decree.
-    func replyIfDecided(of connection: Connection) {
+    func replyIfDecided(of connection: ClientConnection) {
         guard case .command(var command) = connection.waitsFor else { return }
         guard let slot = command.slot else {
             command.leader = host.leader(at: .now()).leader ?? command.leader

@@ -33,12 +33,12 @@ protocol ControlHost: AnyObject {
     var sequence: UInt64 { get }
 
     /// Receives the holds and readiness reports of local programs.
-    var jobs: JobControl { get set }
+    var jobControl: JobControl { get set }
 
     func warn(_ text: String)
 
     func makeRequestID() -> RequestID
 
     /// Passes a request to the replica. A command's result may arrive even before this returns.
-    func ask(_ request: Election.Request)
+    func ask(_ request: LocalRequest)
 }

@@ -15,8 +15,8 @@ final class ControlServer {
     let version: String
     let loop: EventLoop
 
-    var connections: [Connection] = []
-    var nextToken = Token.firstConnection
+    var connections: [ClientConnection] = []
+    var nextToken = PollToken.firstConnection
     private var buffer = [UInt8](repeating: 0, count: 16 << 10)
     private var unfinished: [UInt64] = []
     private var unsent: [UInt64] = []
@@ -59,7 +59,7 @@ final class ControlServer {
     }
 
     func start() throws(SystemError) {
-        try loop.add(listener.descriptor, .readable, token: Token.listener)
+        try loop.add(listener.descriptor, .readable, token: PollToken.listener)
         do throws(SystemError) {
             try raiseOpenFileLimit(SocketLimit.openFiles)
         } catch {
@@ -83,7 +83,7 @@ final class ControlServer {
     }
 
     func handle(_ ready: Ready) {
-        if ready.token == Token.listener { return accept() }
+        if ready.token == PollToken.listener { return accept() }
         guard let connection = connection(ready.token) else { return }
         let now = Instant.now()
         if ready.writable, !connection.flush(at: now) { return close(connection) }
@@ -143,7 +143,7 @@ final class ControlServer {
         }
         for connection in connections {
             guard let deadline = connection.deadline, deadline <= now else { continue }
-            if let unread = connection.unreadSince, unread + Connection.timeout <= now {
+            if let unread = connection.unreadSince, unread + ClientConnection.timeout <= now {
                 close(connection)
                 continue
             }
@@ -184,7 +184,7 @@ final class ControlServer {
         try? loop.remove(listener.descriptor)
     }
 
-    func connection(_ token: UInt64) -> Connection? {
+    func connection(_ token: UInt64) -> ClientConnection? {
         var range = 0..<connections.count
         while !range.isEmpty {
             let middle = range.lowerBound + range.count / 2
@@ -195,7 +195,7 @@ final class ControlServer {
         return nil
     }
 
-    private func close(_ connection: Connection) {
+    private func close(_ connection: ClientConnection) {
         guard !connection.isClosed else { return }
         connection.isClosed = true
         endHolds(of: connection)
@@ -209,7 +209,7 @@ final class ControlServer {
         resumeAccepting()
     }
 
-    private func serve(_ connection: Connection) {
+    private func serve(_ connection: ClientConnection) {
         var served = 0
         while connection.isIdle {
             let now = Instant.now()
@@ -242,12 +242,12 @@ final class ControlServer {
         updateInterest(connection)
     }
 
-    private func postpone(_ connection: Connection) {
+    private func postpone(_ connection: ClientConnection) {
         guard !unfinished.contains(connection.token) else { return }
         unfinished.append(connection.token)
     }
 
-    private func updateInterest(_ connection: Connection) {
+    private func updateInterest(_ connection: ClientConnection) {
         guard !connection.isClosed else { return }
         if connection.isFinished { return close(connection) }
         var interest: Interest = connection.hasOutput ? .writable : []
@@ -259,7 +259,7 @@ final class ControlServer {
 
     func send(
         _ bytes: [UInt8],
-        to connection: Connection
+        to connection: ClientConnection
     ) {
         if connection.isOneway { return }
         let now = Instant.now()
@@ -271,14 +271,14 @@ final class ControlServer {
         }
         // Divide the buffer limit among the connections, which bounds their total memory.
         let share = Self.outputMax / max(1, connections.count)
-        let limit = max(1 << 16, min(Connection.outputMax, share))
+        let limit = max(1 << 16, min(ClientConnection.outputMax, share))
         guard connection.enqueue(bytes, upTo: limit, at: now) else { return close(connection) }
         updateInterest(connection)
     }
 
     /// Sends the last reply to the current call. The next calls follow in the next turn.
     func finish(
-        _ connection: Connection,
+        _ connection: ClientConnection,
         _ bytes: [UInt8]
     ) {
         connection.waitsFor = .none
@@ -306,7 +306,7 @@ extension ControlServer {
             for _ in 0..<Self.acceptsPerTurn {
                 guard let stream = try listener.accept() else { return }
                 let user = userOf(stream)
-                let connection = Connection(token: nextToken, user: user, stream: stream)
+                let connection = ClientConnection(token: nextToken, user: user, stream: stream)
                 nextToken += 1
                 if let objection = objection(to: connection) {
                     _ = connection.enqueue(ControlError.busy(objection).reply(), at: .now())
@@ -320,7 +320,7 @@ extension ControlServer {
         }
     }
 
-    private func objection(to connection: Connection) -> String? {
+    private func objection(to connection: ClientConnection) -> String? {
         let count = connections.count
         let limit = SocketLimit.connections
         let ofUser = connections.count { $0.user == connection.user }
@@ -337,7 +337,7 @@ extension ControlServer {
     /// Accepts no connection for a while: no descriptor is free, and the listener would stay
     /// readable.
     private func pauseAccepting(_ error: SystemError, at now: Instant) {
-        try? loop.modify(listener.descriptor, [], token: Token.listener)
+        try? loop.modify(listener.descriptor, [], token: PollToken.listener)
         acceptAgainAt = now + Self.acceptBackoff
         guard quietUntil <= now else { return }
         quietUntil = now + Self.warningInterval
@@ -349,6 +349,6 @@ extension ControlServer {
     func resumeAccepting() {
         guard acceptAgainAt != nil else { return }
         acceptAgainAt = nil
-        try? loop.modify(listener.descriptor, .readable, token: Token.listener)
+        try? loop.modify(listener.descriptor, .readable, token: PollToken.listener)
     }
 }

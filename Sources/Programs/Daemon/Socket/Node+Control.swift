@@ -46,8 +46,8 @@ extension Node: ControlHost {
     }
 
     func historyBytes(limit: Int) -> [UInt8] {
-        if let job = reporter.history.correct(by: WallClock.seconds) {
-            writer.submit(.history, job)
+        if let work = reporter.history.correct(by: WallClock.seconds) {
+            writer.submit(.history, work)
         }
         return HistoryReply.reply(of: reporter.history.lines.suffix(limit))
     }
@@ -104,7 +104,7 @@ extension Node: ControlHost {
 
     func warn(_ text: String) { log(.warning, text) }
 
-    func ask(_ request: Election.Request) {
+    func ask(_ request: LocalRequest) {
         if case .command(let ask, _) = request { reporter.commands.add(ask) }
         step(.asked(request), at: .now())
     }

@@ -55,7 +55,7 @@ extension Election.Label {
     }
 }
 
-extension Election.Member {
+extension MemberEntry {
     var claims: [LockClaim] { labels.compactMap { $0.claim(on: id.name) } }
 
     /// The labels that users have set, which are all but the claims.
@@ -68,7 +68,7 @@ extension Election.Member {
 extension MemberSettings {
     /// The keys that this change replaces or removes. A change of all labels names each of them,
     /// because the leader would otherwise erase the member's claims too.
-    func changedKeys(of member: Control.Member?) -> [String] {
+    func changedKeys(of member: Member?) -> [String] {
         guard labelKeys == nil, let labels else { return labelKeys ?? [] }
         let keys = Set((labels.pairs + (member?.labels.pairs ?? [])).map(\.key)).sorted()
         // To the leader an empty list means all labels, so name one that does not exist.

@@ -18,7 +18,7 @@ final class PrerequisiteWait {
     private let sinceText = timestamp(unixSeconds: WallClock.seconds)
     private var control: ControlServer?
     /// Required by `ControlHost`. It is never stepped, because this host cannot lead yet.
-    var jobs = JobControl(holdLimit: .zero)
+    var jobControl = JobControl(holdLimit: .zero)
 
     static let interval = Span.milliseconds(500)
     /// How long to wait before exiting to try for the credential again. systemd passes credentials
@@ -49,7 +49,7 @@ final class PrerequisiteWait {
         )
         self.control = control
         let manager = ServiceManager()
-        try loop.add(signals.descriptor, .readable, token: Token.signals)
+        try loop.add(signals.descriptor, .readable, token: PollToken.signals)
         try control.start()
         var files = StatusFile()
         try? files.write(status(at: .now()), in: runtime)
@@ -59,7 +59,7 @@ final class PrerequisiteWait {
             let ready = try loop.wait(timeout: control.hasUnfinishedCalls ? .zero : pollAt - .now())
             if try signals.next() != nil { break }
             control.beginTurn()
-            for event in ready where event.token >= Token.listener { control.handle(event) }
+            for event in ready where event.token >= PollToken.listener { control.handle(event) }
             control.expire(at: .now())
             if pollAt <= .now() {
                 if poll() != missing || hasTimedOut { break }
@@ -145,7 +145,7 @@ extension PrerequisiteWait: ControlHost {
     func warn(_ text: String) {}
     func makeRequestID() -> RequestID { RequestID(0) }
 
-    func ask(_ request: Election.Request) {
+    func ask(_ request: LocalRequest) {
         if case .command(let ask, _) = request { control?.answered(ask.id, .noLeader) }
     }
 }

@@ -38,7 +38,7 @@ enum RestartDelay {
         do throws(SystemError) {
             let signals = try SignalSource(Server.signalNumbers)
             var poller = try Poller()
-            try poller.add(signals.descriptor, .readable, token: Token.signals)
+            try poller.add(signals.descriptor, .readable, token: PollToken.signals)
             _ = try poller.wait(timeout: delay)
             // SIGHUP: the configuration has changed, so let systemd restart the daemon now.
             return switch try signals.next() {

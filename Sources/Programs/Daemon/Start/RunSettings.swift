@@ -73,7 +73,7 @@ extension Configuration {
         return settings
     }
 
-    func member(_ node: NodeID, origin: Origin) -> Member {
+    func member(_ node: NodeID, origin: Origin) -> MemberEntry {
         var addresses = addresses.map(\.description)
         if addresses.isEmpty, case .bootstrap(let list) = origin {
             addresses = list.entries.first { $0.name == node.name }?.addresses ?? []
@@ -81,12 +81,12 @@ extension Configuration {
         if addresses.isEmpty {
             addresses = listen.filter { !$0.isWildcard }.map(\.description)
         }
-        return Member(
+        return MemberEntry(
             id: node,
             role: role.electionRole,
             priority: UInt16(clamping: priority),
-            addresses: Array(addresses.prefix(Member.addressLimit)),
-            labels: labels.prefix(Member.labelLimit).map {
+            addresses: Array(addresses.prefix(MemberEntry.addressLimit)),
+            labels: labels.prefix(MemberEntry.labelLimit).map {
                 Election.Label(key: $0.key, value: $0.value)
             }
         )
@@ -94,7 +94,7 @@ extension Configuration {
 }
 
 extension Configuration.Role {
-    fileprivate var electionRole: Election.Role {
+    fileprivate var electionRole: VotingRole {
         switch self {
         case .voter: .voter
         case .observer: .observer

@@ -51,7 +51,7 @@ struct KeyFile {
     /// The file that systemd passes to a unit as `cluster.key`. `systemctl show` cannot print it.
     static func credentialSource(of unit: String) -> String? {
         HostProbe.program("systemctl", "cat", "--", unit).flatMap {
-            credentialSource(inUnitText: $0.replacing("%i", with: UnitName(unit).instance ?? "%i"))
+            credentialSource(inUnitText: $0.replacing("%i", with: UnitName(unit).argument ?? "%i"))
         }
     }
 

@@ -43,7 +43,7 @@ struct JoinCommand: ParsableCommand {
         )
     }
 
-    private var role: Election.Role? { witness ? .witness : observer ? .observer : nil }
+    private var role: VotingRole? { witness ? .witness : observer ? .observer : nil }
 
     func validate() throws {
         if witness, observer { throw ValidationError("give --witness or --observer, not both") }

@@ -37,8 +37,9 @@ enum PropertyQuery: Equatable {
 /// entry records the unit's state at the time of reading, because systemd can list a new state
 /// before the event that invalidates the entry arrives.
 struct PropertyCache {
-    private var details: [UnitName: (sub: SubState, job: QueuedJob?, value: UnitState.Details)] =
-        [:]
+    private var details:
+        [UnitName: (sub: SubState, queuedJob: QueuedJob?, value: UnitState.Details)] =
+            [:]
     private var lastStarts: [UnitName: (sub: SubState, value: LastStart)] = [:]
     private var mainProcesses: [UnitName: (sub: SubState, value: Int32)] = [:]
 
@@ -59,7 +60,9 @@ struct PropertyCache {
         _ definitions: UnitDefinitions
     ) -> [UnitTracker.Query] {
         lastStarts = lastStarts.filter { states[$0]?.sub == $1.sub }
-        details = details.filter { states[$0]?.sub == $1.sub && states[$0]?.job == $1.job }
+        details = details.filter {
+            states[$0]?.sub == $1.sub && states[$0]?.queuedJob == $1.queuedJob
+        }
         mainProcesses = mainProcesses.filter { states[$0]?.sub == $1.sub }
         let units = states.sorted { $0.key < $1.key }
         var queries: [UnitTracker.Query] = []
@@ -85,7 +88,7 @@ struct PropertyCache {
     ) -> PropertyQuery {
         let set = definitions.set
         let hasEnded =
-            (state.isDown && state.job != .start) || state.awaitsRestart
+            (state.isDown && state.queuedJob != .start) || state.awaitsRestart
             || state.active == .deactivating
         if hasEnded || (state.sub == .exited && set[unit].isForking) { return .endedRun }
         var properties: [PropertyQuery.Property] = unit.isService ? [.restarts] : []
@@ -112,8 +115,8 @@ struct PropertyCache {
         case .lastStart: lastStarts[unit] = (state.sub, LastStart(values))
         case .mainProcess:
             mainProcesses[unit] = (state.sub, Int32(clamping: values["MainPID"]?.number ?? 0))
-        case .endedRun: details[unit] = (state.sub, state.job, .init(endedRun: values))
-        case .currentRun: details[unit] = (state.sub, state.job, .init(currentRun: values))
+        case .endedRun: details[unit] = (state.sub, state.queuedJob, .init(endedRun: values))
+        case .currentRun: details[unit] = (state.sub, state.queuedJob, .init(currentRun: values))
         }
     }
 

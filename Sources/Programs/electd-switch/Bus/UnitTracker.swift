@@ -193,7 +193,7 @@ struct UnitTracker {
     private mutating func nextNewcomer(at now: Instant) -> Query? {
         // During a shutdown systemd queues a job for every unit, but starts none of electd's units,
         // so reading their definitions would only waste time.
-        if states[Observation.shutdown]?.job == .start { definitions.ignoreNewcomers() }
+        if states[Observation.shutdown]?.queuedJob == .start { definitions.ignoreNewcomers() }
         if let unit = definitions.nextNewcomer() {
             return ifTimeRemains(.definition(of: unit), at: now)
         }
@@ -316,7 +316,11 @@ struct UnitTracker {
         states = [:]
         areStatesStale = false
         for unit in units {
-            states[unit.name] = UnitState(active: unit.active, sub: unit.sub, job: unit.job)
+            states[unit.name] = UnitState(
+                active: unit.active,
+                sub: unit.sub,
+                queuedJob: unit.queuedJob
+            )
         }
     }
 

@@ -127,7 +127,7 @@ struct UnitWatch: ~Copyable {
 
     private mutating func readDefinition(of unit: UnitName) throws(BusError) {
         // systemd cannot describe a template, so ask about an arbitrary instance.
-        let name = unit.isTemplate ? unit.with(instance: "electd") : unit
+        let name = unit.isTemplate ? unit.with(argument: "electd") : unit
         var values: [String: BusValue] = ["LoadState": .text(LoadState.notFound.description)]
         do throws(BusError) {
             values = try bus?.values(UnitFacts.properties, of: name) ?? values

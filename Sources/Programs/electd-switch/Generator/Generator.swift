@@ -64,7 +64,7 @@ struct Generator {
             else { continue }
             dropIns[unit]?.append(.timer(hasCalendar: own["OnCalendar"] != nil))
         }
-        // An instance that belongs to another cluster must not inherit this cluster's drop-ins from
+        // A unit that belongs to another cluster must not inherit this cluster's drop-ins from
         // its template. Empty drop-ins with the same names hide them.
         for unit in files.reassignedUnits(from: instance) {
             for side in Side.allCases

@@ -85,7 +85,7 @@ struct UnitFiles {
     }
 
     /// The units whose template names this cluster in `[Install]`, but which only other clusters
-    /// want. The usual example is the virtual IP of a named instance. The instances of other
+    /// want. The usual example is the virtual IP of a named instance. The units of other
     /// templates that follow such a unit, such as the service of a timer, are reassigned with it.
     func reassignedUnits(from instance: Instance) -> Set<UnitName> {
         let wanted = facts.filter { Instance(target: $0.key) != nil }.flatMap(\.value.needs)
@@ -161,7 +161,7 @@ struct UnitFiles {
                 }
                 // Expand only %i. electd-switch handles names with other specifiers later, once
                 // systemd has expanded them.
-                return name.instance == "%i" ? unit.instance.map(name.with) : nil
+                return name.argument == "%i" ? unit.argument.map(name.with) : nil
             }
         }
         var facts = UnitFacts()
@@ -179,7 +179,7 @@ struct UnitFiles {
         // when `systemctl enable --now` starts it.
         facts.neededBy = names(UnitFacts.startedBy).map {
             // A target whose instance is left out by mistake must still block the unit.
-            $0.isTemplate && unit.instance == nil ? $0.with(instance: "-") : $0
+            $0.isTemplate && unit.argument == nil ? $0.with(argument: "-") : $0
         }
         facts.before = names(["Before"])
         facts.after = names(["After"])

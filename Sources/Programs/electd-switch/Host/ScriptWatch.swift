@@ -51,7 +51,7 @@ struct ScriptWatch {
             let mayHaveDaemon =
                 state.sub == .running || (state.sub == .exited && daemons[unit] != nil)
             return facts.isScript && !facts.hasPIDFile && facts.restart != .no && mayHaveDaemon
-                && state.job == nil
+                && state.queuedJob == nil
         }
         lines.removeAll { !scripts.contains($0.unit) }
         let isDue = pollAt <= now

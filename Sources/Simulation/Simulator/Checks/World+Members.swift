@@ -157,7 +157,7 @@ extension World {
         return nil
     }
 
-    private func unfinishedChange(of member: Member, in state: ClusterState) -> Wrong? {
+    private func unfinishedChange(of member: MemberEntry, in state: ClusterState) -> Wrong? {
         let host = hosts.first { $0.node == member.id && $0.process != nil }
         guard member.isUp == (host != nil) else {
             return Wrong("leaderComesToRest", "\(member.id) is \(member.isUp ? "up" : "down")")

@@ -9,7 +9,7 @@ import Paxos
 struct CommandRecord {
     let ask: Ask
     /// A whole list of members, in place of the command.
-    var members: [Member]?
+    var members: [MemberEntry]?
     let asker: NodeID
     /// For each cluster, the newest slot that a caller had been told of when the command was given.
     let floors: [Int: Slot]

@@ -188,7 +188,7 @@ extension World {
             violate("noFalseAlarm", "\(hosts[host].node): \(event)")
         case .notBlank where !hasLostDisks:
             violate("noFalseAlarm", "\(hosts[host].node): \(event)")
-        case .standing(let ballot): ballotsAreNew(ballot)
+        case .candidacy(let ballot): ballotsAreNew(ballot)
         case .superseded(let survivor): checkGivingWay(of: host, to: survivor)
         case .leads: checkLeader(host)
         case .answered(let id, let outcome): resultsAreTrue(id, outcome, on: host)

@@ -45,7 +45,7 @@ extension World {
         let promotion = JobSetup.promotion
         switch faultDice.below(6) {
         case 0: kill([JobSetup.service], on: host, by: faultDice.choose(Death.allCases) ?? .crash)
-        case 1 where machine[promotion].active == .active && machine[promotion].job == nil:
+        case 1 where machine[promotion].active == .active && machine[promotion].queuedJob == nil:
             request(.restart, of: promotion, on: host)
         // A reload erases the result of a demotion.
         case 2 where machine[promotion].lastStart.hasBegun:

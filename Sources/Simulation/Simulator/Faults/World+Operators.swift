@@ -16,7 +16,7 @@ extension World {
     private mutating func anyCommand() -> Command {
         switch faultDice.below(19) {
         case 0, 1: .remove(name: anyName())
-        case 2, 3: .set(name: anyName(), MemberChange(role: faultDice.choose(Role.allCases)))
+        case 2, 3: .set(name: anyName(), MemberChange(role: faultDice.choose(VotingRole.allCases)))
         case 4: .set(name: anyName(), MemberChange(priority: faultDice.one(in: 3) ? 0 : 150))
         case 5: .replace(name: anyName(), by: anyName())
         case 6: .admit(name: anyName(), role: faultDice.one(in: 2) ? .voter : .witness)
@@ -94,7 +94,7 @@ extension World {
         } else if let index = members.firstIndex(where: { $0.id.name == node.name }) {
             members[index].id = node
         } else {
-            var member = Member(id: node, role: faultDice.one(in: 2) ? .voter : .observer)
+            var member = MemberEntry(id: node, role: faultDice.one(in: 2) ? .voter : .observer)
             member.addresses = hosts[host].member.addresses
             members.append(member)
         }

@@ -13,7 +13,7 @@ extension World {
         guard isJobUp(host), systemdAnswers(host), !machine[.electdSwitch].isDead,
             machine.pendingSwitchActions.isEmpty, machine.seen.isCurrent,
             machine.seen.files.gates == machine.files.gates,
-            units.allSatisfy({ machine.seen[$0] == machine[$0] && machine[$0].job == nil }),
+            units.allSatisfy({ machine.seen[$0] == machine[$0] && machine[$0].queuedJob == nil }),
             machine[Side.leader.target].active == .active
         else { return }
         trace.record(now, host, .manualStop, 0, "an administrator stops the service")

@@ -29,7 +29,7 @@ extension World {
         let isFounder = host < plan.founders && hosts[host].incarnation == 0
         let share = plan.seed % 3
         if !isFounder {
-            let roles: [Role] = [.voter, .voter, .voter, .voter, .observer, .witness]
+            let roles: [VotingRole] = [.voter, .voter, .voter, .voter, .observer, .witness]
             hosts[host].member.role = faultDice.choose(roles) ?? .voter
             hosts[host].member.priority = 100
         }
@@ -114,7 +114,7 @@ extension World {
     }
 
     /// Gives a member as many labels as the decree has room for.
-    private mutating func fill(_ state: ClusterState, by member: Member, on leader: Int) {
+    private mutating func fill(_ state: ClusterState, by member: MemberEntry, on leader: Int) {
         var next = state
         next.initiator = .member(hosts[leader].node.name)
         next.lastRequest = RequestID(0)

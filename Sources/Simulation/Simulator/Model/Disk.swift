@@ -33,7 +33,7 @@ struct Drive {
     mutating func write(_ write: RecordWrite) { cache[write.side.rawValue] = write.bytes }
 
     mutating func sync() {
-        for side in Side.allCases where cache[side.rawValue] != nil {
+        for side in RecordSide.allCases where cache[side.rawValue] != nil {
             platter[side.rawValue] = visible(side)
             cache[side.rawValue] = nil
         }
@@ -74,13 +74,13 @@ struct Drive {
         platter[side].replaceSubrange(start..<start + bytes.count, with: bytes)
     }
 
-    mutating func rot(_ side: Side, _ dice: inout Dice) {
+    mutating func rot(_ side: RecordSide, _ dice: inout Dice) {
         let index = dice.below(platter[side.rawValue].count)
         platter[side.rawValue][index] ^= 1 << UInt8(dice.below(8))
     }
 
     /// The bytes that a reader sees while the kernel runs.
-    func visible(_ side: Side) -> [UInt8] {
+    func visible(_ side: RecordSide) -> [UInt8] {
         let below = platter[side.rawValue]
         guard let written = cache[side.rawValue] else { return below }
         return written + below.dropFirst(written.count)
@@ -99,7 +99,7 @@ struct Drive {
         return record(RecordReading(a: seen[0].copy, b: seen[1].copy, of: node.key))
     }
 
-    func number(_ side: Side, of node: NodeID) -> RecordID? {
+    func number(_ side: RecordSide, of node: NodeID) -> RecordID? {
         let bytes = platter[side.rawValue]
         return record(RecordReading(a: bytes, b: [], of: node.key))?.id
     }
@@ -221,7 +221,13 @@ extension World {
 
     private func traceWrite(_ host: Int, _ operation: DiskOperation, fails: Bool) {
         let number = operation.write?.id.number ?? 0
-        trace.record(now, host, .sync, number, fails ? "the sync fails" : "\(operation.what) is on disk")
+        trace.record(
+            now,
+            host,
+            .sync,
+            number,
+            fails ? "the sync fails" : "\(operation.what) is on disk"
+        )
     }
 
     private mutating func deliver(_ host: Int, _ id: RecordID, failed: Bool) {
@@ -343,10 +349,10 @@ extension World {
         else { return }
         hosts[host].isRotten = true
         if a == b, faultDice.one(in: 6), mayLoseDisk(host) {
-            for side in Side.allCases { hosts[host].drive.rot(side, &faultDice) }
+            for side in RecordSide.allCases { hosts[host].drive.rot(side, &faultDice) }
             return trace.record(now, host, .rot, 2, "BOTH COPIES ROT")
         }
-        let side: Side = a == b ? (faultDice.one(in: 2) ? .a : .b) : (a < b ? .a : .b)
+        let side: RecordSide = a == b ? (faultDice.one(in: 2) ? .a : .b) : (a < b ? .a : .b)
         hosts[host].drive.rot(side, &faultDice)
         trace.record(now, host, .rot, 1, "COPY \(side) ROTS")
     }

@@ -14,7 +14,7 @@ struct Host {
     var node: NodeID
     var incarnation: UInt64 = 0
     /// The entry for the founding decree.
-    var member: Member
+    var member: MemberEntry
     var clock: HostClock
     /// Counts power failures. A page of an earlier boot is void.
     var boot = 0
@@ -151,7 +151,9 @@ final class Process {
     func answer(at now: Instant) -> Answer { inspect { $0.answer(at: now) } }
 
     /// Reads the replica in place. It is large, and a property of a class is copied before a call.
-    func inspect<Value>(_ read: (inout Replica<MixDigest, JobPolicy>) -> Value) -> Value { read(&replica) }
+    func inspect<Value>(_ read: (inout Replica<MixDigest, JobPolicy>) -> Value) -> Value {
+        read(&replica)
+    }
 }
 
 /// The sketched session with another host, and the handshake that is under way.

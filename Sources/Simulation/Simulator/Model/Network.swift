@@ -47,7 +47,7 @@ struct Packet {
     }
 }
 
-extension Arrival {
+extension DecodedMessage {
     var text: String {
         switch self {
         case .message(let message): "\(message)"
@@ -136,7 +136,7 @@ extension World {
     }
 
     /// A damaged message must not trap, even if a real session would drop it.
-    mutating func open(_ packet: Packet, _ bytes: [UInt8]) -> Arrival? {
+    mutating func open(_ packet: Packet, _ bytes: [UInt8]) -> DecodedMessage? {
         if case .none = packet.damage {
             if let arrival = decode(bytes, on: packet.to) { return arrival }
             violate("whatIsSentIsRead", "n\(packet.to + 1) cannot read \(bytes)")
@@ -155,7 +155,7 @@ extension World {
     }
 
     /// Returns a message or an unusable patch; nil for anything else.
-    func decode(_ bytes: [UInt8], on host: Int) -> Arrival? {
+    func decode(_ bytes: [UInt8], on host: Int) -> DecodedMessage? {
         let bases =
             abilities(of: host).isEmpty ? nil : hosts[host].process?.inspect { $0.patchBases }
         let arrival = try? Message.decode(bytes, bases: bases ?? [], digest: MixDigest.self)
@@ -167,7 +167,7 @@ extension World {
 
     /// An older release drops a patch without a reply.
     mutating func handleArrival(
-        _ arrival: Arrival,
+        _ arrival: DecodedMessage,
         on host: Int,
         from node: NodeID,
         _ session: Instant

@@ -71,7 +71,8 @@ extension World {
         setSessionTimer(host)
     }
 
-    private mutating func post(_ host: Int, _ outgoing: Outgoing, _ message: [UInt8]? = nil) {
+    private mutating func post(_ host: Int, _ outgoing: OutgoingDatagram, _ message: [UInt8]? = nil)
+    {
         guard let to = owner(of: outgoing.endpoint) else { return }
         serials += 1
         let datagram = Datagram(bytes: outgoing.datagram, serial: serials, message: message)

@@ -8,11 +8,11 @@ import Paxos
 extension World {
     /// Gives a host a command, whose caller waits for a random time. The number of the command
     /// decides these choices, so they do not change the other faults of a seed.
-    mutating func give(_ request: Request, to host: Int, mayOverlap: Bool = true) {
+    mutating func give(_ request: LocalRequest, to host: Int, mayOverlap: Bool = true) {
         guard let process = hosts[host].process, process.isStarted, !process.isPaused else {
             return
         }
-        let (ask, list): (Ask, [Member]?)
+        let (ask, list): (Ask, [MemberEntry]?)
         switch request {
         case .command(let given, _):
             ask = given

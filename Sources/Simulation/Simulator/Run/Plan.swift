@@ -30,7 +30,7 @@ package struct Plan: Sendable {
     /// The largest error of a clock rate.
     let clockPPM: Int64
     /// The founders' entries for the first decree.
-    private(set) var ordinary: [Member]
+    private(set) var ordinary: [MemberEntry]
     /// How many machines may get a copied disk.
     let copies: Int
     /// Whether sessions are real, not sketched.
@@ -66,7 +66,7 @@ package struct Plan: Sendable {
         let isLongest = profile == .narrow && wide.one(in: 10)
         founders = nodes ?? (isLongest ? 15 : profile == .narrow ? max(any, 3) : any)
         links = profile == .narrow ? NarrowLink.some(hosts: founders, &wide) : []
-        let labels = isLongest ? Member.labelLimit : wide.below(Member.labelLimit + 1)
+        let labels = isLongest ? MemberEntry.labelLimit : wide.below(MemberEntry.labelLimit + 1)
         // With all faults at once, half of the worlds would otherwise end without a majority.
         keepsMajority = profile == .storm && !wide.one(in: 5)
         faults = profile.faults(&dice)
@@ -112,7 +112,7 @@ package struct Plan: Sendable {
         bits = Fault.allCases.map { [faults] in faults.contains($0) }
         var odd = Dice(seed: seed, 2)
         ordinary = (0..<founders).map { index in
-            var member = Member(id: .nobody)
+            var member = MemberEntry(id: .nobody)
             // The first host can always lead.
             if index > 0, odd.one(in: 8) { member.role = .witness }
             if index > 0, odd.one(in: 10) { member.role = .observer }
@@ -120,7 +120,7 @@ package struct Plan: Sendable {
             if odd.one(in: 4) { member.priority = member.priority == 0 ? 0 : 200 }
             // Long decrees, which need several datagrams.
             if profile == .narrow {
-                let value = String(repeating: "v", count: Member.labelLength - 4)
+                let value = String(repeating: "v", count: MemberEntry.labelLength - 4)
                 member.labels = (0..<labels).map { Label(key: "k\($0)", value: value) }
             } else if profile.isSealed, odd.one(in: 3) {
                 member.labels = (0...odd.below(12)).map {
@@ -161,7 +161,7 @@ package struct Plan: Sendable {
         isForgetful = false
         keepsMajority = false
         bits = Fault.allCases.map { [faults] in faults.contains($0) }
-        ordinary = Array(repeating: Member(id: .nobody), count: shape.members)
+        ordinary = Array(repeating: MemberEntry(id: .nobody), count: shape.members)
     }
 
     /// A saved plan. Nothing is drawn here, so it stays the same when the generator above changes.

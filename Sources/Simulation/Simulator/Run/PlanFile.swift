@@ -55,15 +55,15 @@ package struct PlanFile {
         return limits
     }
 
-    func founders() throws(Mistake) -> [Member] {
-        var members: [Member] = []
+    func founders() throws(Mistake) -> [MemberEntry] {
+        var members: [MemberEntry] = []
         for row in rows where row.name == "founder" {
-            var member = Member(id: .nobody)
+            var member = MemberEntry(id: .nobody)
             member.role = try row.choice(0)
             member.priority = try row.number(1)
             for index in row.values.indices.dropFirst(2) {
-                guard member.labels.count < Member.labelLimit else { throw row.mistake(index) }
-                let length = try row.number(index, in: 0...Member.labelLength - 4)
+                guard member.labels.count < MemberEntry.labelLimit else { throw row.mistake(index) }
+                let length = try row.number(index, in: 0...MemberEntry.labelLength - 4)
                 let value = String(repeating: "v", count: length)
                 member.labels.append(Label(key: "k\(member.labels.count)", value: value))
             }

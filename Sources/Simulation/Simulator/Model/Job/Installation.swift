@@ -55,7 +55,7 @@ extension World {
         let machine = hosts[host].machine
         guard machine.files.listed == nil, machine.pendingSwitchActions.isEmpty else { return }
         // A unit that starts after its removal is an ordinary unit, which electd need not stop.
-        guard setup.set.leader.units.allSatisfy({ machine[$0].job != .start }) else { return }
+        guard setup.set.leader.units.allSatisfy({ machine[$0].queuedJob != .start }) else { return }
         installation.lacking.formSymmetricDifference([host])
         trace.record(
             now,

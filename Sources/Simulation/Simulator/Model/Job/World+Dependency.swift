@@ -18,7 +18,8 @@ extension World {
     mutating func passOn(_ job: QueuedJob, on host: Int) {
         let service = hosts[host].machine[JobSetup.service]
         guard setup.definition.relation?.passesStopsOn == true,
-            job == .stop || (job == .restart && service.sub == .running && service.job != .stop)
+            job == .stop
+                || (job == .restart && service.sub == .running && service.queuedJob != .stop)
         else { return }
         request(job, of: JobSetup.service, on: host)
     }
@@ -32,17 +33,17 @@ extension World {
             request(.start, of: JobSetup.dependency, on: host)
         }
         let dependency = machine[JobSetup.dependency]
-        machine.hasPulledDependency = dependency.job != nil
-        if dependency.job == nil, dependency.active == .active || !relation.needsDependency {
+        machine.hasPulledDependency = dependency.queuedJob != nil
+        if dependency.queuedJob == nil, dependency.active == .active || !relation.needsDependency {
             return true
         }
         if !machine[service].isDown {
             machine[service].active = .inactive
             machine[service].sub = .dead
         }
-        if machine[service].job != .start { machine.queue(.start, for: service) }
-        if dependency.job == nil {
-            machine[service].job = nil
+        if machine[service].queuedJob != .start { machine.queue(.start, for: service) }
+        if dependency.queuedJob == nil {
+            machine[service].queuedJob = nil
             machine.endJob(of: service, result: .dependency)
         } else {
             machine.dueAt[service] = now + Self.second / 20

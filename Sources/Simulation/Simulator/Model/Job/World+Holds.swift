@@ -31,7 +31,12 @@ extension World {
                 lostPageEndsBy: machine.lostPageEndsBy,
                 addresses: machine.addressNote
             )
-            process.job.control.resume(run, longestLease: longest, reconnectTimeout: limit, at: clock)
+            process.job.control.resume(
+                run,
+                longestLease: longest,
+                reconnectTimeout: limit,
+                at: clock
+            )
         }
         wakeParts(of: host)
     }

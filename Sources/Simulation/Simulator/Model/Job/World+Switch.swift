@@ -228,7 +228,7 @@ extension World {
         if stop(units, on: host) {
             // The guard does not look for processes that a unit has left.
             states = units.reduce(into: [:]) {
-                $0[$1] = UnitState(active: machine[$1].active, job: machine[$1].job)
+                $0[$1] = UnitState(active: machine[$1].active, queuedJob: machine[$1].queuedJob)
             }
         }
         let hasFence = !setup.set.fence.isEmpty

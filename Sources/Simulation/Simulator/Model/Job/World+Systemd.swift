@@ -16,11 +16,11 @@ extension SubState {
 
 extension Machine {
     func queue(_ job: QueuedJob, for unit: UnitName) {
-        if self[unit].job != job || jobs[unit] == nil {
+        if self[unit].queuedJob != job || jobs[unit] == nil {
             lastJob += 1
             jobs[unit] = lastJob
         }
-        self[unit].job = job
+        self[unit].queuedJob = job
         announce(unit)
     }
 
@@ -31,10 +31,10 @@ extension Machine {
 
     /// Gives a new electd-switch what systemd can still tell it about earlier jobs.
     func resetStopTracker() {
-        let stops = jobs.filter { self[$0.key].job == .stop }.map { (id: $1, unit: $0) }
+        let stops = jobs.filter { self[$0.key].queuedJob == .stop }.map { (id: $1, unit: $0) }
         stopTracker = StopTracker()
         stopTracker.recordConnection(stops: stops.sorted { $0.id < $1.id })
-        if self[JobSetup.dependency].job == .stop { runWithMissedStop = nil }
+        if self[JobSetup.dependency].queuedJob == .stop { runWithMissedStop = nil }
     }
 
     fileprivate func announce(_ unit: UnitName) {
@@ -63,7 +63,7 @@ extension World {
         for one in [unit] + (alone ? [] : setup.set[unit].needs)
         where (hasJob(host) && installed.contains(one)) || !setup.set.leader.units.contains(one) {
             let state = machine[one]
-            if state.job == nil,
+            if state.queuedJob == nil,
                 job == .start ? state.active == .active : state.isDown
             {
                 continue
@@ -72,7 +72,7 @@ extension World {
             if one == JobSetup.dependency {
                 passOn(job, on: host)
                 let service = machine[JobSetup.service]
-                if job == .stop, service.job == .stop, machine.supervisor == nil {
+                if job == .stop, service.queuedJob == .stop, machine.supervisor == nil {
                     machine.runWithMissedStop = service.startAttemptedAt
                 }
             }
@@ -113,10 +113,10 @@ extension World {
             }
             if !before.isDown, state.isDown { machine[unit].downAt = UInt64(now) }
             machine.announce(unit)
-            if state.job == nil {
+            if state.queuedJob == nil {
                 machine.endJob(
                     of: unit,
-                    result: before.job == .stop || !state.isDown ? .done : .failed
+                    result: before.queuedJob == .stop || !state.isDown ? .done : .failed
                 )
             }
             machine[unit].lastStart.isComplete = state.sub == .exited
@@ -126,9 +126,9 @@ extension World {
                 host,
                 .unitState,
                 0,
-                "\(unit) is \(state.active) \(state.sub) \(state.job?.rawValue ?? "")"
+                "\(unit) is \(state.active) \(state.sub) \(state.queuedJob?.rawValue ?? "")"
             )
-            if machine.dueAt[unit] == nil, state.job != nil { machine.dueAt[unit] = now + 1 }
+            if machine.dueAt[unit] == nil, state.queuedJob != nil { machine.dueAt[unit] = now + 1 }
             schedule(.electdSwitch, on: host)
         }
         if let next = machine.dueAt.values.min() { schedule(.systemd, on: host, at: next) }
@@ -141,7 +141,7 @@ extension World {
             endUnasked(unit, on: host)
         } else if state.active == .deactivating {
             finishStop(of: unit, on: host)
-        } else if state.job == .stop || state.job == .restart,
+        } else if state.queuedJob == .stop || state.queuedJob == .restart,
             state.active == .active || state.sub == .running
         {
             machine[unit].active = .deactivating
@@ -149,20 +149,20 @@ extension World {
             if unit == JobSetup.service { machine.runsOnlyStop = !state.hasProcesses }
             machine[unit].hasProcesses = unit.isService
             machine.dueAt[unit] = now + duration(on: host)
-        } else if state.job == .stop {
+        } else if state.queuedJob == .stop {
             // No stop command runs for an interrupted start.
             if !state.isDown {
                 machine[unit].active = .inactive
                 machine[unit].hasProcesses = false
             }
             machine[unit].sub = .dead
-            machine[unit].job = nil
-        } else if state.awaitsRestart || (state.isDown && state.job != nil) {
+            machine[unit].queuedJob = nil
+        } else if state.awaitsRestart || (state.isDown && state.queuedJob != nil) {
             if unit != JobSetup.service || isDependencyMet(on: host) { begin(unit, on: host) }
         } else if state.active == .activating {
             finishStart(of: unit, on: host)
         } else {
-            machine[unit].job = nil
+            machine[unit].queuedJob = nil
         }
     }
 
@@ -173,7 +173,7 @@ extension World {
         let isRestart = machine[unit].awaitsRestart
         machine[unit].startAttemptedAt = UInt64(now)
         machine[unit].sub = .dead
-        machine[unit].job = nil
+        machine[unit].queuedJob = nil
         guard machine.files.gates[side] != nil || unit == JobSetup.dependency else {
             if isRestart { machine[unit].active = .failed }
             return
@@ -183,7 +183,7 @@ extension World {
         machine[unit].mainExit = nil
         machine[unit].hasEndedItself = false
         machine[unit].active = .activating
-        machine[unit].job = .start
+        machine[unit].queuedJob = .start
         machine[unit].hasProcesses = unit.isService
         machine[unit].result = .success
         machine.environments[unit] = machine.files.environments[side]
@@ -207,7 +207,7 @@ extension World {
 
     private mutating func finishStart(of unit: UnitName, on host: Int) {
         let machine = hosts[host].machine
-        machine[unit].job = nil
+        machine[unit].queuedJob = nil
         let isBroken = unit == JobSetup.dependency && machine.dependencyFailures > 0
         if isBroken { machine.dependencyFailures -= 1 }
         if isBroken || (unit == JobSetup.service && machine.defect == .failingService)
@@ -232,7 +232,7 @@ extension World {
         machine[unit].active = fails ? (unit.isMount ? .active : .failed) : .inactive
         machine[unit].sub = .dead
         machine[unit].hasProcesses = unit == JobSetup.timed
-        machine[unit].job = machine[unit].job == .stop ? nil : .start
+        machine[unit].queuedJob = machine[unit].queuedJob == .stop ? nil : .start
         machine[unit].mainExit = .clean
         if fails { machine[unit].result = .exitCode }
         if unit == JobSetup.promotion, !fails {
@@ -244,7 +244,7 @@ extension World {
     private mutating func endUnasked(_ unit: UnitName, on host: Int) {
         let machine = hosts[host].machine
         let state = machine[unit]
-        let wasStopping = state.job == .stop || state.active == .deactivating
+        let wasStopping = state.queuedJob == .stop || state.active == .deactivating
         if unit == JobSetup.service, setup.definition.kind == .script, state.active == .active {
             machine[unit].sub = .exited
             machine[unit].result = .success
@@ -252,7 +252,7 @@ extension World {
         }
         machine[unit].active = state.result == .success ? .inactive : .failed
         machine[unit].sub = .dead
-        if state.active == .activating, !wasStopping { machine[unit].job = nil }
+        if state.active == .activating, !wasStopping { machine[unit].queuedJob = nil }
         machine[unit].hasEndedItself = !wasStopping
         guard !wasStopping else { return }
         if unit == JobSetup.dependency, setup.definition.relation == .bindsTo,

@@ -3,7 +3,7 @@
 public import Paxos
 
 /// A member's part in elections.
-public enum Role: UInt8, Hashable, Sendable, CaseIterable, CustomStringConvertible {
+public enum VotingRole: UInt8, Hashable, Sendable, CaseIterable, CustomStringConvertible {
     /// Votes, and may lead.
     case voter = 1
     /// Only learns decrees.
@@ -36,9 +36,9 @@ public struct Label: Hashable, Sendable {
 }
 
 /// One host's entry in a decree.
-public struct Member: Hashable, Sendable {
+public struct MemberEntry: Hashable, Sendable {
     public var id: NodeID
-    public var role: Role
+    public var role: VotingRole
     /// The host with the highest priority leads first. With 0 it never leads.
     public var priority: UInt16
     /// `host:port`, one for each network.
@@ -51,13 +51,13 @@ public struct Member: Hashable, Sendable {
     public var isDrained = false
     /// The role that this observer is waiting for, usually the one that it asked for when it
     /// joined. Nil once it has that role, or an operator has set one.
-    public var asked: Role?
+    public var asked: VotingRole?
     /// The observed source address of the member's messages, if `addresses` does not list it.
     public var learnedAddress: String?
 
     public init(
         id: NodeID,
-        role: Role = .voter,
+        role: VotingRole = .voter,
         priority: UInt16 = 100,
         addresses: [String] = [],
         labels: [Label] = [],

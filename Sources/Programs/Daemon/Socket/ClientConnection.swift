@@ -11,7 +11,7 @@ internal import Paxos
 
 /// A local program's connection to the control socket: its buffers, and what its current call waits
 /// for.
-final class Connection {
+final class ClientConnection {
     /// What the current call is waiting for before its next reply.
     enum Wait {
         case none
@@ -20,7 +20,7 @@ final class Connection {
         /// A change of the program's hold on the leadership; Claim.swift explains both kinds.
         case hold
         case keepHold
-        case command(PendingCommand)
+        case command(AwaitedCommand)
         /// Waits for the result of a measurement.
         case measurement(until: Instant, reply: () -> [UInt8])
     }

@@ -6,7 +6,7 @@ import Testing
 @testable import JobRules
 
 /// `JobControl` with a simulated clock, and with facts that the test sets.
-final class JobHost {
+final class JobUnderTest {
     var jobs = JobControl(holdLimit: .seconds(20))
     var facts = JobControl.Facts()
     var now = Instant.zero + .seconds(100)
@@ -26,7 +26,7 @@ final class JobHost {
 
     /// Returns the effects of this change.
     @discardableResult
-    func change(_ change: (JobHost) -> Void) -> [JobControl.Effect] {
+    func change(_ change: (JobUnderTest) -> Void) -> [JobControl.Effect] {
         effects = []
         change(self)
         step()

@@ -4,7 +4,7 @@ import ElectTypes
 
 /// Tells all neighbours which network card now has an IP address: an ARP announcement (RFC 5227,
 /// section 3) or an unsolicited neighbour advertisement (RFC 4861, section 7.2.6).
-struct Announcement {
+struct AddressAnnouncement {
     let payload: [UInt8]
     /// The EtherType of the frame.
     let type: UInt16
