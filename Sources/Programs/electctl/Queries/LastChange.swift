@@ -28,21 +28,24 @@ extension HistoryEntry {
                 ? Cause.transfer.explanation
                 : "a transfer was requested on \(askedBy)"
         }
-        var detail = String(reason.drop { $0 != ":" })
-        // The reason was truncated to the 61 characters of a decree, so drop its incomplete clause.
-        if detail.hasSuffix("...") {
-            let end = detail.dropFirst().lastIndex { ":;(".contains($0) } ?? detail.startIndex
-            let words = detail[..<end].split(separator: " ")
-            detail = words.joined(separator: " ") + " (its journal has the details)"
-        }
         return switch MoveReason(text: reason) {
         case .priority: "it has a higher priority"
         case .noJob: "the previous leader lacked the job"
         case .lostUnit: "the previous leader lacked a part of the job"
-        case .unready, .shutdown: "the previous leader was not ready\(detail)"
-        case .steppedDown: "the previous leader stepped down\(detail)"
+        case .unready(let detail): "the previous leader was not ready" + Self.clause(detail)
+        case .shutdown: "the previous leader was shutting down"
+        case .steppedDown(let detail): "the previous leader stepped down" + Self.clause(detail)
         case .other: "the previous leader handed over: \(reason)"
         }
+    }
+
+    /// A decree has room for 61 characters of a reason. If it was truncated, its last part is dropped.
+    private static func clause(_ detail: String) -> String {
+        guard detail.hasSuffix("...") else { return detail.isEmpty ? "" : ": \(detail)" }
+        let end = detail.lastIndex { ":;(".contains($0) } ?? detail.startIndex
+        let words = detail[..<end].split(separator: " ")
+        let complete = words.isEmpty ? "" : ": " + words.joined(separator: " ")
+        return complete + " (its journal has the details)"
     }
 
     /// The change as a sentence, if it is a single event of one member, such as `db3 down`.
