@@ -92,47 +92,15 @@ public struct Configuration: Hashable, Sendable {
         places[.nodeName] != nil || !["localhost", "localhost.localdomain"].contains(nodeName)
     }
 
-    /// The changed keys that a reload cannot apply.
+    /// The changed keys that a reload cannot apply. electd sets up the cluster key, the sockets and
+    /// the directories only when it starts.
     public func changesNeedingRestart(from old: Configuration) -> [ConfigurationKey] {
-        changes(from: old).filter(\.needsRestart)
-    }
-
-    /// Returns the keys whose values differ from `old`, in the order of `ConfigurationKey`.
-    public func changes(from old: Configuration) -> [ConfigurationKey] {
-        ConfigurationKey.allCases.filter { key in
-            switch key {
-            case .clusterName: clusterName != old.clusterName
-            case .clusterKey: clusterKeyPath != old.clusterKeyPath
-            case .join: join != old.join
-            case .nodeName: nodeName != old.nodeName
-            case .listen: listen != old.listen
-            case .address: addresses != old.addresses
-            case .role: role != old.role
-            case .priority: priority != old.priority
-            case .label: labels != old.labels
-            case .lease: lease != old.lease
-            case .heartbeat: heartbeat != old.heartbeat
-            case .admission: admission != old.admission
-            case .autoReplace: autoReplace != old.autoReplace
-            case .maxVoters: maxVoters != old.maxVoters
-            case .preemptAfter: preemptAfter != old.preemptAfter
-            case .restartGrace: restartGrace != old.restartGrace
-            case .holdLimit: holdLimit != old.holdLimit
-            case .readyUnit: ready.values(of: .unit) != old.ready.values(of: .unit)
-            case .readyLink: ready.values(of: .link) != old.ready.values(of: .link)
-            case .readyCommand: ready.values(of: .command) != old.ready.values(of: .command)
-            case .readyProgram: ready.values(of: .program) != old.ready.values(of: .program)
-            case .readyInterval: ready.interval != old.ready.interval
-            case .readyFailures: ready.failures != old.ready.failures
-            case .readyUser: ready.user != old.ready.user
-            case .readyStrict: ready.isStrict != old.ready.isStrict
-            case .state: stateDirectory != old.stateDirectory
-            case .runtime: runtimeDirectory != old.runtimeDirectory
-            case .fence: fence != old.fence
-            case .stopGuard: stopGuard != old.stopGuard
-            case .moveAfter: moveAfter != old.moveAfter
-            }
-        }
+        var keys: [ConfigurationKey] = []
+        if clusterKeyPath != old.clusterKeyPath { keys.append(.clusterKey) }
+        if listen != old.listen { keys.append(.listen) }
+        if stateDirectory != old.stateDirectory { keys.append(.state) }
+        if runtimeDirectory != old.runtimeDirectory { keys.append(.runtime) }
+        return keys
     }
 }
 

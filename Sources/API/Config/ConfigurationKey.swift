@@ -41,22 +41,6 @@ public enum ConfigurationKey: String, CaseIterable, Hashable, Sendable, CustomSt
     /// `Node.Name`
     public var description: String { rawValue }
 
-    /// Whether a change of this setting needs a restart. electd sets up the cluster key, the
-    /// sockets and the directories only when it starts.
-    public var needsRestart: Bool {
-        switch self {
-        case .readyUnit, .readyLink, .readyCommand, .readyProgram, .readyInterval, .readyFailures,
-            .readyUser, .readyStrict:
-            false
-        case .clusterKey, .listen, .state, .runtime: true
-        case .clusterName, .nodeName, .join, .address, .role, .priority, .label, .lease, .heartbeat,
-            .admission, .autoReplace, .maxVoters, .preemptAfter, .restartGrace, .holdLimit,
-            .stopGuard, .fence,
-            .moveAfter:
-            false
-        }
-    }
-
     var isList: Bool { self == .join || self == .listen || self == .address || self == .fence }
 
     public static let sections = ["Cluster", "Node", "Election", "Ready", "Paths", "Switch"]

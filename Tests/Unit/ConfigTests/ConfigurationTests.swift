@@ -390,7 +390,6 @@ struct ConfigurationTests {
         let new = try read(
             "[Cluster]\nName=d\n[Node]\nPriority=5\nListen=127.0.0.1\nLabel=a=b\n[Paths]\nState=/s\n"
         )
-        #expect(new.changes(from: old) == [.clusterName, .listen, .priority, .label, .state])
         #expect(new.changesNeedingRestart(from: old) == [.listen, .state])
         #expect(old.changesNeedingRestart(from: old).isEmpty)
     }
