@@ -16,10 +16,7 @@
 _Static_assert(CLINUX_CWD == AT_FDCWD, "one number for the working directory");
 
 static int open_at(int directory, const char *path, int how, uint32_t mode) {
-    int fd;
-    do {
-        fd = openat(directory, path, how | O_CLOEXEC, (mode_t)mode);
-    } while (fd < 0 && errno == EINTR);
+    int fd = TEMP_FAILURE_RETRY(openat(directory, path, how | O_CLOEXEC, (mode_t)mode));
     return fd < 0 ? -errno : fd;
 }
 
@@ -95,10 +92,7 @@ int clinux_make_directory(int directory, const char *path, uint32_t mode) {
 }
 
 int clinux_lock(int fd) {
-    int locked;
-    do {
-        locked = flock(fd, LOCK_EX | LOCK_NB);
-    } while (locked < 0 && errno == EINTR);
+    int locked = TEMP_FAILURE_RETRY(flock(fd, LOCK_EX | LOCK_NB));
     return locked < 0 ? -errno : 0;
 }
 

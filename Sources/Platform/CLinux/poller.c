@@ -45,10 +45,7 @@ int clinux_poller_wait(int poller, struct clinux_ready *ready, int capacity, int
         int state = clinux_poll_one(poller, CLINUX_READABLE, timeout_ns);
         if (state <= 0) return state;
     }
-    int count;
-    do {
-        count = epoll_wait(poller, events, capacity, timeout_ns < 0 ? -1 : 0);
-    } while (count < 0 && errno == EINTR);
+    int count = TEMP_FAILURE_RETRY(epoll_wait(poller, events, capacity, timeout_ns < 0 ? -1 : 0));
     if (count < 0) return -errno;
     for (int i = 0; i < count; i++) {
         ready[i].token = events[i].data.u64;
@@ -97,19 +94,13 @@ int clinux_event_open(int blocking) {
 
 int clinux_event_add(int event) {
     uint64_t one = 1;
-    ssize_t written;
-    do {
-        written = write(event, &one, sizeof one);
-    } while (written < 0 && errno == EINTR);
+    ssize_t written = TEMP_FAILURE_RETRY(write(event, &one, sizeof one));
     return written < 0 ? -errno : 0;
 }
 
 int clinux_event_take(int event) {
     uint64_t counted;
-    ssize_t got;
-    do {
-        got = read(event, &counted, sizeof counted);
-    } while (got < 0 && errno == EINTR);
+    ssize_t got = TEMP_FAILURE_RETRY(read(event, &counted, sizeof counted));
     return got < 0 ? -errno : 0;
 }
 
@@ -127,10 +118,7 @@ int clinux_signals_open(const int *signals, int count) {
 
 int clinux_signals_next(int fd, int *from_kernel) {
     struct signalfd_siginfo info;
-    ssize_t got;
-    do {
-        got = read(fd, &info, sizeof info);
-    } while (got < 0 && errno == EINTR);
+    ssize_t got = TEMP_FAILURE_RETRY(read(fd, &info, sizeof info));
     if (got < 0) return -errno;
     *from_kernel = info.ssi_code == SI_KERNEL;
     return (int)info.ssi_signo;

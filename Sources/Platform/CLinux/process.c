@@ -121,10 +121,7 @@ int clinux_stand_guard(const char *name, int signal) {
 
 int clinux_reap(int *status) {
     int word;
-    pid_t pid;
-    do {
-        pid = waitpid(-1, &word, WNOHANG | WUNTRACED);
-    } while (pid < 0 && errno == EINTR);
+    pid_t pid = TEMP_FAILURE_RETRY(waitpid(-1, &word, WNOHANG | WUNTRACED));
     if (pid < 0) return -errno;
     if (pid > 0) {
         *status = WIFEXITED(word)     ? WEXITSTATUS(word)

@@ -90,10 +90,8 @@ int clinux_udp_local(int fd, struct clinux_address *local) {
 int clinux_udp_receive(int fd, void *bytes, size_t capacity, struct clinux_address *source) {
     union clinux_socket_address kernel = {0};
     socklen_t length = sizeof kernel;
-    ssize_t got;
-    do {
-        got = recvfrom(fd, bytes, capacity, MSG_TRUNC, &kernel.any, &length);
-    } while (got < 0 && errno == EINTR);
+    ssize_t got = TEMP_FAILURE_RETRY(
+        recvfrom(fd, bytes, capacity, MSG_TRUNC, &kernel.any, &length));
     if (got < 0) return -errno;
     clinux_from_kernel(&kernel, source);
     return (int)got;
@@ -103,10 +101,7 @@ int clinux_udp_send(
     int fd, const void *bytes, size_t count, const struct clinux_address *destination) {
     union clinux_socket_address kernel;
     socklen_t length = clinux_to_kernel(destination, &kernel);
-    ssize_t sent;
-    do {
-        sent = sendto(fd, bytes, count, MSG_NOSIGNAL, &kernel.any, length);
-    } while (sent < 0 && errno == EINTR);
+    ssize_t sent = TEMP_FAILURE_RETRY(sendto(fd, bytes, count, MSG_NOSIGNAL, &kernel.any, length));
     return sent < 0 ? -errno : 0;
 }
 
@@ -133,10 +128,7 @@ int clinux_udp_take_error(int fd, struct clinux_address *peer) {
         .msg_control = &control,
         .msg_controllen = sizeof control,
     };
-    ssize_t got;
-    do {
-        got = recvmsg(fd, &message, MSG_ERRQUEUE);
-    } while (got < 0 && errno == EINTR);
+    ssize_t got = TEMP_FAILURE_RETRY(recvmsg(fd, &message, MSG_ERRQUEUE));
     if (got < 0) return errno == EAGAIN ? 0 : -errno;
     for (struct cmsghdr *part = CMSG_FIRSTHDR(&message); part; part = CMSG_NXTHDR(&message, part)) {
         int v4 = part->cmsg_level == IPPROTO_IP && part->cmsg_type == IP_RECVERR;

@@ -56,10 +56,7 @@ int clinux_unix_connect(const char *path, int64_t timeout_ns) {
         if (limit.tv_sec == 0 && limit.tv_usec == 0) limit.tv_usec = 1;
         (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
     }
-    int connected;
-    do {
-        connected = connect(fd, (struct sockaddr *)&address, sizeof address);
-    } while (connected < 0 && errno == EINTR);
+    int connected = TEMP_FAILURE_RETRY(connect(fd, (struct sockaddr *)&address, sizeof address));
     failed = connected < 0 ? -errno : clinux_set_nonblocking(fd);
     if (failed == 0) return fd;
     close(fd);
@@ -75,10 +72,8 @@ int64_t clinux_unix_send_to(int fd, const char *path, const void *bytes, size_t 
     struct sockaddr_un address;
     int failed = named(path, &address);
     if (failed < 0) return failed;
-    ssize_t sent;
-    do {
-        sent = sendto(fd, bytes, count, MSG_NOSIGNAL, (struct sockaddr *)&address, sizeof address);
-    } while (sent < 0 && errno == EINTR);
+    ssize_t sent = TEMP_FAILURE_RETRY(
+        sendto(fd, bytes, count, MSG_NOSIGNAL, (struct sockaddr *)&address, sizeof address));
     return sent < 0 ? -errno : sent;
 }
 
@@ -100,18 +95,12 @@ int clinux_set_nonblocking(int fd) {
 }
 
 int64_t clinux_receive(int fd, void *bytes, size_t capacity) {
-    ssize_t got;
-    do {
-        got = recv(fd, bytes, capacity, 0);
-    } while (got < 0 && errno == EINTR);
+    ssize_t got = TEMP_FAILURE_RETRY(recv(fd, bytes, capacity, 0));
     return got < 0 ? -errno : got;
 }
 
 int64_t clinux_send(int fd, const void *bytes, size_t count) {
-    ssize_t sent;
-    do {
-        sent = send(fd, bytes, count, MSG_NOSIGNAL);
-    } while (sent < 0 && errno == EINTR);
+    ssize_t sent = TEMP_FAILURE_RETRY(send(fd, bytes, count, MSG_NOSIGNAL));
     return sent < 0 ? -errno : sent;
 }
 
