@@ -125,32 +125,40 @@ extension Event {
     }
 
     /// The name of this event in the field `kind` of a reply of Watch.
-    var kind: String {
+    var kind: String { row.kind }
+
+    var priority: Priority { row.priority }
+
+    /// The `MESSAGE_ID` by which the journal's catalog finds the explanation of this event. Each ID
+    /// is a fixed random number; see sd-id128(3).
+    var messageID: String { row.messageID }
+
+    private var row: (kind: String, priority: Priority, messageID: String) {
         switch self {
-        case .started: "started"
-        case .decided: "decided"
-        case .canvassing: "canvassing"
-        case .candidacy: "standing"
-        case .leads: "leads"
-        case .ceased: "ceased"
-        case .follows: "follows"
-        case .unsure: "unsure"
-        case .answered: "answered"
-        case .stopped: "stopped"
-        case .listsDiffer: "lists_differ"
-        case .foundedBefore: "founded_before"
-        case .notBlank: "not_blank"
-        case .olderImage: "older_image"
-        case .olderImageOf: "older_image_of"
-        case .copied: "copied"
-        case .removed: "removed"
-        case .superseded: "superseded"
-        case .storageFailed: "storage_failed"
-        case .otherCluster: "other_cluster"
-        case .joinRefused: "join_refused"
-        case .chosenTwice: "chosen_twice"
-        case .contradiction: "contradiction"
-        case .leaseAdapted: "lease_adapted"
+        case .started: ("started", .info, "3443308d2f634a48b649342354f1480d")
+        case .decided: ("decided", .notice, "fa36fb4575f847fab77534bb079234cb")
+        case .canvassing: ("canvassing", .info, "75ae6fdc014544e9b424a5f852edf9b3")
+        case .candidacy: ("standing", .info, "d11a9e872a3c411ba8b684563517e7c1")
+        case .leads: ("leads", .notice, "bda7e76926124c80b529c0f5ee76ab68")
+        case .ceased: ("ceased", .notice, "1fb8278b60c54d6ba6dafbd64b68cd11")
+        case .follows: ("follows", .notice, "51d3d76f63664f68a2d4ad331fc21de3")
+        case .unsure: ("unsure", .warning, "7139db01988d47d88dd450d0493f29e6")
+        case .answered: ("answered", .info, "f5171f4f9074474faeed66dd26aa8387")
+        case .stopped: ("stopped", .info, "27d5f7c0e4284bdea119d5e5e0e62e7f")
+        case .listsDiffer: ("lists_differ", .warning, "b5571f7482024e9ba2896f80f16b57fe")
+        case .foundedBefore: ("founded_before", .warning, "d0190bc39a3696e5f19647dc290a90f2")
+        case .notBlank: ("not_blank", .warning, "aa992a48c535410a91de2c123d1f822f")
+        case .olderImage: ("older_image", .error, "22da76c18d07407484c863e1077c0ab1")
+        case .olderImageOf: ("older_image_of", .error, "65891160bcea6819d017288739901aec")
+        case .copied: ("copied", .error, "a8e7d1759bf440689969d2a4dd434688")
+        case .removed: ("removed", .warning, "6438e903090049df9a9cd1f83705e6e2")
+        case .superseded: ("superseded", .error, "b0e1f6c27d5a4c3e9f48a61d03c7be52")
+        case .storageFailed: ("storage_failed", .error, "fea97378f663437dbdad4a7fd7c245bf")
+        case .otherCluster: ("other_cluster", .warning, "9ce92846d7c54f0db78050e6f39d605f")
+        case .joinRefused: ("join_refused", .warning, "6e26f8c4371a4e00ad19aba444dc2e33")
+        case .chosenTwice: ("chosen_twice", .error, "10864424a4e842e0bfa53bdda012cb94")
+        case .contradiction: ("contradiction", .warning, "27dee4fd17234bbcafbeaf8a90a894ea")
+        case .leaseAdapted: ("lease_adapted", .warning, "fd54a7ef14004bc792028d46258ee7a8")
         }
     }
 
@@ -165,18 +173,6 @@ extension Event {
             .superseded, .storageFailed,
             .otherCluster, .joinRefused, .chosenTwice, .contradiction, .leaseAdapted:
             nil
-        }
-    }
-
-    var priority: Priority {
-        switch self {
-        case .storageFailed, .olderImage, .olderImageOf, .copied, .chosenTwice, .superseded: .error
-        case .listsDiffer, .foundedBefore, .notBlank, .otherCluster, .joinRefused, .contradiction,
-            .removed,
-            .unsure, .leaseAdapted:
-            .warning
-        case .leads, .ceased, .follows, .decided: .notice
-        case .started, .canvassing, .candidacy, .answered, .stopped: .info
         }
     }
 }
@@ -213,37 +209,6 @@ extension Event {
         if let cause { fields.append(JournalField("ELECTD_REASON", cause)) }
         if let peer { fields.append(JournalField("ELECTD_PEER", peer.name)) }
         return fields
-    }
-
-    /// The `MESSAGE_ID` by which the journal's catalog finds the explanation of this event. Each ID
-    /// is a fixed random number; see sd-id128(3).
-    var messageID: String {
-        switch self {
-        case .started: "3443308d2f634a48b649342354f1480d"
-        case .decided: "fa36fb4575f847fab77534bb079234cb"
-        case .canvassing: "75ae6fdc014544e9b424a5f852edf9b3"
-        case .candidacy: "d11a9e872a3c411ba8b684563517e7c1"
-        case .leads: "bda7e76926124c80b529c0f5ee76ab68"
-        case .ceased: "1fb8278b60c54d6ba6dafbd64b68cd11"
-        case .follows: "51d3d76f63664f68a2d4ad331fc21de3"
-        case .unsure: "7139db01988d47d88dd450d0493f29e6"
-        case .answered: "f5171f4f9074474faeed66dd26aa8387"
-        case .stopped: "27d5f7c0e4284bdea119d5e5e0e62e7f"
-        case .listsDiffer: "b5571f7482024e9ba2896f80f16b57fe"
-        case .foundedBefore: "d0190bc39a3696e5f19647dc290a90f2"
-        case .notBlank: "aa992a48c535410a91de2c123d1f822f"
-        case .olderImage: "22da76c18d07407484c863e1077c0ab1"
-        case .olderImageOf: "65891160bcea6819d017288739901aec"
-        case .copied: "a8e7d1759bf440689969d2a4dd434688"
-        case .removed: "6438e903090049df9a9cd1f83705e6e2"
-        case .superseded: "b0e1f6c27d5a4c3e9f48a61d03c7be52"
-        case .storageFailed: "fea97378f663437dbdad4a7fd7c245bf"
-        case .otherCluster: "9ce92846d7c54f0db78050e6f39d605f"
-        case .joinRefused: "6e26f8c4371a4e00ad19aba444dc2e33"
-        case .chosenTwice: "10864424a4e842e0bfa53bdda012cb94"
-        case .contradiction: "27dee4fd17234bbcafbeaf8a90a894ea"
-        case .leaseAdapted: "fd54a7ef14004bc792028d46258ee7a8"
-        }
     }
 
     private var epoch: UInt64? {
