@@ -32,7 +32,7 @@ struct AddressHolder: ~Copyable {
     private let signals: SignalSource
     private let changes: InterfaceChanges
     private var timer: BootTimer
-    private var poller: Poller
+    private let poller: Poller
     private let log: (String) -> Void
     private let notifier = Notifier(mayBeWrapped: true)
     private var isHeld = false

@@ -37,8 +37,9 @@ public struct Ready: Equatable, Sendable {
     public var error: Bool { state & UInt32(CLINUX_ERROR) != 0 }
 }
 
-/// Waits for many descriptors at once (epoll(7)).
-public struct Poller: ~Copyable {
+/// Waits for many descriptors at once (epoll(7)). It is a class, so that each part of a program
+/// can register its own descriptors.
+public final class Poller {
     private let descriptor: OwnedDescriptor
     private var ready: [Ready] = []
 
@@ -92,7 +93,7 @@ public struct Poller: ~Copyable {
     ///
     /// The timeout stands still in suspend, so use a `BootTimer` for deadlines. The next wait
     /// reuses the array.
-    public mutating func wait(timeout: Span? = nil) throws(SystemError) -> [Ready] {
+    public func wait(timeout: Span? = nil) throws(SystemError) -> [Ready] {
         let poller = descriptor.number
         let limit = timeout.map { max(0, $0.nanoseconds) } ?? -1
         ready.removeAll(keepingCapacity: true)

@@ -64,11 +64,11 @@ final class Node {
         self.reporter = reporter
     }
 
-    func watch(_ loop: EventLoop) throws(SystemError) {
-        try network.start(loop)
-        try loop.add(writer.descriptor, .readable, token: PollToken.worker)
+    func watch(_ poller: Poller) throws(SystemError) {
+        try network.start(poller)
+        try poller.add(writer.descriptor, .readable, token: PollToken.worker)
         if let changes = job.switchReader.descriptor {
-            try loop.add(changes, .readable, token: PollToken.switchFiles)
+            try poller.add(changes, .readable, token: PollToken.switchFiles)
         }
     }
 

@@ -47,7 +47,7 @@ struct NetworkTests {
 
     /// Waits for a datagram.
     private func hears(_ socket: inout UDPSocket) throws -> Bool {
-        var poller = try Poller()
+        let poller = try Poller()
         try poller.add(socket.descriptor, .readable, token: 1)
         guard try !poller.wait(timeout: .seconds(20)).isEmpty else { return false }
         var buffer = [UInt8](repeating: 0, count: 2048)
@@ -71,8 +71,8 @@ struct NetworkTests {
         var network = try network { host throws(ResolverError) in try resolver.lookUp(host) }
         var numeric = try UDPSocket(bind: loopback)
         var named = try UDPSocket(bind: loopback)
-        let loop = try EventLoop()
-        try network.start(loop)
+        let poller = try Poller()
+        try network.start(poller)
         let reached = try resolver.whileHanging {
             let objections = network.connect(
                 to: [
@@ -86,7 +86,7 @@ struct NetworkTests {
         }
         #expect(reached)
         // When the lookup ends, datagrams go to the named host too.
-        let ready = try loop.wait(timeout: .seconds(20))
+        let ready = try poller.wait(timeout: .seconds(20))
         #expect(ready.map(\.token) == [PollToken.resolver])
         let failures = network.applyResolverResults(at: .now())
         #expect(failures.isEmpty)
@@ -97,16 +97,16 @@ struct NetworkTests {
     @Test("an unknown name is reported once and looked up again")
     func unknownName() throws {
         var network = try network()
-        let loop = try EventLoop()
-        try network.start(loop)
+        let poller = try Poller()
+        try network.start(poller)
         _ = network.connect(to: [Contact(node: nil, addresses: ["db2:7377"])], at: .now())
-        _ = try loop.wait(timeout: .seconds(20))
+        _ = try poller.wait(timeout: .seconds(20))
         let first = network.applyResolverResults(at: .now())
         #expect(
             first == ["look up db2: it has neither an IPv4 nor an IPv6 address; trying again"]
         )
         network.wake(at: .now() + .milliseconds(61_000))
-        _ = try loop.wait(timeout: .seconds(20))
+        _ = try poller.wait(timeout: .seconds(20))
         let second = network.applyResolverResults(at: .now())
         #expect(second.isEmpty)
     }

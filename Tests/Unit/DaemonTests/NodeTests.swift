@@ -19,7 +19,7 @@ import Testing
 final class NodeUnderTest {
     let disk = TestDisk()
     let node: Node
-    private let loop: EventLoop
+    private let poller: Poller
     private let temporary: TemporaryDirectory
     private let end = Instant.now() + .milliseconds(120_000)
 
@@ -36,7 +36,7 @@ final class NodeUnderTest {
         settings: Settings = Settings(leaseMilliseconds: 60_000)
     ) throws {
         temporary = try TemporaryDirectory()
-        loop = try EventLoop()
+        poller = try Poller()
         let path = "\(temporary.path)/state"
         if name == "db1" {
             let list = InitialList([.init(name: "db1", addresses: ["10.0.0.1:7377"])])
@@ -95,7 +95,7 @@ final class NodeUnderTest {
             ),
             seed: random.next()
         )
-        try node.watch(loop)
+        try node.watch(poller)
         node.begin(
             Recovered(
                 record: record,
@@ -111,7 +111,7 @@ final class NodeUnderTest {
     func turn(limit: Span = .milliseconds(10_000)) throws {
         try #require(Instant.now() < end, "what the test waits for does not happen")
         let left = min(limit, max(.zero, node.timers.deadline - .now()))
-        let ready = try loop.wait(timeout: left)
+        let ready = try poller.wait(timeout: left)
         node.withdrawIfExpired()
         for one in ready {
             switch one.token {

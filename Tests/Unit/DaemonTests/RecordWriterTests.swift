@@ -18,7 +18,7 @@ struct RecordWriterTests {
 
     /// Waits for results of the worker.
     private func outcomes(_ writer: inout RecordWriter) throws -> [RecordWriter.Outcome] {
-        var poller = try Poller()
+        let poller = try Poller()
         try poller.add(writer.descriptor, .readable, token: 1)
         let ready = try poller.wait(timeout: .seconds(20))
         #expect(!ready.isEmpty, "the worker is silent")

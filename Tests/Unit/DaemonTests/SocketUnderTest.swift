@@ -15,7 +15,7 @@ import Testing
 /// of the loop.
 final class SocketUnderTest: ControlHost {
     private let temporary: TemporaryDirectory
-    private let loop: EventLoop
+    private let poller: Poller
     private(set) var control: ControlServer?
 
     /// The answer to GetLeader.
@@ -88,14 +88,14 @@ final class SocketUnderTest: ControlHost {
     init(mayChange: Bool = true) throws {
         self.mayChange = mayChange
         temporary = try TemporaryDirectory()
-        loop = try EventLoop()
+        poller = try Poller()
         control = ControlServer(
             listener: try UnixListener(path: "\(temporary.path)/electd.sock"),
             mayChange: { [unowned self] _ in self.mayChange },
             userOf: { [unowned self] _ in self.user },
             host: self,
             version: "0.1.0",
-            loop: loop
+            poller: poller
         )
         try control?.start()
     }
@@ -108,7 +108,7 @@ final class SocketUnderTest: ControlHost {
     /// One turn of the loop. Returns whether there was anything to do.
     @discardableResult
     func turn() throws -> Bool {
-        let ready = try loop.wait(timeout: .zero)
+        let ready = try poller.wait(timeout: .zero)
         guard !ready.isEmpty || control?.hasUnfinishedCalls ?? false else { return false }
         control?.beginTurn()
         for one in ready { control?.handle(one) }

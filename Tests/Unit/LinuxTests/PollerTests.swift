@@ -11,7 +11,7 @@ import Testing
 struct PollerTests {
     @Test("a signalled event is reported by its token until it is cleared")
     func levelTriggered() throws {
-        var poller = try Poller()
+        let poller = try Poller()
         let event = try WakeEvent()
         try poller.add(event.descriptor, .readable, token: 7)
         #expect(try poller.wait(timeout: .zero) == [])
@@ -30,7 +30,7 @@ struct PollerTests {
 
     @Test("the events of a descriptor can be changed and removed")
     func modify() throws {
-        var poller = try Poller()
+        let poller = try Poller()
         let event = try WakeEvent()
         event.signal()
         try poller.add(event.descriptor, .writable, token: 1)
@@ -49,7 +49,7 @@ struct PollerTests {
     @Test("descriptors beyond the limit of one wait are reported by the next")
     func many() throws {
         let events = try (0..<Poller.readyMax + 6).map { _ in SharedEvent(try WakeEvent()) }
-        var poller = try Poller()
+        let poller = try Poller()
         for (index, event) in events.enumerated() {
             event.event.signal()
             try poller.add(event.event.descriptor, .readable, token: UInt64(index))
@@ -64,7 +64,7 @@ struct PollerTests {
     func hangup() throws {
         let scratch = try Scratch()
         let listener = try UnixListener(path: scratch.file("socket"))
-        var poller = try Poller()
+        let poller = try Poller()
         let near = try UnixStream.connect(scratch.file("socket"))
         try poller.add(near.descriptor, [], token: 3)
         do {
@@ -106,7 +106,7 @@ struct BootTimerTests {
         arguments: [0, 1, -5]
     )
     func past(instant: Int64) throws {
-        var poller = try Poller()
+        let poller = try Poller()
         var timer = try BootTimer()
         try poller.add(timer.descriptor, .readable, token: 1)
         try timer.arm(at: Instant(nanoseconds: instant))
@@ -119,7 +119,7 @@ struct BootTimerTests {
 
     @Test("a timer that is armed again for the same instant after it fired fires again")
     func again() throws {
-        var poller = try Poller()
+        let poller = try Poller()
         var timer = try BootTimer()
         try poller.add(timer.descriptor, .readable, token: 1)
         for _ in 0..<3 {
@@ -133,7 +133,7 @@ struct BootTimerTests {
 
     @Test("a timer does not fire early")
     func future() throws {
-        var poller = try Poller()
+        let poller = try Poller()
         var timer = try BootTimer()
         try poller.add(timer.descriptor, .readable, token: 1)
         let instant = Instant.now() + .milliseconds(20)
@@ -144,7 +144,7 @@ struct BootTimerTests {
 
     @Test("a disarmed timer does not fire, even if its instant has passed")
     func disarmed() throws {
-        var poller = try Poller()
+        let poller = try Poller()
         var timer = try BootTimer()
         try poller.add(timer.descriptor, .readable, token: 1)
         try timer.arm(at: .zero)
@@ -154,7 +154,7 @@ struct BootTimerTests {
 
     @Test("a timer that is armed again before it was acknowledged keeps the new instant")
     func rearmed() throws {
-        var poller = try Poller()
+        let poller = try Poller()
         var timer = try BootTimer()
         try poller.add(timer.descriptor, .readable, token: 1)
         try timer.arm(at: .zero)

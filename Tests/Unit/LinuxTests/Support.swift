@@ -27,7 +27,7 @@ final class Scratch {
 
 /// Waits until the descriptor is readable, for at most a minute, because the machine may be busy.
 func waitUntilReadable(_ descriptor: FileDescriptor) throws {
-    var poller = try Poller()
+    let poller = try Poller()
     try poller.add(descriptor, .readable, token: 1)
     let ready = try poller.wait(timeout: .seconds(60))
     try #require(!ready.isEmpty, "nothing came in a minute")

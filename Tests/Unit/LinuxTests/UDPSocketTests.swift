@@ -34,12 +34,12 @@ struct UDPSocketTests {
         let third = try UDPSocket(beside: first)
         #expect(throws: SystemError.self) { _ = try UDPSocket(bind: third.local) }
         var buffer = [UInt8](repeating: 0, count: 8)
-        var poller = try Poller()
+        let poller = try Poller()
         try poller.add(first.descriptor, .readable, token: 1)
         // Without steering, the kernel would spread these peers over the three sockets.
         for _ in 0..<16 {
             var far = try UDPSocket(bind: loopback)
-            var farPoller = try Poller()
+            let farPoller = try Poller()
             try farPoller.add(far.descriptor, .readable, token: 1)
             #expect(second.send([1], to: far.local) == .sent)
             _ = try farPoller.wait(timeout: .seconds(20))
@@ -107,7 +107,7 @@ struct UDPSocketTests {
         var live = try UDPSocket(bind: loopback)
         let dead = try { () throws(SystemError) in try UDPSocket(bind: loopback).local }()
         var near = try UDPSocket(bind: loopback)
-        var poller = try Poller()
+        let poller = try Poller()
         try poller.add(near.descriptor, .readable, token: 1)
 
         for _ in 0..<3 {

@@ -80,7 +80,7 @@ struct WorkerTests {
         gate.goOn.signal()
         // The worker drops the first job when it is done; then the thread ends.
         try waitUntilReadable(ended.event.descriptor)
-        var poller = try Poller()
+        let poller = try Poller()
         try poller.add(last.began.descriptor, .readable, token: 1)
         #expect(try poller.wait(timeout: .zero) == [])
     }

@@ -17,7 +17,7 @@ internal import SystemPackage
 
 /// Runs the event loop of the daemon, and dispatches each event to the node or the control socket.
 final class Server {
-    private let loop: EventLoop
+    private let poller: Poller
     private var timer: BootTimer
     private let signals: SignalSource
     private let node: Node
@@ -31,7 +31,7 @@ final class Server {
 
     /// - Parameter reload: called on SIGHUP; returns whether the configuration was accepted.
     init(
-        loop: EventLoop,
+        poller: Poller,
         signals: consuming SignalSource,
         node: Node,
         control: ControlServer,
@@ -40,7 +40,7 @@ final class Server {
         files: [WatchedFile]
     ) throws(SystemError) {
         let timer = try BootTimer()
-        self.loop = loop
+        self.poller = poller
         self.timer = timer
         self.signals = signals
         self.node = node
@@ -54,9 +54,9 @@ final class Server {
     }
 
     func run() throws(SystemError) -> ExitCode {
-        try loop.add(timer.descriptor, .readable, token: PollToken.timer)
-        try loop.add(signals.descriptor, .readable, token: PollToken.signals)
-        try node.watch(loop)
+        try poller.add(timer.descriptor, .readable, token: PollToken.timer)
+        try poller.add(signals.descriptor, .readable, token: PollToken.signals)
+        try node.watch(poller)
         try control.start()
         manager.ready(node.status(at: .now()), at: .now())
         var limiter = BusyLoopLimiter()
@@ -64,7 +64,7 @@ final class Server {
         while true {
             let due = limiter.wakeTime(for: timers.deadline, at: .now(), report: reportSpin)
             try timer.arm(at: due)
-            let ready = try loop.wait(timeout: control.hasUnfinishedCalls ? .zero : nil)
+            let ready = try poller.wait(timeout: control.hasUnfinishedCalls ? .zero : nil)
             node.withdrawIfExpired()
             // A timer may name any time in the past to be fired at once. It cannot have waited for
             // the CPU before the turn that set it.

@@ -66,9 +66,9 @@ struct Network: ~Copyable {
 
     var warnings: [String] { sockets.warnings }
 
-    mutating func start(_ loop: EventLoop) throws(SystemError) {
-        try sockets.start(loop)
-        try loop.add(resolver.descriptor, .readable, token: PollToken.resolver)
+    mutating func start(_ poller: Poller) throws(SystemError) {
+        try sockets.start(poller)
+        try poller.add(resolver.descriptor, .readable, token: PollToken.resolver)
     }
 
     /// Rebinds the sockets of interfaces that were recreated, and returns a warning for each.

@@ -42,7 +42,7 @@ struct Sockets {
     private var routes: [SocketAddress: Route] = [:]
     /// Listeners whose address has a zone, with the address as configured: `fe80::1%eth0`.
     private var zoned: [(listener: Int, host: String)] = []
-    private var loop: EventLoop?
+    private var poller: Poller?
     /// When to call `refreshInterfaces`.
     private(set) var deadline: Instant?
     private(set) var warnings: [String] = []
@@ -88,13 +88,13 @@ struct Sockets {
         }
     }
 
-    mutating func start(_ loop: EventLoop) throws(SystemError) {
-        self.loop = loop
+    mutating func start(_ poller: Poller) throws(SystemError) {
+        self.poller = poller
         for index in ports.indices { try watch(index) }
     }
 
     private func watch(_ index: Int) throws(SystemError) {
-        try loop?.add(ports[index].socket.descriptor, .readable, token: PollToken.socket(index))
+        try poller?.add(ports[index].socket.descriptor, .readable, token: PollToken.socket(index))
     }
 
     /// Rebinds the sockets of interfaces that were recreated, because a socket keeps the old
@@ -122,7 +122,7 @@ struct Sockets {
     }
 
     private func replace(_ index: Int, by socket: consuming UDPSocket) {
-        try? loop?.remove(ports[index].socket.descriptor)
+        try? poller?.remove(ports[index].socket.descriptor)
         ports[index].socket = socket
         try? watch(index)
     }

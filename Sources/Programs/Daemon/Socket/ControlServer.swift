@@ -13,7 +13,7 @@ final class ControlServer {
     let userOf: (borrowing UnixStream) -> UInt32?
     unowned let host: any ControlHost
     let version: String
-    let loop: EventLoop
+    let poller: Poller
 
     var connections: [ClientConnection] = []
     var nextToken = PollToken.firstConnection
@@ -48,18 +48,18 @@ final class ControlServer {
         },
         host: any ControlHost,
         version: String,
-        loop: EventLoop
+        poller: Poller
     ) {
         self.listener = listener
         self.mayChange = mayChange
         self.userOf = userOf
         self.host = host
         self.version = version
-        self.loop = loop
+        self.poller = poller
     }
 
     func start() throws(SystemError) {
-        try loop.add(listener.descriptor, .readable, token: PollToken.listener)
+        try poller.add(listener.descriptor, .readable, token: PollToken.listener)
         do throws(SystemError) {
             try raiseOpenFileLimit(SocketLimit.openFiles)
         } catch {
@@ -181,7 +181,7 @@ final class ControlServer {
             _ = connection.flush(at: .now())
             close(connection)
         }
-        try? loop.remove(listener.descriptor)
+        try? poller.remove(listener.descriptor)
     }
 
     func connection(_ token: UInt64) -> ClientConnection? {
@@ -203,7 +203,7 @@ final class ControlServer {
             let end = Instant.now() + (connection.isOneway ? Self.onewayTimeout : .zero)
             commandsWithoutCaller.append((command.id, min(end, command.until ?? .never)))
         }
-        try? loop.remove(connection.stream.descriptor)
+        try? poller.remove(connection.stream.descriptor)
         connections.removeAll { $0 === connection }
         unfinished.removeAll { $0 == connection.token }
         resumeAccepting()
@@ -254,7 +254,7 @@ final class ControlServer {
         if !connection.inputHasEnded, connection.mayReceive { interest.insert(.readable) }
         guard interest != connection.interest else { return }
         connection.interest = interest
-        try? loop.modify(connection.stream.descriptor, interest, token: connection.token)
+        try? poller.modify(connection.stream.descriptor, interest, token: connection.token)
     }
 
     func send(
@@ -312,7 +312,7 @@ extension ControlServer {
                     _ = connection.enqueue(ControlError.busy(objection).reply(), at: .now())
                     continue
                 }
-                try loop.add(connection.stream.descriptor, .readable, token: connection.token)
+                try poller.add(connection.stream.descriptor, .readable, token: connection.token)
                 connections.append(connection)
             }
         } catch {
@@ -337,7 +337,7 @@ extension ControlServer {
     /// Accepts no connection for a while: no descriptor is free, and the listener would stay
     /// readable.
     private func pauseAccepting(_ error: SystemError, at now: Instant) {
-        try? loop.modify(listener.descriptor, [], token: PollToken.listener)
+        try? poller.modify(listener.descriptor, [], token: PollToken.listener)
         acceptAgainAt = now + Self.acceptBackoff
         guard quietUntil <= now else { return }
         quietUntil = now + Self.warningInterval
@@ -349,6 +349,6 @@ extension ControlServer {
     func resumeAccepting() {
         guard acceptAgainAt != nil else { return }
         acceptAgainAt = nil
-        try? loop.modify(listener.descriptor, .readable, token: PollToken.listener)
+        try? poller.modify(listener.descriptor, .readable, token: PollToken.listener)
     }
 }

@@ -39,24 +39,25 @@ final class PrerequisiteWait {
         runtime: borrowing Directory,
         poll: () -> Prerequisite?
     ) throws(SystemError) {
-        let loop = try EventLoop()
+        let poller = try Poller()
         let control = ControlServer(
             listener: listener,
             mayChange: { _ in true },
             host: self,
             version: Release.version,
-            loop: loop
+            poller: poller
         )
         self.control = control
         let manager = ServiceManager()
-        try loop.add(signals.descriptor, .readable, token: PollToken.signals)
+        try poller.add(signals.descriptor, .readable, token: PollToken.signals)
         try control.start()
         var files = StatusFile()
         try? files.write(status(at: .now()), in: runtime)
         manager.ready(status(at: .now()), at: .now())
         var pollAt = Instant.now() + Self.interval
         while true {
-            let ready = try loop.wait(timeout: control.hasUnfinishedCalls ? .zero : pollAt - .now())
+            let timeout = control.hasUnfinishedCalls ? Span.zero : pollAt - .now()
+            let ready = try poller.wait(timeout: timeout)
             if try signals.next() != nil { break }
             control.beginTurn()
             for event in ready where event.token >= PollToken.listener { control.handle(event) }

@@ -37,7 +37,7 @@ enum RestartDelay {
         notifier.notify("STATUS=\(message.printable)", "STOPPING=1")
         do throws(SystemError) {
             let signals = try SignalSource(Server.signalNumbers)
-            var poller = try Poller()
+            let poller = try Poller()
             try poller.add(signals.descriptor, .readable, token: PollToken.signals)
             _ = try poller.wait(timeout: delay)
             // SIGHUP: the configuration has changed, so let systemd restart the daemon now.

@@ -194,13 +194,13 @@ struct Startup {
                     + "another host, or run 'electctl key rotate' if it is the right one"
             )
         }
-        let loop = try EventLoop()
+        let poller = try Poller()
         let control = ControlServer(
             listener: listener,
             mayChange: { rights.allow($0) },
             host: node,
             version: Release.version,
-            loop: loop
+            poller: poller
         )
         node.control = control
         node.job.configure(configuration)
@@ -213,7 +213,7 @@ struct Startup {
         settings.configuration = configuration
         let reload = Reload(options, environment, settings, node)
         let server = try Server(
-            loop: loop,
+            poller: poller,
             signals: signals,
             node: node,
             control: control,
