@@ -106,10 +106,6 @@ int clinux_set_path_mode(const char *path, uint32_t mode) {
     return chmod(path, (mode_t)mode) < 0 ? -errno : 0;
 }
 
-int clinux_set_path_group(const char *path, uint32_t gid) {
-    return lchown(path, (uid_t)-1, gid) < 0 ? -errno : 0;
-}
-
 int clinux_is_in_memory(int fd) {
     struct statfs system;
     if (fstatfs(fd, &system) != 0) return -errno;

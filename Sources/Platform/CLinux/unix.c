@@ -104,8 +104,6 @@ int64_t clinux_send(int fd, const void *bytes, size_t count) {
     return sent < 0 ? -errno : sent;
 }
 
-int clinux_shutdown_write(int fd) { return shutdown(fd, SHUT_WR) < 0 ? -errno : 0; }
-
 int clinux_peer_credentials(int fd, struct clinux_credentials *credentials) {
     struct ucred peer;
     socklen_t length = sizeof peer;

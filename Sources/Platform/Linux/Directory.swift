@@ -140,10 +140,6 @@ public struct Directory: ~Copyable, Sendable {
         try checked(renamed, "rename", "\(path(of: name)) to \(other)")
     }
 
-    public func remove(_ name: String) throws(SystemError) {
-        try checked(unsafe clinux_unlink(owned.number, name), "remove", path(of: name))
-    }
-
     public func removeIfPresent(_ name: String) throws(SystemError) {
         let removed = unsafe clinux_unlink(owned.number, name)
         if removed == -Errno.noSuchFileOrDirectory.rawValue { return }

@@ -133,28 +133,6 @@ internal import SystemPackage
         }
     }
 
-    /// Copies a range by relaxed 8-byte loads; 8 must divide its bounds.
-    public func load(_ range: Range<Int>) -> [UInt8] {
-        var bytes = [UInt8]()
-        bytes.reserveCapacity(range.count)
-        for offset in stride(from: range.lowerBound, to: range.upperBound, by: 8) {
-            let word = load64(at: offset, .relaxed)
-            unsafe withUnsafeBytes(of: word) { unsafe bytes.append(contentsOf: $0) }
-        }
-        return bytes
-    }
-
-    /// Stores the bytes as 64-bit words, so their count and the offset must be multiples of 8.
-    public func store(_ bytes: [UInt8], at offset: Int) {
-        precondition(bytes.count & 7 == 0, "\(bytes.count) bytes are not a number of whole words")
-        for index in stride(from: 0, to: bytes.count, by: 8) {
-            let word = unsafe bytes.withUnsafeBytes { buffer in
-                unsafe buffer.loadUnaligned(fromByteOffset: index, as: UInt64.self)
-            }
-            store64(word, at: offset + index, .relaxed)
-        }
-    }
-
     @inlinable
     public static func fence(_ fence: Fence) {
         switch fence {

@@ -53,9 +53,8 @@ public struct UnixListener: ~Copyable {
     private static let backlog: Int32 = 4096
 
     /// Creates a socket file, which is removed when the listener is destroyed. Its permissions are
-    /// set before any program can connect. Only root, or a member of `group`, can give the file to
-    /// that group.
-    public init(path: String, mode: UInt32 = 0o666, group: UInt32? = nil) throws(ListenError) {
+    /// set before any program can connect.
+    public init(path: String, mode: UInt32 = 0o666) throws(ListenError) {
         guard path.utf8.count <= 107 else { throw .pathTooLong(path) }
         do throws(SystemError) {
             try Self.clear(path)
@@ -63,7 +62,7 @@ public struct UnixListener: ~Copyable {
             let socket = OwnedDescriptor(try checked(bound, SystemError.bind, path))
             let status: Stat
             do throws(SystemError) {
-                status = try Self.open(path, mode, group, socket.number)
+                status = try Self.open(path, mode, socket.number)
             } catch {
                 _ = unsafe clinux_unlink(Int32(CLINUX_CWD), path)
                 throw error
@@ -83,12 +82,8 @@ public struct UnixListener: ~Copyable {
     private static func open(
         _ path: String,
         _ mode: UInt32,
-        _ group: UInt32?,
         _ socket: Int32
     ) throws(SystemError) -> Stat {
-        if let group {
-            try checked(unsafe clinux_set_path_group(path, group), "chgrp", path)
-        }
         try checked(unsafe clinux_set_path_mode(path, mode), "chmod", path)
         try checked(clinux_listen(socket, backlog), "listen", path)
         return try FileSystem.status(of: path, followingLink: false)

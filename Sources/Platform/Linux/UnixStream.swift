@@ -46,11 +46,10 @@ public struct UnixStream: ~Copyable, Sendable {
 
     public var descriptor: FileDescriptor { owned.descriptor }
 
-    public func receive(into buffer: inout [UInt8], from offset: Int = 0) -> Received {
-        precondition(offset < buffer.count, "no room from \(offset) of \(buffer.count)")
+    public func receive(into buffer: inout [UInt8]) -> Received {
+        precondition(!buffer.isEmpty, "no room to receive into")
         let got = unsafe buffer.withUnsafeMutableBytes { bytes in
-            let room = unsafe UnsafeMutableRawBufferPointer(rebasing: bytes[offset...])
-            return unsafe clinux_receive(owned.number, room.baseAddress, room.count)
+            unsafe clinux_receive(owned.number, bytes.baseAddress, bytes.count)
         }
         if got > 0 { return .bytes(Int(got)) }
         return got == -Int64(Errno.wouldBlock.rawValue) ? .wouldBlock : .closed
@@ -67,14 +66,10 @@ public struct UnixStream: ~Copyable, Sendable {
         return sent == -Int64(Errno.wouldBlock.rawValue) ? .wouldBlock : .closed
     }
 
-    public func receive(
-        into buffer: inout [UInt8],
-        from offset: Int = 0,
-        until deadline: Instant?
-    ) -> Received {
+    public func receive(into buffer: inout [UInt8], until deadline: Instant?) -> Received {
         // A reply has rarely arrived already, so wait first.
         while isReady(for: .readable, until: deadline) {
-            let received = receive(into: &buffer, from: offset)
+            let received = receive(into: &buffer)
             guard received == .wouldBlock else { return received }
         }
         return .wouldBlock
@@ -105,9 +100,6 @@ public struct UnixStream: ~Copyable, Sendable {
         guard let deadline, deadline < .never else { return -1 }
         return max(0, (deadline - .now()).nanoseconds)
     }
-
-    /// Shuts down the sending direction. The peer reads the remaining data, and then gets `closed`.
-    public func finishSending() { _ = clinux_shutdown_write(owned.number) }
 }
 
 // SO_PEERCRED has only the primary group, so supplementary groups need SO_PEERGROUPS. Both describe

@@ -52,12 +52,6 @@ public struct Worker: ~Copyable, Sendable {
     /// The start of the current work; nil if none runs. It shows the loop that the disk hangs.
     public var busySince: Instant? { shared.state.withLock { state in state.busySince } }
 
-    public var pending: Int {
-        shared.state.withLock { state in
-            state.waiting.count + (state.busySince == nil ? 0 : 1)
-        }
-    }
-
     public func submit(id: UInt64, _ work: @escaping Work) {
         shared.state.withLock { state in state.waiting.append((id, work)) }
         shared.work.signal()

@@ -199,10 +199,6 @@ package enum UnitEvent: Equatable, Sendable {
         return jobs.filter { QueuedJob($0[2].text) == .stop }.map { ($0[0].number, $0[1].unit) }
     }
 
-    package func text(_ property: String, of unit: UnitName) throws(BusError) -> String {
-        try value(property, of: unit).text
-    }
-
     /// - Parameter interface: `Unit`, or a type of unit such as `Service`.
     package func value(
         _ property: String,

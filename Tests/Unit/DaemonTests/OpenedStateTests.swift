@@ -112,7 +112,7 @@ struct OpenedStateTests {
         _ = try found(list)
         let old = try start().record.node
         let directory = try Directory.open(path)
-        try directory.remove("record")
+        try directory.removeIfPresent("record")
         let state = try start()
         #expect(state.record.node != old)
         #expect(state.record.origin == .join, "a host that lost its disk never founds")
@@ -147,7 +147,7 @@ struct OpenedStateTests {
                 + "and start electd here"
         )
         // The other files were not touched.
-        try directory.remove(Tombstone.name)
+        try directory.removeIfPresent(Tombstone.name)
         #expect(try start().record.node == node)
     }
 

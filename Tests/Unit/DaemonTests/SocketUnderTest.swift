@@ -221,7 +221,7 @@ final class Caller {
     }
 
     func finishSending() throws {
-        stream.finishSending()
+        shutdown(stream.descriptor.rawValue, Int32(SHUT_WR))
         try server.settle()
     }
 

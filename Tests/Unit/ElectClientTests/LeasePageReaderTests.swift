@@ -109,7 +109,7 @@ struct LeasePageReaderTests {
         var other = try fields(.leader)
         other.bootID[7] ^= 1
         try memory.replace("lease", with: other.page(sequence: 2), mode: 0o600, durable: false)
-        defer { try? memory.remove("lease") }
+        defer { try? memory.removeIfPresent("lease") }
         var reader = try LeasePageReader(path: "\(path)/lease")
         let leads = reader.leads()
         #expect(leads)

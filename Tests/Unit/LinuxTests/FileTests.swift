@@ -155,18 +155,18 @@ struct DirectoryTests {
         #expect(try directory.contents("lease", limit: 9) == [4])
     }
 
-    @Test("files are renamed and removed; a missing file is an error unless that is allowed")
+    @Test("files are renamed and removed; removing a missing file is no error")
     func renameAndRemove() throws {
         let directory = try Directory.open(scratch.path)
         try directory.replace("record", with: [1], mode: 0o600, durable: false)
         try directory.rename("record", to: "record.lost")
         #expect(try directory.contains("record") == false)
-        try directory.remove("record.lost")
+        try directory.removeIfPresent("record.lost")
         #expect(try directory.contains("record.lost") == false)
         try directory.removeIfPresent("record.lost")
-        let error = #expect(throws: SystemError.self) { try directory.remove("record.lost") }
-        let path = scratch.file("record.lost")
-        #expect(sentence(of: error) == "remove \(path): No such file or directory")
+        _ = try Directory.create(scratch.file("inner"), mode: 0o700)
+        let error = #expect(throws: SystemError.self) { try directory.removeIfPresent("inner") }
+        #expect(sentence(of: error) == "remove \(scratch.file("inner")): Is a directory")
     }
 
     @Test("a second lock names the holder, and succeeds when the first has ended")

@@ -33,7 +33,6 @@ struct SharedMappingTests {
         written.store32(1, at: 8, .relaxed)
         SharedMapping.fence(.release)
         written.store64(0x0102_0304_0506_0708, at: 32, .relaxed)
-        written.store(Array(1...16), at: 16)
         SharedMapping.fence(.sequentiallyConsistent)
         written.store32(2, at: 8, .release)
         written.store64(77, at: 200, .release)
@@ -43,7 +42,6 @@ struct SharedMappingTests {
         #expect(read.load64(at: 32, .relaxed) == 0x0102_0304_0506_0708)
         #expect(read.load64(at: 200, .acquire) == 77)
         SharedMapping.fence(.acquire)
-        #expect(read.load(16..<32) == Array(1...16))
         #expect(
             try directory.directory.contents("page", limit: 4096)[32..<40]
                 == [8, 7, 6, 5, 4, 3, 2, 1]

@@ -33,9 +33,7 @@ struct WorkerTests {
         #expect(done.compactMap(\.error) == [failure])
         #expect(done[12].error == failure)
         #expect(done.allSatisfy { $0.duration >= .zero })
-        let pending = worker.pending
         let busySince = worker.busySince
-        #expect(pending == 0)
         #expect(busySince == nil)
         #expect(worker.completions() == [])
     }
@@ -51,9 +49,7 @@ struct WorkerTests {
         #expect(worker.completions() == [])
         let isAlive = worker.isAlive
         #expect(isAlive)
-        let pending = worker.pending
         let busySince = worker.busySince
-        #expect(pending == 2)
         let since = try #require(busySince)
         #expect(since >= before)
         #expect(since <= Instant.now())

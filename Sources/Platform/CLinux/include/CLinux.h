@@ -118,7 +118,6 @@ int clinux_is_unix_listener(int fd);
 int clinux_set_nonblocking(int fd);
 int64_t clinux_receive(int fd, void *bytes, size_t capacity);
 int64_t clinux_send(int fd, const void *bytes, size_t count);
-int clinux_shutdown_write(int fd);
 // Opens a non-blocking datagram socket that is not connected.
 int clinux_unix_datagram(void);
 int64_t clinux_unix_send_to(int fd, const char *path, const void *bytes, size_t count);
@@ -159,7 +158,6 @@ int clinux_lock(int fd);
 int clinux_set_mode(int fd, uint32_t mode);
 int clinux_set_owner(int fd, uint32_t uid, uint32_t gid);
 int clinux_set_path_mode(const char *path, uint32_t mode);
-int clinux_set_path_group(const char *path, uint32_t gid);
 int clinux_is_in_memory(int fd);
 // Maps the file as shared memory, or new memory if `fd` is -1.
 int clinux_map(int fd, size_t count, int writable, void **mapping);
