@@ -123,7 +123,3 @@ int clinux_signals_next(int fd, int *from_kernel) {
     *from_kernel = info.ssi_code == SI_KERNEL;
     return (int)info.ssi_signo;
 }
-
-int clinux_signal_ignore(int number) {
-    return signal(number, SIG_IGN) == SIG_ERR ? -errno : 0;
-}

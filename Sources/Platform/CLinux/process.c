@@ -18,23 +18,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-struct start {
-    void (*body)(void *);
-    void *context;
-};
-
-static void *begin(void *argument) {
-    struct start start = *(struct start *)argument;
-    free(argument);
-    start.body(start.context);
-    return NULL;
-}
-
-int clinux_thread_start(void (*body)(void *), void *context, size_t stack_bytes) {
-    struct start *start = malloc(sizeof *start);
-    if (start == NULL) return -ENOMEM;
-    start->body = body;
-    start->context = context;
+int clinux_thread_start(void *(*body)(void *), void *context, size_t stack_bytes) {
     // The new thread inherits this mask, so it never gets a signal.
     sigset_t all, before;
     sigfillset(&all);
@@ -44,10 +28,9 @@ int clinux_thread_start(void (*body)(void *), void *context, size_t stack_bytes)
     pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
     pthread_attr_setstacksize(&attributes, stack_bytes);
     pthread_t thread;
-    int failed = pthread_create(&thread, &attributes, begin, start);
+    int failed = pthread_create(&thread, &attributes, body, context);
     pthread_attr_destroy(&attributes);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
-    if (failed != 0) free(start);
     return -failed;
 }
 
@@ -67,8 +50,6 @@ int clinux_confine(int thread, const uint64_t *words) {
 }
 
 const char *clinux_program_name(void) { return program_invocation_short_name; }
-
-uint32_t clinux_effective_user(void) { return geteuid(); }
 
 int clinux_host_name(char *text, size_t capacity) {
     if (gethostname(text, capacity) < 0) return -errno;
@@ -189,10 +170,6 @@ void clinux_exit_on_signals(void) {
     signal(SIGINT, exit_by);
     signal(SIGQUIT, exit_by);
 }
-
-int clinux_process_id(void) { return getpid(); }
-
-int clinux_signal(int process, int signal) { return kill(process, signal) < 0 ? -errno : 0; }
 
 int clinux_has_terminal(void) {
     int fd = open("/dev/tty", O_RDWR | O_NOCTTY | O_CLOEXEC);

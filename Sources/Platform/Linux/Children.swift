@@ -64,7 +64,7 @@ public enum Children {
     /// Whether /proc shows the processes of this PID namespace. Descendants are found there.
     public static var areVisibleInProc: Bool {
         let text = (try? File.contents("/proc/self/stat", limit: 4096)) ?? []
-        return text.starts(with: "\(clinux_process_id()) ".utf8)
+        return text.starts(with: "\(CurrentProcess.id) ".utf8)
     }
 
     /// Sends a signal to all descendants of this process, once to each. This includes those that
@@ -83,16 +83,16 @@ public enum Children {
         group: Int32,
         shared: [Int32]
     ) throws(SystemError) -> Bool {
-        let found = try descendants(of: clinux_process_id())
+        let found = try descendants(of: CurrentProcess.id)
         var groups = Set(found.map(\.group))
         // Signal `group` only if a child is still in it, because the ID of an empty group may have
         // been reused.
         if clinux_has_child_in(group) == 1 { groups.insert(group) }
         // Skip the groups 0 and 1: to kill(2), 0 means the caller's group, and -1 all processes.
         groups = groups.filter { $0 > 1 && !shared.contains($0) }
-        for group in groups { _ = clinux_signal(-group, signal) }
+        for group in groups { Signals.send(signal, to: -group) }
         for process in found where !groups.contains(process.group) {
-            _ = clinux_signal(process.pid, signal)
+            Signals.send(signal, to: process.pid)
         }
         return !found.isEmpty
     }

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import CLinux
+internal import Glibc
 internal import SystemPackage
 
-public func effectiveUser() -> UInt32 { clinux_effective_user() }
+public func effectiveUser() -> UInt32 { geteuid() }
 
 public func hostName() throws(SystemError) -> String {
     var text = [CChar](repeating: 0, count: 256)
@@ -48,7 +49,7 @@ public func reserveStandardStreams() {
 /// Lets SIGTERM, SIGINT and SIGQUIT end the first process of a container. The kernel drops signals
 /// for that process unless it handles or blocks them.
 public func endOnSignalsAsProcessOne() {
-    if clinux_process_id() == 1 { clinux_exit_on_signals() }
+    if CurrentProcess.id == 1 { clinux_exit_on_signals() }
 }
 
 /// Raises the limit of open files to `count`, or to the hard limit if that is lower.

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import CLinux
 internal import Glibc
-internal import SystemPackage
 
 /// Sends signals, and sets how this process reacts to them. `SignalSource` receives them in a loop.
 package enum Signals {
-    /// Ignores errors, because the process may have just ended.
+    /// A negative `process` is a process group. Ignores errors, because it may have just ended.
     package static func send(_ number: Int32, to process: Int32) { kill(process, number) }
 
     /// Undoes a handler, or an "ignore" that this process has inherited from its parent.
@@ -33,7 +31,4 @@ package enum Signals {
 }
 
 /// Makes a write to a closed pipe or socket fail with an error instead of ending the process.
-public func ignoreSIGPIPE() {
-    let ignored = clinux_signal_ignore(SIGPIPE)
-    precondition(ignored == 0, "SIGPIPE cannot be ignored: \(Errno(rawValue: -ignored))")
-}
+public func ignoreSIGPIPE() { signal(SIGPIPE, SIG_IGN) }

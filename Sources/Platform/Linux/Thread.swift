@@ -11,8 +11,9 @@ package func startThread(
     let box = unsafe Unmanaged.passRetained(ThreadBody(body))
     let started = unsafe clinux_thread_start(
         { context in
-            guard let context = unsafe context else { return }
+            guard let context = unsafe context else { return nil }
             unsafe Unmanaged<ThreadBody>.fromOpaque(context).takeRetainedValue().run()
+            return nil
         },
         box.toOpaque(),
         stackBytes

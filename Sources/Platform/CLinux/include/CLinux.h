@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The Linux calls of electd, also those that Swift's Glibc module has.
+// Most Linux calls of electd, also some that Swift's Glibc module has.
 //
 // Every function returns 0 or a useful non-negative number, or minus an errno, because the Swift
 // runtime may overwrite `errno`. Calls that a signal interrupts (EINTR) are repeated here.
@@ -60,7 +60,6 @@ int clinux_event_take(int event);
 int clinux_signals_open(const int *signals, int count);
 // Returns the signal. `from_kernel` is 1 if the kernel sent it, as for a key of the terminal.
 int clinux_signals_next(int fd, int *from_kernel);
-int clinux_signal_ignore(int signal);
 
 // udp(7). `even_if_absent` binds to an address that this host does not have yet (IP_FREEBIND).
 int clinux_udp_open(
@@ -166,7 +165,7 @@ void clinux_unmap(void *mapping, size_t count);
 // Threads and the process
 
 // Starts a detached thread in which all signals are blocked.
-int clinux_thread_start(void (*body)(void *), void *context, size_t stack_bytes);
+int clinux_thread_start(void *(*body)(void *), void *context, size_t stack_bytes);
 // Opens /dev/null for each closed standard stream, in the wrong direction, so that its use still
 // fails.
 int clinux_hold_standard_streams(void);
@@ -176,7 +175,6 @@ void clinux_lock_memory(void);
 enum { CLINUX_PROCESSOR_WORDS = 16 };
 int clinux_processors(int thread, uint64_t *words);
 int clinux_confine(int thread, const uint64_t *words);
-uint32_t clinux_effective_user(void);
 const char *clinux_program_name(void);
 int clinux_host_name(char *text, size_t capacity);
 // Asks NSS, which may block. -ENOENT if the group does not exist; -ENOSYS in a static program.
@@ -227,10 +225,6 @@ int clinux_has_child_in(int group);
 void clinux_kill_children(void);
 // Makes SIGTERM, SIGINT and SIGQUIT end this process, with 128 plus the signal.
 void clinux_exit_on_signals(void);
-
-int clinux_process_id(void);
-// kill(2): a negative `process` is a process group.
-int clinux_signal(int process, int signal);
 
 int clinux_has_terminal(void);
 
