@@ -80,18 +80,25 @@ struct ConfigurationReader {
         let isReset = text.isEmpty
         // Lists and labels are unquoted later, because each of their parts may have its own quotes.
         let value = key.isList || key == .label ? text : try unquoted(text[...])
+        func assign<Value>(
+            _ field: WritableKeyPath<Configuration, Value>,
+            _ parse: (String) throws(OperatorValueError) -> Value
+        ) throws(OperatorValueError) {
+            configuration[keyPath: field] = isReset ? defaults[keyPath: field] : try parse(value)
+        }
+        func assignSpan(
+            _ field: WritableKeyPath<Configuration, Span>,
+            _ range: ClosedRange<Span>
+        ) throws(OperatorValueError) {
+            configuration[keyPath: field] =
+                isReset ? defaults[keyPath: field] : try OperatorValue.span(value, range)
+        }
         switch key {
-        case .clusterName: configuration.clusterName = isReset ? "" : try OperatorValue.name(value)
-        case .nodeName: configuration.nodeName = isReset ? "" : try OperatorValue.name(value)
-        case .clusterKey:
-            configuration.clusterKeyPath =
-                isReset ? defaults.clusterKeyPath : try OperatorValue.path(value)
-        case .state:
-            configuration.stateDirectory =
-                isReset ? defaults.stateDirectory : try OperatorValue.path(value)
-        case .runtime:
-            configuration.runtimeDirectory =
-                isReset ? defaults.runtimeDirectory : try runtimePath(value)
+        case .clusterName: try assign(\.clusterName, OperatorValue.name)
+        case .nodeName: try assign(\.nodeName, OperatorValue.name)
+        case .clusterKey: try assign(\.clusterKeyPath, OperatorValue.path)
+        case .state: try assign(\.stateDirectory, OperatorValue.path)
+        case .runtime: try assign(\.runtimeDirectory, Self.runtimePath)
         case .join:
             let added = try OperatorValue.endpoints(value)
             configuration.join = isReset ? [] : configuration.join + added
@@ -116,51 +123,30 @@ struct ConfigurationReader {
                 ? defaults.priority
                 : Int(try OperatorValue.number(value, OperatorValue.priorities))
         case .label: try setLabel(isReset ? nil : value)
-        case .lease:
-            configuration.lease =
-                isReset
-                ? defaults.lease
-                : try OperatorValue.span(value, .milliseconds(20) ... .seconds(60))
+        case .lease: try assignSpan(\.lease, .milliseconds(20) ... .seconds(60))
         case .heartbeat:
-            configuration.heartbeat =
-                isReset
-                ? defaults.heartbeat
-                : try OperatorValue.span(value, .milliseconds(1) ... .seconds(20))
+            try assignSpan(\.heartbeat, .milliseconds(1) ... .seconds(20))
             isHeartbeatGiven = !isReset
         case .admission:
             configuration.admission =
                 isReset ? defaults.admission : try OperatorValue.choice(value, "rule of admission")
-        case .autoReplace:
-            configuration.autoReplace =
-                isReset ? defaults.autoReplace : try OperatorValue.boolean(value)
+        case .autoReplace: try assign(\.autoReplace, OperatorValue.boolean)
         case .maxVoters:
             configuration.maxVoters =
                 isReset ? defaults.maxVoters : try OperatorValue.number(value, 1...31)
-        case .preemptAfter:
-            configuration.preemptAfter =
-                isReset
-                ? defaults.preemptAfter : try OperatorValue.span(value, .zero ... .seconds(86_400))
-        case .restartGrace:
-            configuration.restartGrace = isReset ? defaults.restartGrace : try upToAMinute(value)
+        case .preemptAfter: try assignSpan(\.preemptAfter, .zero ... .seconds(86_400))
+        case .restartGrace: try assignSpan(\.restartGrace, .zero ... .seconds(60))
         case .readyUnit: try configuration.ready.add(.unit, value)
         case .readyLink: try configuration.ready.add(.link, value)
         case .readyCommand: try configuration.ready.add(.command, value)
         case .readyProgram: try configuration.ready.add(.program, value)
-        case .readyInterval:
-            configuration.ready.interval =
-                isReset
-                ? defaults.ready.interval
-                : try OperatorValue.span(value, .milliseconds(100) ... .seconds(60))
+        case .readyInterval: try assignSpan(\.ready.interval, .milliseconds(100) ... .seconds(60))
         case .readyFailures:
             configuration.ready.failures =
                 isReset ? defaults.ready.failures : try OperatorValue.number(value, 1...100)
         case .readyUser: configuration.ready.user = isReset ? nil : value
-        case .readyStrict:
-            configuration.ready.isStrict = isReset ? false : try OperatorValue.boolean(value)
-        case .holdLimit:
-            configuration.holdLimit =
-                isReset
-                ? defaults.holdLimit : try OperatorValue.span(value, .zero ... .seconds(3_600))
+        case .readyStrict: try assign(\.ready.isStrict, OperatorValue.boolean)
+        case .holdLimit: try assignSpan(\.holdLimit, .zero ... .seconds(3_600))
         case .fence:
             let added = try words(of: value)
             if let other = added.first(where: { !$0.hasSuffix(".service") || $0.contains("/") }) {
@@ -170,21 +156,15 @@ struct ConfigurationReader {
             }
             configuration.fence = isReset ? [] : configuration.fence + added
         case .stopGuard:
-            configuration.stopGuard = isReset ? nil : try upToAMinute(value)
-        case .moveAfter:
-            configuration.moveAfter =
-                isReset
-                ? defaults.moveAfter : try OperatorValue.span(value, .zero ... .seconds(86_400))
+            configuration.stopGuard =
+                isReset ? nil : try OperatorValue.span(value, .zero ... .seconds(60))
+        case .moveAfter: try assignSpan(\.moveAfter, .zero ... .seconds(86_400))
         }
-    }
-
-    private func upToAMinute(_ value: String) throws(OperatorValueError) -> Span {
-        try OperatorValue.span(value, .zero ... .seconds(60))
     }
 
     /// Parses `Runtime=`. The directory must leave room for the socket's file name, because the
     /// whole path of a Unix socket has at most 107 bytes.
-    private func runtimePath(_ value: String) throws(OperatorValueError) -> String {
+    private static func runtimePath(_ value: String) throws(OperatorValueError) -> String {
         let longest = 90
         if value.utf8.count <= longest { return try OperatorValue.path(value) }
         throw OperatorValueError(
