@@ -30,11 +30,6 @@ public struct ConfigurationProblem: Hashable, Sendable, CustomStringConvertible 
     public var place: ConfigurationLocation
     public var message: String
 
-    public init(place: ConfigurationLocation, message: String) {
-        self.place = place
-        self.message = message
-    }
-
     public var description: String { "\(place): \(message)" }
 }
 
@@ -43,11 +38,6 @@ public struct ConfigurationLocation: Hashable, Sendable, CustomStringConvertible
     public var file: String
     /// Counted from 1; 0 is the whole file.
     public var line: Int
-
-    public init(file: String, line: Int) {
-        self.file = file
-        self.line = line
-    }
 
     public var description: String { line == 0 ? file : "\(file):\(line)" }
 }

@@ -19,8 +19,6 @@ struct DropNotices {
 
     static let interval = Span.seconds(10)
 
-    init() {}
-
     mutating func record(
         _ before: DropCounts,
         _ after: DropCounts,

@@ -10,8 +10,6 @@ struct JoinNotice {
     static let timeout = Span.seconds(3)
     static let interval = Span.seconds(60)
 
-    init() {}
-
     /// Returns the warning if it is due.
     ///
     /// - Parameters:

@@ -16,8 +16,6 @@ struct OwnAddressProbes {
 
     private var targets: [Target] = []
 
-    init() {}
-
     /// Prepares a probe for each of these addresses that belongs to this host.
     mutating func begin(_ addresses: [(text: String, address: SocketAddress)]) {
         var random = SystemRandomNumberGenerator()

@@ -147,8 +147,6 @@ struct StatusFile {
         json: RuntimeFile.status.rawValue, environment: "status.env", members: "members"
     )
 
-    init() {}
-
     mutating func write(
         _ status: Status,
         in directory: borrowing Directory

@@ -7,14 +7,9 @@ internal import Linux
 struct AdminRights: Sendable {
     static let groupName = "electd-admin"
 
-    private let ownUser: UInt32
-    private let group: UInt32?
-
-    /// - Parameter group: the ID of `electd-admin`; nil if this host does not have that group.
-    init(ownUser: UInt32, group: UInt32?) {
-        self.ownUser = ownUser
-        self.group = group
-    }
+    let ownUser: UInt32
+    /// The ID of `electd-admin`; nil if this host does not have that group.
+    let group: UInt32?
 
     func allow(_ peer: PeerCredentials, groups: [UInt32]) -> Bool {
         if peer.user == 0 || peer.user == ownUser { return true }
