@@ -29,8 +29,8 @@ struct MetricsTests {
     @Test("label values are escaped, and a metric without values is left out")
     func labels() {
         var page = Exposition()
-        page.add("a", .gauge, "A.", .init(1, ("name", "a\\b\"c\r\nd")))
-        page.add("b", .gauge, "B.", [])
+        page.gauge("a", "A.", .init(1, ("name", "a\\b\"c\r\nd")))
+        page.gauge("b", "B.", [])
         #expect(page.text == "# HELP a A.\n# TYPE a gauge\na{name=\"a\\\\b\\\"c\r\\nd\"} 1\n")
     }
 

@@ -7,29 +7,21 @@ internal import JobRules
 extension JobService {
     func addMetrics(of status: Status, to page: inout Exposition) {
         let runsHere = status.answer.role == .leader && status.job?.kind == .running
-        page.add(
-            "electd_job_running",
-            .gauge,
-            "Whether the leader's job runs here.",
-            .init(runsHere)
-        )
-        page.add(
+        page.gauge("electd_job_running", "Whether the leader's job runs here.", .init(runsHere))
+        page.gauge(
             "electd_job_permanent",
-            .gauge,
             "Whether a job runs here that is not a one-off run, so that its end would be an outage.",
             .init(runsHere && status.job?.cause != .oneOffRun)
         )
-        page.add(
+        page.gauge(
             "electd_job_state",
-            .gauge,
             "1 for the state of the job in the cluster, as this host knows it.",
             JobState.Kind.allCases.map {
                 .init($0 == status.job?.kind ? 1 : 0, ("state", $0.rawValue))
             }
         )
-        page.add(
+        page.gauge(
             "electd_members_without_job",
-            .gauge,
             "Members that may lead, and lack the job that another member has.",
             .init(status.withoutJob.count)
         )
@@ -44,9 +36,8 @@ extension JobService {
                 report.all(.vital, .ungated, .escapes, .bothTargets, .twoClusters, .badFence)
             ),
         ]
-        page.add(
+        page.gauge(
             "electd_units",
-            .gauge,
             "Units that run here, should run and do not, run and should not, delay a hand-over, or "
                 + "cannot be kept to one host.",
             states.map { .init($1.count, ("state", $0)) }

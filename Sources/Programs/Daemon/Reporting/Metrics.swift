@@ -105,21 +105,18 @@ extension Node {
             "How long this leader waited for a majority after a heartbeat was due.",
             reporter.renewals.histogram
         )
-        page.add(
+        page.gauge(
             "electd_renewal_delay_max_seconds",
-            .gauge,
             "The longest such delay of the last day, without outages.",
             .init(reporter.renewals.worst(at: now) ?? .zero)
         )
-        page.add(
+        page.gauge(
             "electd_renewal_delay_limit_seconds",
-            .gauge,
             "The longest such delay that the leader's job survives.",
             .init(timingReport(at: now).margin(stopGuard: job.stopGuard, leads: leads).silence)
         )
-        page.add(
+        page.gauge(
             "electd_clock_seconds",
-            .gauge,
             "CLOCK_BOOTTIME. Its rate on each host must be the same.",
             .init(now - Instant.zero)
         )
@@ -129,37 +126,32 @@ extension Node {
     private func addCluster(_ status: Status, to page: inout Exposition, at now: Instant) {
         let answer = status.answer
         page.addAnswer(status)
-        page.add(
+        page.gauge(
             "electd_leader_info",
-            .gauge,
             "The leader that this host knows.",
             answer.leader.map { [.init(1, ("leader", $0))] } ?? []
         )
-        page.add("electd_epoch", .gauge, "The epoch of the newest leader.", .init(answer.epoch))
-        page.add(
+        page.gauge("electd_epoch", "The epoch of the newest leader.", .init(answer.epoch))
+        page.gauge(
             "electd_lease_remaining_seconds",
-            .gauge,
             "How long the answer of this host is still valid.",
             .init(answer.role == .unsure ? .zero : Instant(answer.validUntil) - now)
         )
         job.addMetrics(of: status, to: &page)
-        page.add(
+        page.gauge(
             "electd_paused",
-            .gauge,
             "Whether elections are paused.",
             .init(status.pausedUntil > UInt64(now))
         )
-        page.add(
+        page.counter(
             "electd_leader_changes_total",
-            .counter,
             "Changes of the leader that this host learned, by reason.",
             Cause.allCases.map {
                 .init(reporter.counters.leaderChanges($0), ("reason", $0.description))
             }
         )
-        page.add(
+        page.counter(
             "electd_leaderless_seconds_total",
-            .counter,
             "How long this host knew no leader.",
             .init(reporter.counters.leaderless(at: now))
         )
@@ -167,43 +159,37 @@ extension Node {
 
     private func addMembers(_ status: Status, to page: inout Exposition) {
         let kinds = MemberRole.allCases.flatMap { role in [true, false].map { (role, $0) } }
-        page.add(
+        page.gauge(
             "electd_members",
-            .gauge,
             "Members of the cluster by role and agreed state.",
             kinds.map { role, isUp in
                 let count = status.members.count { $0.role == role && $0.up == isUp }
                 return .init(count, ("role", role.rawValue), ("state", isUp ? "up" : "down"))
             }
         )
-        page.add(
+        page.gauge(
             "electd_members_unready",
-            .gauge,
             "Members that are up and not ready.",
             .init(status.unready.count)
         )
-        page.add(
+        page.gauge(
             "electd_ready",
-            .gauge,
             "Whether this host can do the leader's work.",
             .init(status.unreadyReasons.isEmpty)
         )
-        page.add("electd_voters", .gauge, "Voters of the cluster.", .init(status.quorum.voters))
-        page.add(
+        page.gauge("electd_voters", "Voters of the cluster.", .init(status.quorum.voters))
+        page.gauge(
             "electd_voters_reachable",
-            .gauge,
             "Voters that answer, this host included.",
             .init(status.quorum.reachable)
         )
-        page.add(
+        page.gauge(
             "electd_voters_needed",
-            .gauge,
             "Voters that a majority needs.",
             .init(status.quorum.needed)
         )
-        page.add(
+        page.gauge(
             "electd_members_without_new_key",
-            .gauge,
             "Members that lack the new cluster key while it is being changed.",
             .init(status.withoutNewKey.count)
         )
@@ -216,9 +202,8 @@ extension Node {
         where !oldest.contains(where: { $0.name == claim.name && $0.host == claim.host }) {
             oldest.append(claim)
         }
-        page.add(
+        page.gauge(
             "electd_lock_held_seconds",
-            .gauge,
             "How long a member has held a lock.",
             oldest.map {
                 .init($0.age(at: WallClock.seconds), ("lock", $0.name), ("holder", $0.host))
@@ -228,9 +213,8 @@ extension Node {
 
     private func addNetwork(to page: inout Exposition, at now: Instant) {
         let members = replica.view(at: now).members.filter { $0.id != me }
-        page.add(
+        page.gauge(
             "electd_peer_rtt_seconds",
-            .gauge,
             "The smoothed round trip to a member. Only the leader measures it.",
             members.compactMap { member in
                 member.roundTrip.map { .init($0, ("peer", member.id.name)) }
@@ -248,9 +232,8 @@ extension Node {
             ),
             ("acks", "Heartbeats of this host that a member answered.", \.acks),
         ] {
-            page.add(
+            page.counter(
                 "electd_peer_\(name)_total",
-                .counter,
                 help,
                 reporter.counters.links.map { .init($0[keyPath: value], ("peer", $0.peer)) }
             )
@@ -259,44 +242,38 @@ extension Node {
             ("sent", "Messages that this host sent to a member.", \Counters.Link.sent),
             ("resent", "Messages among them that were sent again.", \.resent),
         ] {
-            page.add(
+            page.counter(
                 "electd_messages_\(name)_total",
-                .counter,
                 help,
                 reporter.counters.links.map {
                     .init($0[keyPath: value], ("from", me.name), ("to", $0.peer))
                 }
             )
         }
-        page.add(
+        page.counter(
             "electd_messages_received_total",
-            .counter,
             "Messages that this host received from a member.",
             reporter.counters.links.map { .init($0.received, ("from", $0.peer), ("to", name)) }
         )
-        page.add(
+        page.counter(
             "electd_packets_sent_total",
-            .counter,
             "Datagrams that this host sent.",
             .init(network.datagramsSent)
         )
-        page.add(
+        page.counter(
             "electd_packets_unsent_total",
-            .counter,
             "Datagrams that the kernel did not accept, by cause.",
             FailedSends.Failure.allCases.map {
                 .init(network.failedSends[$0], ("cause", $0.rawValue))
             }
         )
-        page.add(
+        page.counter(
             "electd_packets_received_total",
-            .counter,
             "Datagrams that arrived.",
             .init(network.datagramsReceived)
         )
-        page.add(
+        page.counter(
             "electd_packets_dropped_total",
-            .counter,
             "Datagrams that were dropped, by cause.",
             DropCause.allCases.map { .init(network.sessions.drops[$0], ("cause", $0.label)) }
                 + [.init(reporter.counters.malformed, ("cause", "invalid_message"))]
@@ -314,9 +291,8 @@ extension DropCause {
 
 extension Exposition {
     mutating func addAnswer(_ status: Status) {
-        add(
+        gauge(
             "electd_build_info",
-            .gauge,
             "The release, the cluster and the name of this host.",
             .init(
                 1,
@@ -325,15 +301,9 @@ extension Exposition {
                 ("version", status.version)
             )
         )
-        add(
-            "electd_is_leader",
-            .gauge,
-            "Whether this host leads.",
-            .init(status.answer.role == .leader)
-        )
-        add(
+        gauge("electd_is_leader", "Whether this host leads.", .init(status.answer.role == .leader))
+        gauge(
             "electd_has_leader",
-            .gauge,
             "Whether this host knows a leader whose lease is valid.",
             .init(status.answer.role != .unsure)
         )
@@ -370,14 +340,20 @@ struct Exposition {
 
     private(set) var text = ""
 
-    mutating func add(_ name: String, _ kind: Kind, _ help: String, _ samples: [Sample]) {
-        guard !samples.isEmpty else { return }
-        begin(name, kind, help)
-        for sample in samples { line(name, sample.labels, sample.value) }
+    mutating func gauge(_ name: String, _ help: String, _ samples: [Sample]) {
+        add(name, .gauge, help, samples)
     }
 
-    mutating func add(_ name: String, _ kind: Kind, _ help: String, _ sample: Sample) {
-        add(name, kind, help, [sample])
+    mutating func gauge(_ name: String, _ help: String, _ sample: Sample) {
+        add(name, .gauge, help, [sample])
+    }
+
+    mutating func counter(_ name: String, _ help: String, _ samples: [Sample]) {
+        add(name, .counter, help, samples)
+    }
+
+    mutating func counter(_ name: String, _ help: String, _ sample: Sample) {
+        add(name, .counter, help, [sample])
     }
 
     mutating func add(_ name: String, _ help: String, _ histogram: Histogram) {
@@ -391,6 +367,12 @@ struct Exposition {
         line("\(name)_bucket", [("le", "+Inf")], String(count))
         line("\(name)_sum", [], histogram.sum.inSeconds)
         line("\(name)_count", [], String(count))
+    }
+
+    private mutating func add(_ name: String, _ kind: Kind, _ help: String, _ samples: [Sample]) {
+        guard !samples.isEmpty else { return }
+        begin(name, kind, help)
+        for sample in samples { line(name, sample.labels, sample.value) }
     }
 
     private mutating func begin(_ name: String, _ kind: Kind, _ help: String) {
