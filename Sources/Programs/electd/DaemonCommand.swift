@@ -59,26 +59,11 @@ struct DaemonCommand: ParsableCommand {
 
     private func runToEnd() -> Int32 {
         if let config { Instance.current = Instance(reading: config) }
-        let options = Options(
-            configuration: config,
-            stateDirectory: stateDir,
-            runtimeDirectory: runtimeDir,
-            checksOnly: checkConfig
-        )
-        let environment = RunEnvironment(
-            credentialsDirectory: ProcessEnvironment["CREDENTIALS_DIRECTORY"],
-            hasJournal: journalReadsStandardError(),
-            bootID: ProcessEnvironment["ELECTD_BOOT_ID"].flatMap { BootClock.bootID($0) }
-        )
-        return runDaemon(options, in: environment)
-    }
-
-    /// Whether the journal reads standard error. $JOURNAL_STREAM must name this very stream,
-    /// because terminals of a desktop inherit the variable too (systemd.exec(5)).
-    private func journalReadsStandardError() -> Bool {
-        guard let stream = ProcessEnvironment["JOURNAL_STREAM"],
-            let status = try? FileDescriptor.standardError.stat()
-        else { return false }
-        return stream == "\(status.deviceID.rawValue):\(status.inode.rawValue)"
+        var options = Options()
+        options.configuration = config
+        options.stateDirectory = stateDir
+        options.runtimeDirectory = runtimeDir
+        options.checksOnly = checkConfig
+        return runDaemon(options)
     }
 }

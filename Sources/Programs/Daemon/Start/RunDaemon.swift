@@ -4,6 +4,7 @@ internal import Config
 internal import Control
 internal import Election
 internal import Linux
+internal import SystemPackage
 internal import Systemd
 
 /// The command line of electd.
@@ -11,38 +12,32 @@ public struct Options: Sendable {
     public var configuration: String?
     public var stateDirectory: String?
     public var runtimeDirectory: String?
-    public var checksOnly: Bool
+    public var checksOnly = false
 
-    public init(
-        configuration: String?,
-        stateDirectory: String?,
-        runtimeDirectory: String?,
-        checksOnly: Bool
-    ) {
-        self.configuration = configuration
-        self.stateDirectory = stateDirectory
-        self.runtimeDirectory = runtimeDirectory
-        self.checksOnly = checksOnly
-    }
+    public init() {}
 }
 
 /// What the daemon takes from its environment variables.
-public struct RunEnvironment: Sendable {
-    public var credentialsDirectory: String?
-    public var hasJournal: Bool
+struct RunEnvironment: Sendable {
+    let credentialsDirectory: String? = ProcessEnvironment["CREDENTIALS_DIRECTORY"]
+    let hasJournal = journalReadsStandardError()
     /// The boot ID that other programs of this machine read, 16 bytes; nil if this process reads
     /// the same one. See ELECTD_BOOT_ID in electd(8).
-    public var bootID: [UInt8]?
+    let bootID: [UInt8]? = ProcessEnvironment["ELECTD_BOOT_ID"].flatMap { BootClock.bootID($0) }
+}
 
-    public init(credentialsDirectory: String?, hasJournal: Bool, bootID: [UInt8]? = nil) {
-        self.credentialsDirectory = credentialsDirectory
-        self.hasJournal = hasJournal
-        self.bootID = bootID
-    }
+/// Whether the journal reads standard error. $JOURNAL_STREAM must name this very stream, because
+/// terminals of a desktop inherit the variable too (systemd.exec(5)).
+private func journalReadsStandardError() -> Bool {
+    guard let stream = ProcessEnvironment["JOURNAL_STREAM"],
+        let status = try? FileDescriptor.standardError.stat()
+    else { return false }
+    return stream == "\(status.deviceID.rawValue):\(status.inode.rawValue)"
 }
 
 /// Runs the daemon until it stops, and returns its exit code.
-public func runDaemon(_ options: Options, in environment: RunEnvironment) -> Int32 {
+public func runDaemon(_ options: Options) -> Int32 {
+    let environment = RunEnvironment()
     let began = Instant.now()
     // If standard error is closed, the record file could get its descriptor and be overwritten by
     // log messages.
