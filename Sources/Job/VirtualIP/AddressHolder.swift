@@ -4,6 +4,7 @@ import Control
 import ElectClient
 import Glibc
 import Linux
+import SystemPackage
 
 /// Keeps an address on an interface while the lease page says that this host leads.
 ///
@@ -14,11 +15,6 @@ import Linux
 /// If this process is killed or stopped, electd-guard.service or an `AddressGuard` removes the
 /// address. The last resort is the kernel, which can only count in whole seconds.
 struct AddressHolder: ~Copyable {
-    /// The sources of events in the poller.
-    private enum Token: UInt64 {
-        case signals, interfaceChanges, timer
-    }
-
     private let virtualIP: InterfaceAddress
     private let pagePath: String
     /// Reports a lost carrier to electd. Hosts without systemd need this, because they have no
@@ -32,7 +28,6 @@ struct AddressHolder: ~Copyable {
     private let signals: SignalSource
     private let changes: InterfaceChanges
     private var timer: BootTimer
-    private let poller: Poller
     private let log: (String) -> Void
     private let notifier = Notifier(mayBeWrapped: true)
     private var isHeld = false
@@ -51,10 +46,6 @@ struct AddressHolder: ~Copyable {
         let signals = try SignalSource([SIGTERM, SIGINT])
         let changes = try InterfaceChanges()
         let timer = try BootTimer()
-        let poller = try Poller()
-        try poller.add(signals.descriptor, .readable, token: Token.signals.rawValue)
-        try poller.add(changes.descriptor, .readable, token: Token.interfaceChanges.rawValue)
-        try poller.add(timer.descriptor, .readable, token: Token.timer.rawValue)
         self.virtualIP = virtualIP
         self.log = log
         pagePath = LeasePageReader.path(beside: socket)
@@ -63,7 +54,6 @@ struct AddressHolder: ~Copyable {
         self.signals = signals
         self.changes = changes
         self.timer = timer
-        self.poller = poller
     }
 
     mutating func run() throws {
@@ -85,17 +75,14 @@ struct AddressHolder: ~Copyable {
             // survives does not cause the address to be removed.
             notifier.sendDueNotifications(at: now, extraTime: leaseLeft(now))
             try timer.arm(at: min(due, notifier.due, presence?.due ?? .never))
-            for ready in try poller.wait() {
-                switch Token(rawValue: ready.token) {
-                case .signals: return
-                case .interfaceChanges:
-                    if try changes.drainAndCheck(interface: virtualIP.index) {
-                        announcementCount = 0
-                        pollAt = now
-                    }
-                case .timer, nil: timer.acknowledge()
-                }
+            let descriptors = [signals.descriptor, changes.descriptor, timer.descriptor]
+            waitForInput(at: descriptors.map { $0.rawValue })
+            if try signals.next() != nil { return }
+            if try changes.drainAndCheck(interface: virtualIP.index) {
+                announcementCount = 0
+                pollAt = now
             }
+            timer.acknowledge()
         }
     }
 

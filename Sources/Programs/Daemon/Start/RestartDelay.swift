@@ -3,6 +3,7 @@
 internal import Control
 internal import Glibc
 internal import Linux
+internal import SystemPackage
 
 /// Delays the exit of a daemon that has failed, so that systemd keeps restarting it.
 ///
@@ -37,9 +38,7 @@ enum RestartDelay {
         notifier.notify("STATUS=\(message.printable)", "STOPPING=1")
         do throws(SystemError) {
             let signals = try SignalSource(Server.signalNumbers)
-            let poller = try Poller()
-            try poller.add(signals.descriptor, .readable, token: PollToken.signals)
-            _ = try poller.wait(timeout: delay)
+            waitForInput(at: [signals.descriptor.rawValue], timeout: delay)
             // SIGHUP: the configuration has changed, so let systemd restart the daemon now.
             return switch try signals.next() {
             case nil, SIGHUP: .failure
