@@ -294,10 +294,7 @@ final class Node {
     // MARK: Time
 
     /// The node's timers, in the order in which they fire when several are due.
-    private(set) lazy var timers =
-        [electionTimer] + networkTimers + diskTimers + [
-            probeTimer, reminderTimer, publisherTimer, job.timer, stopTimer,
-        ]
+    private(set) lazy var timers = makeTimers()
 
     /// Fires the due `timers`, which include those of the control socket and the watchdog.
     func handleTimers(firing timers: [Timer]) {
@@ -307,16 +304,13 @@ final class Node {
         finishKeyChange()
     }
 
-    private var electionTimer: Timer {
-        Timer("the election") { [unowned self] in
-            replica.deadline
-        } fire: { [unowned self] in
-            step(.deadline, at: $0)
-        }
-    }
-
-    private var networkTimers: [Timer] {
+    private func makeTimers() -> [Timer] {
         [
+            Timer("the election") { [unowned self] in
+                replica.deadline
+            } fire: { [unowned self] in
+                step(.deadline, at: $0)
+            },
             Timer("the search for members") { [unowned self] in
                 network.searchAt
             } fire: { [unowned self] in
@@ -327,11 +321,6 @@ final class Node {
             } fire: { [unowned self] in
                 network.wake(at: $0)
             },
-        ]
-    }
-
-    private var diskTimers: [Timer] {
-        [
             Timer("the record") { [unowned self] in
                 writer.deadline
             } fire: { [unowned self] in
@@ -342,6 +331,7 @@ final class Node {
             } fire: { [unowned self] in
                 endForHungDisk(at: $0)
             },
+            probeTimer, reminderTimer, publisherTimer, job.timer, stopTimer,
         ]
     }
 
