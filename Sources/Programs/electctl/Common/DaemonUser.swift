@@ -27,10 +27,7 @@ struct DaemonUser {
     }
 
     /// Whether systemd runs the unit as this user.
-    func runs(_ unit: String) -> Bool {
-        let shown = HostProbe.program("systemctl", "show", "-P", "UID", "--", unit)
-        return shown?.split(separator: "\n") == ["\(user)"]
-    }
+    func runs(_ unit: String) -> Bool { HostProbe.property("UID", of: unit) == ["\(user)"] }
 
     /// Whether this user can change the file or directory at this path, or redirect the path.
     func controls(_ path: FilePath) -> Bool {

@@ -26,7 +26,7 @@ enum HostProbe {
 
     /// The words of a unit's property; nil if systemctl(1) fails.
     static func property(_ name: String, of unit: String) -> [String]? {
-        program("systemctl", "show", "-P", name, unit)?
+        program("systemctl", "show", "-P", name, "--", unit)?
             .split(whereSeparator: \.isWhitespace).map(String.init)
     }
 

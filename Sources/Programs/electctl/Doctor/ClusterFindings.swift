@@ -64,7 +64,4 @@ func examine(jobOf status: Status, isActive: (String) -> Bool = isActive(unit:))
     return Examination("job", summary: "\(job.state) on \(host)", findings)
 }
 
-func isActive(unit: String) -> Bool {
-    let state = HostProbe.program("systemctl", "show", "-P", "ActiveState", "--", unit)
-    return state?.split(whereSeparator: \.isWhitespace) == ["active"]
-}
+func isActive(unit: String) -> Bool { HostProbe.property("ActiveState", of: unit) == ["active"] }

@@ -54,16 +54,9 @@ struct CheckCommand: ParsableCommand {
     /// Has systemd run this command in a transient service, with the drop-ins of the checker. Returns
     /// whether the checks have passed; nil if there are no drop-ins, or they cannot be applied.
     private func runWithDropIns() -> Bool? {
-        let shown = HostProbe.program(
-            "systemctl",
-            "show",
-            "-P",
-            "DropInPaths",
-            Instance.current.unit(.checker)
-        )
+        let shown = HostProbe.property("DropInPaths", of: Instance.current.unit(.checker)) ?? []
         // Skip the drop-ins for all services, which systemd applies to a transient service anyway.
-        let paths = (shown ?? "").split(whereSeparator: \.isWhitespace).map(String.init)
-            .filter { $0.contains("/electd-") }
+        let paths = shown.filter { $0.contains("/electd-") }
         if paths.isEmpty { return nil }
         let settings = paths.flatMap { Self.settings(in: HostProbe.file($0) ?? "") }
         let path = file.config ?? Configuration.defaultPath
