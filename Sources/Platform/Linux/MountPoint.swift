@@ -52,10 +52,11 @@ public enum MountPoint {
             .contains { (try? FileIdentity("\($0)/\(name)")) != nil }
     }
 
-    /// Escapes a path for use in a unit's name, as systemd-escape(1) does.
-    static func escaped(_ path: String) -> String {
+    /// Escapes a path for use in a unit's name, as `systemd-escape --path` does.
+    package static func escaped(_ path: String) -> String {
+        let relative = path.split(separator: "/").joined(separator: "/")
         var name = ""
-        for (index, byte) in path.utf8.dropFirst().enumerated() {
+        for (index, byte) in relative.utf8.enumerated() {
             switch byte {
             case UInt8(ascii: "/"): name += "-"
             case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
@@ -66,7 +67,7 @@ public enum MountPoint {
                 name += "\\x" + (byte < 16 ? "0" : "") + String(byte, radix: 16)
             }
         }
-        return name
+        return name.isEmpty ? "-" : name
     }
 }
 

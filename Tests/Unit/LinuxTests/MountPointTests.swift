@@ -51,7 +51,8 @@ struct MountPointTests {
         "a path is escaped like systemd-escape(1)",
         arguments: [
             ("/var/lib/electd", "var-lib-electd"), ("/srv/my-disk", "srv-my\\x2ddisk"),
-            ("/srv/.a b", "srv-.a\\x20b"),
+            ("/srv/.a b", "srv-.a\\x20b"), ("/.a", "\\x2ea"), ("/srv//a/", "srv-a"), ("/", "-"),
+            ("none", "none"),
         ]
     )
     func escaped(path: String, name: String) {

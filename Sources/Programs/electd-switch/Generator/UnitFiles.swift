@@ -215,7 +215,8 @@ struct UnitFiles {
             let fields = String(line).words
             guard fields.count > 1, !fields[0].hasPrefix("#") else { continue }
             let options = (fields.dropFirst(3).first ?? "").split(separator: ",")
-            let unit = Self.mountUnit(of: fields[1].replacing("\\040", with: " "))
+            let point = fields[1].replacing("\\040", with: " ")
+            let unit = UnitName("\(MountPoint.escaped(point)).mount")
             let key = "x-systemd.requires="
             let required = options.filter { $0.hasPrefix(key) }.map {
                 UnitName(String($0.dropFirst(key.count)))
@@ -227,18 +228,5 @@ struct UnitFiles {
             facts[unit]?.dependents.append("local-fs.target")
             facts[unit]?.dependsOn += required
         }
-    }
-
-    /// The name of the mount unit for a path, as `systemd-escape --path --suffix=mount` prints it.
-    private static func mountUnit(of path: String) -> UnitName {
-        let parts = path.split(separator: "/").map { part in
-            part.utf8.map { byte in
-                let letter = Character(Unicode.Scalar(byte))
-                let isPlain =
-                    letter.isASCII && (letter.isLetter || letter.isNumber || ":_.".contains(letter))
-                return isPlain ? String(letter) : "\\x\(String(byte, radix: 16))"
-            }.joined()
-        }
-        return "\(parts.isEmpty ? "-" : parts.joined(separator: "-")).mount"
     }
 }
