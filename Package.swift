@@ -133,7 +133,7 @@ let api = modules(
         .target(name: "ElectTypes", swiftSettings: strict),
         .target(
             name: "Config",
-            dependencies: ["ElectTypes", "Linux", system],
+            dependencies: ["Control", "ElectTypes", "Linux", system],
             swiftSettings: strict
         ),
         .target(
@@ -341,7 +341,7 @@ let tests: [Target] = [
     ),
     unitTests("VirtualIPTests", dependencies: ["Control", "ElectTypes", "Linux", "VirtualIP"]),
     unitTests("SystemdTests", dependencies: ["Systemd", "Linux", system]),
-    unitTests("ConfigTests", dependencies: ["Config", "ElectTypes", system]),
+    unitTests("ConfigTests", dependencies: ["Config", "Control", "ElectTypes", system]),
     unitTests("ControlTests", dependencies: ["Control"]),
     unitTests(
         "ElectClientTests",

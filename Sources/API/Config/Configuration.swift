@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+public import Control
 public import ElectTypes
 
 /// The configuration of one host, checked as a whole: no value is missing, out of range or
@@ -8,24 +9,6 @@ public import ElectTypes
 /// An unsafe value is an error and never replaced by a safe one, because then the file would no
 /// longer say what the cluster does.
 public struct Configuration: Hashable, Sendable {
-    public enum Role: String, CaseIterable, Hashable, Sendable {
-        case voter
-        case observer
-        case witness
-    }
-
-    public struct Label: Hashable, Sendable {
-        /// Letters, digits, hyphen, dot and underscore; at most 63.
-        public var key: String
-        /// At most 256 bytes together with the key and the `=`.
-        public var value: String
-
-        public init(key: String, value: String) {
-            self.key = key
-            self.value = value
-        }
-    }
-
     public var clusterName = ""
     public var clusterKeyPath: String
     public var join: [Endpoint] = []
@@ -35,11 +18,11 @@ public struct Configuration: Hashable, Sendable {
     /// The addresses at which other members reach this host, one for each network; empty if the
     /// file has no `Address=`.
     public var addresses: [Endpoint] = []
-    public var role = Role.voter
+    public var role = MemberRole.voter
     /// How much this host is preferred as the leader, from 0 to 1000. With 0, it never leads.
     public var priority = 100
     /// In the order of the file, each key once.
-    public var labels: [Label] = []
+    public var labels: [Labels.Pair] = []
     /// 20 ms to 60 s.
     public var lease = Span.milliseconds(500)
     /// The interval between heartbeats, from 1 ms to a third of the lease; by default a fifth.

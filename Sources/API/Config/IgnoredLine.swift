@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package import ElectTypes
+package import Control
+import ElectTypes
 
 /// A line of electd.conf that has no effect, because the cluster has agreed on another value.
 package struct IgnoredLine: Hashable, Sendable {
@@ -16,26 +17,19 @@ package struct IgnoredLine: Hashable, Sendable {
 
 extension Configuration {
     /// The lines that differ from the settings of the cluster, and from the entry of this host.
-    ///
-    /// - Parameter role: the role of the entry, or the one that it waits for.
-    package func ignoredLines(
-        of name: String,
-        role: String,
-        priority: Int,
-        label: (String) -> String?,
-        settings: SettingsChange
-    ) -> [IgnoredLine] {
+    package func ignoredLines(of own: Member, settings: ClusterSettings?) -> [IgnoredLine] {
         var lines: [IgnoredLine?] = []
-        if self.role.rawValue != role {
-            lines.append(ignored(.role, "role=\(role)", "\(name) role=\(self.role.rawValue)"))
+        let agreedRole = own.waitsFor ?? own.role
+        if role != agreedRole {
+            let arguments = "\(own.name) role=\(role.rawValue)"
+            lines.append(ignored(.role, "role=\(agreedRole.rawValue)", arguments))
         }
-        if self.priority != priority {
-            lines.append(
-                ignored(.priority, "priority=\(priority)", "\(name) priority=\(self.priority)")
-            )
+        if priority != own.priority {
+            let arguments = "\(own.name) priority=\(priority)"
+            lines.append(ignored(.priority, "priority=\(own.priority)", arguments))
         }
-        return lines.compactMap { $0 } + ignoredLabels(of: name, agreed: label)
-            + ignoredLines(beside: settings)
+        return lines.compactMap { $0 } + ignoredLabels(of: own.name, agreed: own.labels)
+            + ignoredLines(beside: settings?.values ?? [:])
     }
 
     /// Returns the line `Address=` if it differs from the agreed addresses. `electctl doctor` has a
@@ -72,10 +66,10 @@ extension Configuration {
 
     /// Returns the `Label=` lines that differ from the agreed labels. It is no mistake if the
     /// cluster has further labels for this member.
-    private func ignoredLabels(of name: String, agreed: (String) -> String?) -> [IgnoredLine] {
-        labels.filter { agreed($0.key) != $0.value }.map { label in
+    private func ignoredLabels(of name: String, agreed: Labels) -> [IgnoredLine] {
+        labels.filter { agreed[$0.key] != $0.value }.map { label in
             let text = "\(label.key)=\(label.value)"
-            let theirs = agreed(label.key).map { "\(label.key)=\($0)" } ?? "no such label"
+            let theirs = agreed[label.key].map { "\(label.key)=\($0)" } ?? "no such label"
             return IgnoredLine(
                 key: .label,
                 message: "Label= has \(text), but the cluster has \(theirs)",

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+public import Control
 public import ElectTypes
 
 /// Parses what an operator writes in electd.conf, in options, and after `electctl set`.
@@ -107,13 +108,13 @@ public enum OperatorValue {
         return span
     }
 
-    public static func label(_ text: String) throws(OperatorValueError) -> Configuration.Label {
+    public static func label(_ text: String) throws(OperatorValueError) -> Labels.Pair {
         guard let equals = text.firstIndex(of: "=") else {
             throw OperatorValueError(
                 "\(text.quoted) is not a label: write key=value, as in url=https://db1.example"
             )
         }
-        let label = Configuration.Label(
+        let label = Labels.Pair(
             key: String(text[..<equals]),
             value: String(text[text.index(after: equals)...])
         )
@@ -137,7 +138,7 @@ public struct OperatorValueError: Error, Hashable, Sendable, CustomStringConvert
     )
 }
 
-extension Configuration.Label {
+extension Labels.Pair {
     /// The reason why the label is not valid; nil if it is.
     public var objection: String? {
         let isKey =

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Control
 import ElectTypes
 import Testing
 
@@ -104,8 +105,8 @@ struct ConfigurationTests {
         #expect(configuration.role == .witness && configuration.priority == 0)
         #expect(
             configuration.labels == [
-                Configuration.Label(key: "url", value: "postgres://10.0.0.3:5432/db?a=b"),
-                Configuration.Label(key: "zone", value: "north west"),
+                Labels.Pair(key: "url", value: "postgres://10.0.0.3:5432/db?a=b"),
+                Labels.Pair(key: "zone", value: "north west"),
             ]
         )
         #expect(configuration.lease == .milliseconds(20))
@@ -365,7 +366,7 @@ struct ConfigurationTests {
     )
     func labels(text: String, value: String) throws {
         let labels = try read("[Cluster]\nName=c\n[Node]\nLabel=\(text)\n").labels
-        #expect(labels == [Configuration.Label(key: "note", value: value)])
+        #expect(labels == [Labels.Pair(key: "note", value: value)])
     }
 
     @Test(

@@ -150,7 +150,7 @@ extension MemberSettings {
 }
 
 extension MemberRole {
-    fileprivate var electionRole: VotingRole {
+    var electionRole: VotingRole {
         switch self {
         case .voter: .voter
         case .observer: .observer
@@ -191,8 +191,7 @@ extension MemberSettings {
             }
         }
         for label in labels?.pairs ?? [] {
-            let objection = Configuration.Label(key: label.key, value: label.value).objection
-            if let objection { return objection }
+            if let objection = label.objection { return objection }
         }
         return nil
     }

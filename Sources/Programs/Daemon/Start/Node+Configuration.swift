@@ -15,13 +15,7 @@ extension Node {
         let status = status(at: .now())
         guard let own = status.members.first(where: { $0.name == name }) else { return }
         settings.configurationToCompare = nil
-        var lines = file.ignoredLines(
-            of: own.name,
-            role: (own.waitsFor ?? own.role).rawValue,
-            priority: own.priority,
-            label: { own.labels[$0] },
-            settings: status.settings?.values ?? [:]
-        )
+        var lines = file.ignoredLines(of: own, settings: status.settings)
         if let line = file.ignoredAddress(of: name, agreed: own.addresses) { lines.append(line) }
         for line in lines { warn("\(line.message); \(line.remedy)") }
     }

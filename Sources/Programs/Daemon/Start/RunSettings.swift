@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import Config
+internal import Control
 internal import ElectTypes
 internal import Election
 internal import Linux
@@ -90,15 +91,5 @@ extension Configuration {
                 Election.Label(key: $0.key, value: $0.value)
             }
         )
-    }
-}
-
-extension Configuration.Role {
-    fileprivate var electionRole: VotingRole {
-        switch self {
-        case .voter: .voter
-        case .observer: .observer
-        case .witness: .witness
-        }
     }
 }

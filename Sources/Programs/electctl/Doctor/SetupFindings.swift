@@ -50,13 +50,7 @@ private func examine(_ file: Configuration, status: Status?) -> Examination {
     var role = file.role.rawValue
     if let status, let own = status.members.first(where: { $0.name == status.selfName }) {
         role = own.role.rawValue
-        let lines = file.ignoredLines(
-            of: own.name,
-            role: (own.waitsFor ?? own.role).rawValue,
-            priority: own.priority,
-            label: { own.labels[$0] },
-            settings: status.settings?.values ?? [:]
-        )
+        let lines = file.ignoredLines(of: own, settings: status.settings)
         // An ignored line is only a remark, because `electctl set` may have overridden it on purpose.
         for line in lines {
             findings.addRemark(

@@ -35,7 +35,7 @@ struct LeaderFields: Sendable {
         case "role": return .role
         case "host": return .host
         case _ where word.hasPrefix("label."):
-            let label = Configuration.Label(key: String(word.dropFirst("label.".count)), value: "v")
+            let label = Labels.Pair(key: String(word.dropFirst("label.".count)), value: "v")
             if let objection = label.objection { throw ValidationError(objection) }
             return .label(key: label.key)
         default:

@@ -41,7 +41,7 @@ struct MembersCommand: ParsableCommand {
                 "--watch cannot be combined with --up, --ready, --label or --json"
             )
         }
-        if let objection = label.flatMap({ Configuration.Label(key: $0, value: "v").objection }) {
+        if let objection = label.flatMap({ Labels.Pair(key: $0, value: "v").objection }) {
             throw ValidationError(objection)
         }
     }
