@@ -65,7 +65,7 @@ struct StatusPageTests {
                 db3 is down or cut off, so no other host may fail
                 Repair   start db3 or repair its network; if it is lost, run 'electctl join' on a new host
                 Cluster  prod-db
-                Leader   db2 for 15h 52min, epoch 418
+                Leader   db2, elected 15h 52min ago, epoch 418
                 Quorum   2 of 3 voters reachable, 2 needed
 
                   MEMBER  ROLE     STATE                     ADDRESSES

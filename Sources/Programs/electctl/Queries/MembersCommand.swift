@@ -72,7 +72,7 @@ struct MembersCommand: ParsableCommand {
     }
 
     private static let oldList =
-        "this list of members may be old; run 'electctl status' to see why"
+        "this list of members and its leader may be old; run 'electctl status' to see why"
 
     private func isWanted(_ member: Member, unready: [String]) -> Bool {
         guard HostName.isValid(member.name.utf8) else { return false }

@@ -34,6 +34,7 @@ struct WatchCommand: ParsableCommand {
         do throws(ClientError) {
             var watch = try Watch(socket: socket.path)
             var lines = 0
+            var lastSentence = ""
             while lines < count ?? .max {
                 // Check every second whether the reader has exited, because there may be nothing to
                 // write for days.
@@ -42,9 +43,11 @@ struct WatchCommand: ParsableCommand {
                 if json {
                     standardOutput(notice.json)
                 } else if isOutputTerminal {
-                    guard let text = notice.sentence(history: recentHistory(at: socket.path)) else {
-                        continue
-                    }
+                    // Each failed attempt to reconnect is another gap, which need not be repeated.
+                    guard let text = notice.sentence(history: recentHistory(at: socket.path)),
+                        text != lastSentence
+                    else { continue }
+                    lastSentence = text
                     standardOutput(
                         "\(timestamp(unixSeconds: WallClock.seconds))  \(text.printable)"
                     )
@@ -85,6 +88,7 @@ extension Notice {
                 "this host follows \(answer.leader ?? "the leader") under epoch \(answer.epoch)"
             case "ceased": "this host \(reply.text)"
             case "unsure": "this host hears no leader"
+            case "stopped": "electd has stopped on this host"
             default: reply.text
             }
         }

@@ -97,7 +97,7 @@ extension Status {
             let lost = answer.role == .unsure ? sinceBoottime : answer.validUntil
             return ["Leader   \(paint.bad("unknown")) for \(brief(now, minus: lost))", quorum]
         }
-        let tenure = epochSince.map { " for \(age(of: $0, at: now))" } ?? ""
+        let tenure = epochSince.map { ", elected \(age(of: $0, at: now)) ago" } ?? ""
         var lines = [
             "Leader   \(paint.good(leader.printable))\(tenure), epoch \(answer.epoch)", quorum,
         ]
