@@ -18,6 +18,9 @@ package struct JobEnd: Equatable, Sendable {
         case stopGuard(Span)
         /// This long before the kill, at most half of the lease.
         case grace(Span)
+
+        /// The warning for units. `stopGuard` is nil unless `StopGuard=` is set.
+        package init(stopGuard: Span?) { self = stopGuard.map { .stopGuard($0) } ?? .standard }
     }
 
     package let stopAt: Instant

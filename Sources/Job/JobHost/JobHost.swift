@@ -78,7 +78,7 @@ package struct JobHost {
     }
 
     private func outageTolerance(under settings: Settings) -> Span {
-        let warning: JobEnd.Warning = stopGuard.map { .stopGuard($0) } ?? .standard
+        let warning = JobEnd.Warning(stopGuard: stopGuard)
         return JobMargin(lease: settings.lease, heartbeat: settings.heartbeat, warning).silence
     }
 }

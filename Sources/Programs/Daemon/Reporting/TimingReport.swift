@@ -90,7 +90,7 @@ struct TimingReport {
             lease: settings.lease,
             heartbeat: settings.heartbeat,
             roundTrip: leads ? presentTrip : .zero,
-            stopGuard.map { .stopGuard($0) } ?? .standard
+            JobEnd.Warning(stopGuard: stopGuard)
         )
     }
 

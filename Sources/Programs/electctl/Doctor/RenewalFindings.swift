@@ -37,7 +37,7 @@ extension TimingReply {
             let margin = JobMargin(
                 lease: longer,
                 heartbeat: .milliseconds(heartbeat),
-                stopGuard.map { .stopGuard($0) } ?? .standard
+                JobEnd.Warning(stopGuard: stopGuard)
             )
             return longer.millisecondsUp > lease && UInt64(margin.silence / 2) >= delay
         }

@@ -2,6 +2,7 @@
 
 import Control
 import ElectClient
+import ElectTypes
 import JobRules
 import Linux
 
@@ -10,7 +11,7 @@ extension LeaseTimes {
     /// host does not lead, or `killAt` has passed.
     init?(_ page: LeaseFields, stopGuard: Span?, now: Instant) {
         guard page.answer == .leader else { return nil }
-        let end = page.jobEnd(stopGuard.map { .stopGuard($0) } ?? .standard)
+        let end = page.jobEnd(JobEnd.Warning(stopGuard: stopGuard))
         self.init(end, epoch: page.epoch, at: now)
     }
 }
