@@ -14,21 +14,24 @@ extension Replica {
     /// The hand-over that this leader should make now, if any.
     mutating func dueMove(by decided: Decree, at now: Instant) -> Move? {
         guard policy.considersMove(report.local, settings) else { return nil }
+        let reports = reports()
         return policy.move(
-            to: candidatesForMove(by: decided, at: now),
-            with: reports(),
+            to: candidatesForMove(by: decided, reports, at: now),
+            with: reports,
             ledFor: now - maintenance.since,
             hasAborted: maintenance.handoverRetryAt != nil
         )
     }
 
     /// No host may take over during a pause, or during the back-off after an aborted move.
-    private func candidatesForMove(by decided: Decree, at now: Instant) -> [NodeID] {
+    private func candidatesForMove(by decided: Decree, _ reports: Reports, at now: Instant)
+        -> [NodeID]
+    {
         guard pauseEnd(at: now) == nil, maintenance.handoverRetryAt ?? now <= now else { return [] }
         let onProbation = decided.state.members.filter {
             $0.mayLead && !$0.isUp && !shouldMarkUp($0.id, at: now)
         }
-        let successors = Succession.successors(of: decided, ranking().handicap)
+        let successors = Succession.successors(of: decided, Policy.ranking(of: reports).handicap)
         return (successors + onProbation.map(\.id)).filter { node in
             peer(node).map { health(of: $0, by: decided, at: now).canTakeOver(settings) } ?? false
         }
