@@ -142,8 +142,9 @@ extension JobStatus {
 extension JobStatus {
     /// What to say if the leader lacks a part of the job, and nothing else is wrong.
     var missingPart: (message: String, remedy: String)? {
-        guard let host, parsedReason == JobReason(cause) else { return nil }
-        return switch (cause, unit) {
+        let reason = parsedReason
+        guard let host, reason == JobReason(reason.cause) else { return nil }
+        return switch (reason.cause, unit) {
         case (.missingPrograms(let names), _):
             (
                 "the job needs the \(names.count == 1 ? "program" : "programs") "
