@@ -53,7 +53,7 @@ extension Record {
             }
             let open = (decided?.slot ?? 0) + 1
             guard accepted.value.slot == open else {
-                return "it accepted slot \(accepted.value.slot) while \(open) was open"
+                return "it accepted decree \(accepted.value.slot) while \(open) was open"
             }
         }
 

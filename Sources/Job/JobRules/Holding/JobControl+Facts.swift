@@ -63,7 +63,7 @@ extension JobControl {
     }
 }
 
-/// The cases of the replica's `Request` that the job's rules use.
+/// The cases of the replica's `LocalRequest` that the job's rules use.
 package enum JobRequest: Hashable, Sendable {
     case update(LocalJob)
     case abort(String)

@@ -260,7 +260,7 @@ extension Status {
             }
     }
 
-    private func state(of member: Control.Member, at now: UInt64) -> String {
+    private func state(of member: Member, at now: UInt64) -> String {
         var agreed = member.up ? "up" : "down"
         if member.drained { agreed += ", drained" }
         if unready.contains(member.name) { agreed += ", not ready" }
