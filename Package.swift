@@ -351,8 +351,7 @@ let tests: [Target] = [
         "ElectctlTests",
         dependencies: [
             "electctl", "Config", "ElectClient", "ElectTypes", "FakeElectd", "Control", "JobRules",
-            "Linux",
-            arguments,
+            "Linux", "StateStore", arguments, system,
         ]
     ),
     unitTests("ElectsimTests", dependencies: ["electsim"]),

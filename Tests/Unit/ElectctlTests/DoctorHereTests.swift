@@ -6,6 +6,7 @@ import ElectTypes
 import FakeElectd
 import Glibc
 import JobRules
+import StateStore
 import SystemPackage
 import Testing
 
@@ -24,12 +25,12 @@ struct DoctorHereTests {
 
     @Test("a missing permission is a refusal with advice; other errors are failures")
     func forbidden() {
-        let refused = Failure("open /var/lib/electd: Permission denied", errno: EACCES)
+        let refused = Failure("open /var/lib/electd: Permission denied", errno: .permissionDenied)
         #expect(refused.status == .refused)
         #expect(refused.message.hasSuffix("; run it as root, or as the user that electd runs as"))
-        let failed = Failure("open /var/lib/electd: no such file", errno: ENOENT)
+        let failed = Failure("open /var/lib/electd: no such file", errno: .noSuchFileOrDirectory)
         #expect(failed.status == .failure && failed.message == "open /var/lib/electd: no such file")
-        #expect(Failure("no", isRefusal: true).status == .refused)
+        #expect(Failure(RecoveringError.inUse("no")).status == .refused)
     }
 
     @Test("an existing user has a number, an unknown one has none")

@@ -53,7 +53,10 @@ struct DaemonUser {
     /// Acts as this user for the rest of this process.
     func become() throws(Failure) {
         do { try CurrentProcess.setEffective(user: user, group: group) } catch {
-            throw Failure("cannot act as the user of electd: \(error.errno); name the key file")
+            throw Failure(
+                .failure,
+                "cannot act as the user of electd: \(error.errno); name the key file"
+            )
         }
     }
 }

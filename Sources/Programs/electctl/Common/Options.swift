@@ -5,8 +5,8 @@ import Config
 import Control
 import ElectClient
 import ElectTypes
-import Glibc
 import Linux
+import StateStore
 import SystemPackage
 
 /// `--socket`, for the commands that talk to a running daemon.
@@ -104,14 +104,33 @@ extension Failure {
         )
     }
 
-    /// - Parameter isRefusal: whether electctl refuses, and not the operating system.
-    init(_ message: String, isRefusal: Bool = false, errno: Int32? = nil) {
-        let isForbidden = errno == EACCES || errno == EPERM
-        self.init(
-            isRefusal || isForbidden ? .refused : .failure,
-            isForbidden
-                ? "\(message); run it as root, or as the user that electd runs as" : message
-        )
+    /// The failure of a system call. If it lacked a permission, this adds who has that permission.
+    init(_ message: String, errno: Errno) {
+        if errno == .permissionDenied || errno == .notPermitted {
+            self.init(.refused, "\(message); run it as root, or as the user that electd runs as")
+        } else {
+            self.init(.failure, message)
+        }
+    }
+
+    init(_ error: SystemError) { self.init("\(error)", errno: error.errno) }
+
+    init(_ error: ConfigurationError) { self.init(.configuration, error.description) }
+
+    init(_ error: BootstrapError) {
+        switch error {
+        case .isMember, .isPrepared, .isJoining, .wasRemoved, .inUse, .notMounted:
+            self.init(.refused, error.description)
+        case .unusable: self.init(.failure, error.description)
+        case .system(let cause): self.init(cause)
+        }
+    }
+
+    init(_ error: RecoveringError) {
+        switch error {
+        case .nothing, .root, .inUse: self.init(.refused, error.description)
+        case .system(let cause): self.init(cause)
+        }
     }
 }
 

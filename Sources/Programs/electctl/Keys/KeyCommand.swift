@@ -35,13 +35,10 @@ struct KeyCommand: ParsableCommand {
                 if file != "-" { try key.write(to: FilePath(file)) }
                 printResult(key)
             } catch {
-                let exists = error.errno == .fileExists
+                guard error.errno == .fileExists else { throw Failure(error) }
                 throw Failure(
-                    exists
-                        ? "\(file) exists: a key is never overwritten; move it away first"
-                        : "\(error)",
-                    isRefusal: exists,
-                    errno: error.errno.rawValue
+                    .refused,
+                    "\(file) exists: a key is never overwritten; move it away first"
                 )
             }
         }
@@ -118,6 +115,7 @@ extension KeyCommand {
                     try replace(file, byContentsOf: next.path)
                 } catch {
                     throw Failure(
+                        .failure,
                         "\(error): electd has the new key of \(next.path); move it to \(file.path)"
                     )
                 }
@@ -125,7 +123,7 @@ extension KeyCommand {
                 if !reply.without.isEmpty { try checkForConcurrentRotation(&electd) }
                 printResult(reply, written: file.path)
             } catch let error as SystemError {
-                throw Failure("\(error)", errno: error.errno.rawValue)
+                throw Failure(error)
             }
         }
 
@@ -212,6 +210,7 @@ extension KeyCommand {
             guard let status = try? electd.status(), status.withoutNewKey.contains(status.selfName)
             else { return }
             throw Failure(
+                .failure,
                 "another member has created a new key at the same time: copy the key file of one "
                     + "of these hosts to all members, and run 'electctl key rotate' there"
             )

@@ -280,9 +280,3 @@ extension [Endpoint] {
     /// The addresses separated by spaces, as in electd.conf.
     var text: String { map(\.description).joined(separator: " ") }
 }
-
-extension Failure {
-    init(_ error: SystemError) { self.init("\(error)", errno: error.errno.rawValue) }
-
-    init(_ error: ConfigurationError) { self.init(.configuration, error.description) }
-}

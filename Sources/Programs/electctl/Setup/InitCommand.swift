@@ -89,7 +89,7 @@ struct InitCommand: ParsableCommand {
         do throws(SystemError) {
             return try writeNewKey(to: path)
         } catch {
-            throw Failure("cannot create the cluster key: \(error)", errno: error.errno.rawValue)
+            throw Failure("cannot create the cluster key: \(error)", errno: error.errno)
         }
     }
 
@@ -126,25 +126,6 @@ extension BootstrapResult {
         switch self {
         case .prepared(let node), .alreadyPrepared(let node): "\(node)"
         }
-    }
-}
-
-extension Failure {
-    init(_ error: BootstrapError) {
-        self.init(error.description, isRefusal: error.isRefusal, errno: error.errno)
-    }
-}
-
-extension BootstrapError {
-    fileprivate var isRefusal: Bool {
-        switch self {
-        case .isMember, .isPrepared, .isJoining, .wasRemoved, .inUse, .notMounted: true
-        case .unusable, .system: false
-        }
-    }
-
-    fileprivate var errno: Int32? {
-        if case .system(let error) = self { error.errno.rawValue } else { nil }
     }
 }
 

@@ -226,25 +226,6 @@ extension Record {
     }
 }
 
-extension Failure {
-    init(_ error: RecoveringError) {
-        self.init(error.description, isRefusal: error.isRefusal, errno: error.errno)
-    }
-}
-
-extension RecoveringError {
-    fileprivate var isRefusal: Bool {
-        switch self {
-        case .nothing, .root, .inUse: true
-        case .system: false
-        }
-    }
-
-    fileprivate var errno: Int32? {
-        if case .system(let error) = self { error.errno.rawValue } else { nil }
-    }
-}
-
 func leftBehind(_ names: [String]) -> String {
     switch names.count {
     case 0: "every member is kept"
