@@ -134,9 +134,7 @@ extension Failure {
     }
 }
 
-@Sendable func timeSpan(_ text: String) throws -> Span {
-    do { return try Span(timeSpan: text) } catch { throw ValidationError(error.description) }
-}
+@Sendable func timeSpan(_ text: String) throws -> Span { try Span(timeSpan: text) }
 
 /// `--timeout`, for the commands that otherwise wait forever.
 struct WaitOption: ParsableArguments {

@@ -26,7 +26,7 @@ struct InitCommand: ParsableCommand {
             "A first member and its addresses. Repeat it for each, in the same order on all hosts.",
             valueName: "name=address[,address]"
         ),
-        transform: initialMember
+        transform: InitialMember.init
     )
     var members: [InitialMember] = []
     @OptionGroup var host: HostOptions
@@ -127,8 +127,4 @@ extension BootstrapResult {
         case .prepared(let node), .alreadyPrepared(let node): "\(node)"
         }
     }
-}
-
-@Sendable private func initialMember(_ text: String) throws -> InitialMember {
-    do { return try InitialMember(text) } catch { throw ValidationError(error.description) }
 }

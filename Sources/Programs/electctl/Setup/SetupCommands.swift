@@ -198,9 +198,7 @@ extension Token {
     }
 }
 
-@Sendable private func valid(_ name: String) throws -> String {
-    do { return try OperatorValue.name(name) } catch { throw ValidationError(error.description) }
-}
+@Sendable private func valid(_ name: String) throws -> String { try OperatorValue.name(name) }
 
 @Sendable private func timeToForget(_ text: String) throws -> Span {
     let time = try timeSpan(text)
@@ -209,10 +207,7 @@ extension Token {
 }
 
 @Sendable private func reachable(_ text: String) throws -> String {
-    let addresses: [Endpoint]
-    do { addresses = try OperatorValue.reachable(text) } catch {
-        throw ValidationError(error.description)
-    }
+    let addresses = try OperatorValue.reachable(text)
     if addresses.isEmpty { throw ValidationError("write an address, as in 10.0.0.1") }
     return text
 }
