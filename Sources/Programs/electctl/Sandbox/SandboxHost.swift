@@ -45,10 +45,7 @@ struct SandboxHost {
             """
         let file = try Directory.create(directory, mode: 0o755).create("electd.conf", mode: 0o644)
         try file.write(Array(configuration.utf8), at: 0)
-        do { _ = try prepareToBootstrap(at: "\(directory)/state", name: name, list: members) } catch
-        {
-            throw Failure(error)
-        }
+        try members.prepare(name, at: "\(directory)/state")
     }
 
     mutating func start() throws(SystemError) {

@@ -49,8 +49,11 @@ struct InitCommand: ParsableCommand {
             )
         }
         let path = configuration.stateDirectory
+        let list = InitialList(
+            members.map { .init(name: $0.name, addresses: $0.addresses.map(\.description)) }
+        )
         // Prepare the state first, so that no new key is created if the command is refused.
-        let founding = try prepare(configuration)
+        let founding = try list.prepare(configuration.nodeName, at: path)
         if founding.isNew, host.stateDir == nil { try Service(reading: host.file)?.claim(path) }
         let key = configuration.clusterKeyPath
         let isKeyNew = try makeClusterKey(key)
@@ -85,37 +88,25 @@ struct InitCommand: ParsableCommand {
         for remark in remarks { standardError("remark: \(remark)") }
     }
 
-    private func makeClusterKey(_ path: String) throws -> Bool {
+    /// Returns false if there is a key already.
+    private func makeClusterKey(_ path: String) throws(Failure) -> Bool {
         do throws(SystemError) {
-            return try writeNewKey(to: path)
+            try ClusterKey.make().write(to: FilePath(path))
+            return true
         } catch {
+            if error.errno == .fileExists { return false }
             throw Failure("cannot create the cluster key: \(error)", errno: error.errno)
-        }
-    }
-
-    private func prepare(_ configuration: Configuration) throws -> BootstrapResult {
-        let list = InitialList(
-            members.map { .init(name: $0.name, addresses: $0.addresses.map(\.description)) }
-        )
-        do throws(BootstrapError) {
-            return try prepareToBootstrap(
-                at: configuration.stateDirectory,
-                name: configuration.nodeName,
-                list: list
-            )
-        } catch {
-            throw Failure(error)
         }
     }
 }
 
-private func writeNewKey(to path: String) throws(SystemError) -> Bool {
-    do throws(SystemError) {
-        try ClusterKey.make().write(to: FilePath(path))
-        return true
-    } catch {
-        if error.errno == .fileExists { return false }
-        throw error
+extension InitialList {
+    /// Creates the state directory with which one of these members bootstraps the cluster.
+    @discardableResult
+    func prepare(_ name: String, at path: String) throws(Failure) -> BootstrapResult {
+        do { return try prepareToBootstrap(at: path, name: name, list: self) } catch {
+            throw Failure(error)
+        }
     }
 }
 

@@ -122,15 +122,7 @@ struct CreateCommand: ParsableCommand {
             throw Failure(error)
         }
         let list = InitialList([.init(name: host.name, addresses: addresses.map(\.description))])
-        do {
-            _ = try prepareToBootstrap(
-                at: configuration.stateDirectory,
-                name: host.name,
-                list: list
-            )
-        } catch {
-            throw Failure(error)
-        }
+        try list.prepare(host.name, at: configuration.stateDirectory)
     }
 
     /// Refuses to go on if members of a cluster still send packets to this host. After a
