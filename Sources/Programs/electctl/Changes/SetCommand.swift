@@ -68,9 +68,7 @@ struct SetCommand: ParsableCommand {
         let limit = options.timeoutOption.limit(at: options.socket.path)
         var hasReported = options.quiet
         while true {
-            var electd = try options.socket.connect()
-            let status: Status
-            do { status = try electd.status() } catch { throw Failure(error) }
+            let status = try currentStatus()
             if status.settings?.jobs == true {
                 throw Failure(.failure, "another command has set jobs=on")
             }
@@ -94,12 +92,8 @@ struct SetCommand: ParsableCommand {
         guard let lease = settings.values[.lease], settings.values[.heartbeat] == nil else {
             return nil
         }
-        var electd = try options.socket.connect()
-        do throws(ClientError) {
-            return try electd.timing().heartbeat > lease / 3 ? lease / 5 : nil
-        } catch {
-            throw Failure(error)
-        }
+        let timing = try options.socket.query { electd throws(ClientError) in try electd.timing() }
+        return timing.heartbeat > lease / 3 ? lease / 5 : nil
     }
 
     private func change() throws -> Change {
@@ -130,20 +124,18 @@ struct SetCommand: ParsableCommand {
             let (key, value) = try assignment(text)
             if key == "label" { labels.append(value) } else { try settings.set(key, value) }
         }
-        if !labels.isEmpty { settings.labels = try changed(try present(of: first), by: labels) }
-        if !labels.isEmpty, !labels.contains("") {
-            settings.labelKeys = try labels.map { try assignment($0).key }
+        if !labels.isEmpty {
+            let member = try currentStatus().members.first { $0.name == first }
+            settings.labels = try changed(member?.labels ?? Labels(), by: labels)
+            if !labels.contains("") {
+                settings.labelKeys = try labels.map { try assignment($0).key }
+            }
         }
         return .setMember(name: first, settings)
     }
 
-    private func present(of name: String) throws(Failure) -> Labels {
-        var electd = try options.socket.connect()
-        do throws(ClientError) {
-            return try electd.status().members.first { $0.name == name }?.labels ?? Labels()
-        } catch {
-            throw Failure(error)
-        }
+    private func currentStatus() throws(Failure) -> Status {
+        try options.socket.query { electd throws(ClientError) in try electd.status() }
     }
 }
 

@@ -26,6 +26,13 @@ struct SocketOption: ParsableArguments {
         do { return try Electd(socket: path) } catch { throw Failure(error) }
     }
 
+    /// Connects, and makes one call that changes nothing.
+    func query<Reply>(_ call: (inout Electd) throws(ClientError) -> Reply) throws(Failure) -> Reply
+    {
+        var electd = try connect()
+        do { return try call(&electd) } catch { throw Failure(error) }
+    }
+
     func follow(bridgingRestarts: Bool = true) throws(Failure) -> StatusFollower {
         do { return try StatusFollower(socket: path, bridgesRestarts: bridgingRestarts) } catch {
             throw Failure(error)
@@ -246,6 +253,12 @@ extension Electd {
         replyGrace = timeout
         delayNotice = (progressDelay, { reportWait(for: "the cluster to agree", at: socket) })
     }
+}
+
+/// Asks the daemon for its status once. `Electd.status(at:)` would fall back on the public files.
+func liveStatus(at socket: String) throws(ClientError) -> Status {
+    var electd = try Electd(socket: socket)
+    return try electd.status()
 }
 
 /// Requests the status with a short timeout, for callers that can do without it and must not hang

@@ -178,9 +178,7 @@ struct TimingCommand: ParsableCommand {
     @Flag(help: "Print the reply as JSON.") var json = false
 
     func run() throws {
-        var electd = try socket.connect()
-        let reply: TimingReply
-        do { reply = try electd.timing() } catch { throw Failure(error) }
+        let reply = try socket.query { electd throws(ClientError) in try electd.timing() }
         if json { return standardOutput(reply.json) }
         standardOutput(lines: reply.page(TerminalColours(isOn: wantsColour())))
     }

@@ -17,9 +17,7 @@ struct SettingsCommand: ParsableCommand {
     @Flag(help: "Print the settings as JSON, the same as in status.json.") var json = false
 
     func run() throws {
-        var electd = try socket.connect()
-        let status: Status
-        do { status = try electd.status() } catch { throw Failure(error) }
+        let status = try socket.query { electd throws(ClientError) in try electd.status() }
         guard let settings = status.settings else {
             if status.clusterID.isEmpty { throw Failure(.unknown, status.text) }
             throw Failure.olderDaemon(cannot: "read the settings")

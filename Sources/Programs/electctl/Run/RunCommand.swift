@@ -188,8 +188,7 @@ struct RunCommand: ParsableCommand {
     /// Returns nil if electd has just gone away, and `--forever` must wait for it again.
     private func readStatus() throws(Failure) -> Status? {
         do throws(ClientError) {
-            var electd = try Electd(socket: socket.path)
-            return try electd.status()
+            return try liveStatus(at: socket.path)
         } catch {
             if forever, error.exitCode == .unreachable { return nil }
             throw Failure(error)
@@ -226,7 +225,6 @@ struct RunCommand: ParsableCommand {
 /// Why jobs are forbidden on this host now; nil if they are not.
 func block(beside socket: String) -> String? {
     guard areJobsBlocked(beside: socket) else { return nil }
-    var electd = try? Electd(socket: socket)
-    let isOff = (try? electd?.status())?.settings?.jobs == false
+    let isOff = (try? liveStatus(at: socket))?.settings?.jobs == false
     return isOff ? "the cluster has jobs=off" : "this host is not ready"
 }

@@ -20,10 +20,7 @@ struct SandboxHost {
     var log: String { HostProbe.file("\(directory)/electd.log") ?? "" }
 
     /// Nil if the daemon does not answer.
-    var status: Status? {
-        var electd = try? Electd(socket: socket)
-        return try? electd?.status()
-    }
+    var status: Status? { try? liveStatus(at: socket) }
 
     func prepare(members: InitialList, keyFile: String, programs: [String]) throws {
         let configuration = """

@@ -257,14 +257,7 @@ extension Configuration {
     }
 
     /// The status of the electd that reads this configuration; nil if it does not answer.
-    func status() -> Status? {
-        do throws(ClientError) {
-            var electd = try Electd(socket: socket)
-            return try electd.status()
-        } catch {
-            return nil
-        }
-    }
+    func status() -> Status? { try? liveStatus(at: socket) }
 
     /// The keys that electd would read; nil if there is no key file.
     func clusterKeys() throws(Failure) -> [ClusterKey]? {
