@@ -16,7 +16,7 @@ func standardOutput(_ line: String) {
 }
 
 func standardOutput(_ bytes: [UInt8]) {
-    write(bytes + [UInt8(ascii: "\n")], to: .standardOutput)
+    writeLine(bytes, to: .standardOutput)
 }
 
 func standardOutput(lines: [String]) {
@@ -38,7 +38,7 @@ func standardOutput(page lines: [String]) {
 }
 
 func standardError(_ line: String) {
-    write(Instance.current.qualify(line), to: .standardError)
+    writeLine(Array(Instance.current.qualify(line).utf8), to: .standardError)
 }
 
 /// Whether a person, and not a script, reads standard output.
@@ -51,7 +51,8 @@ var terminalWidth: Int? {
 
 /// Whether to colour the output: only on a terminal, and not with NO_COLOR (no-color.org).
 func wantsColour() -> Bool {
-    isOutputTerminal && variable("NO_COLOR").isEmpty && variable("TERM") != "dumb"
+    let isRefused = ProcessEnvironment["NO_COLOR"]?.isEmpty == false
+    return isOutputTerminal && !isRefused && ProcessEnvironment["TERM"] != "dumb"
 }
 
 /// Dies of SIGPIPE if the reader of standard output has exited, as after `| head -n 1`, without
@@ -80,16 +81,8 @@ func printLines(
     }
 }
 
-private func variable(_ name: String) -> String {
-    ProcessEnvironment[name] ?? ""
-}
-
-private func write(_ line: String, to descriptor: FileDescriptor) {
-    write(Array(line.utf8) + [UInt8(ascii: "\n")], to: descriptor)
-}
-
-private func write(_ bytes: [UInt8], to descriptor: FileDescriptor) {
-    do { try descriptor.writeBlocking(bytes) } catch {
+private func writeLine(_ bytes: [UInt8], to descriptor: FileDescriptor) {
+    do { try descriptor.writeBlocking(bytes + [UInt8(ascii: "\n")]) } catch {
         // Ignore EPIPE, since the reader has exited. Report every other error.
         guard descriptor == .standardOutput, error.errno != .brokenPipe else { return }
         standardError("electctl: cannot write to standard output: \(error.errno)")
@@ -196,6 +189,12 @@ struct TerminalColours {
     func good(_ text: String) -> String { code("32", text) }
     func bad(_ text: String) -> String { code("31", text) }
     func head(_ text: String) -> String { code("1", text) }
+
+    /// A table whose first row is its heading.
+    func headedTable(_ rows: [[String]], isNumber: Set<Int>) -> [String] {
+        let lines = table(rows, isNumber: isNumber)
+        return [head(lines[0])] + lines.dropFirst()
+    }
 
     func headline(of diagnosis: Diagnosis) -> String {
         switch diagnosis.severity {

@@ -159,8 +159,7 @@ func page(of entries: [HistoryEntry], _ paint: TerminalColours) -> [String] {
             entry.askedBy.isEmpty ? "-" : entry.askedBy, entry.changeWithReason,
         ])
     }
-    let lines = table(rows, isNumber: [1, 2])
-    return [paint.head(lines[0])] + lines.dropFirst()
+    return paint.headedTable(rows, isNumber: [1, 2])
 }
 
 /// `electctl timing` shows the measured delays, which help to choose a lease.
@@ -195,13 +194,9 @@ extension TimingReply {
         }
         var sums = [["AT WORST", "TIME", "MADE UP OF"]]
         for bound in bounds { sums.append([bound.name, milliseconds(bound.time), bound.formula]) }
-        let above = table(seen, isNumber: [1, 2, 3])
-        let below = table(sums, isNumber: [1])
-        let lines: [String] =
-            [
-                "Settings  lease \(lease) ms, heartbeat \(heartbeat) ms", "",
-                paint.head(above[0]),
-            ] + above.dropFirst() + ["", paint.head(below[0])] + below.dropFirst()
+        var lines = ["Settings  lease \(lease) ms, heartbeat \(heartbeat) ms"]
+        lines += [""] + paint.headedTable(seen, isNumber: [1, 2, 3])
+        lines += [""] + paint.headedTable(sums, isNumber: [1])
         guard let job else { return lines }
         let rows = [
             ["THE JOB", "TIME", "MEANING"],
@@ -218,8 +213,7 @@ extension TimingReply {
                 "worst delay of a lease renewal in the last day",
             ],
         ]
-        let last = table(rows, isNumber: [1])
-        return lines + ["", paint.head(last[0])] + last.dropFirst()
+        return lines + [""] + paint.headedTable(rows, isNumber: [1])
     }
 }
 
