@@ -106,23 +106,18 @@ extension DoctorReport {
         let configuration = try? file.get()
         let status = snapshot.status
         let timing = snapshot.timing
-        examinations = [examine(file, status: status)]
-        if snapshot.setup != nil || configuration != nil {
-            examinations.append(
-                KeySnapshot(
-                    reading: KeyFile(snapshot.setup, configuration),
-                    state: snapshot.setup?.stateDirectory
-                ).examined()
-            )
-        }
+        let setup = snapshot.setup
+        let keyFile = setup != nil || configuration != nil ? KeyFile(setup, configuration) : nil
         // Members do not answer the probes of a host that is not one of them, which would look like
         // a broken network.
         let isOutsider =
             [.notMember, .otherCluster].contains(status.noLeaderCause) || status.awaitsReadmission
-        let leader = examine(leaderOf: status, snapshot.setup)
-        examinations += [leader, Self.addresses(status, snapshot.setup, configuration)]
-        if !isOutsider { examinations.append(Self.paths(snapshot, configuration)) }
-        examinations += [
+        var all: [Examination?] = [
+            examine(file, status: status),
+            keyFile.map { KeySnapshot(reading: $0, state: setup?.stateDirectory).examined() },
+            examine(leaderOf: status, setup),
+            Self.addresses(status, setup, configuration),
+            isOutsider ? nil : Self.paths(snapshot, configuration),
             ClockSnapshot.here(snapshot.hosts).examined(),
             TimingSnapshot(
                 lease: timing.lease,
@@ -130,30 +125,24 @@ extension DoctorReport {
                 measured: timing.measured
             ).examined(),
             examine(versions: snapshot.hosts, daemon: status.version, program: Release.version),
+            examine(jobOf: status),
+            examine(readinessOf: status, setup, configuration),
+            timing.examineRenewals(stopGuard: configuration?.stopGuard),
+            setup.map { examine(filesOf: $0) },
         ]
-        if let job = examine(jobOf: status) { examinations.append(job) }
-        if let ready = examine(readinessOf: status, snapshot.setup, configuration) {
-            examinations.append(ready)
-        }
-        if let renewals = timing.examineRenewals(stopGuard: configuration?.stopGuard) {
-            examinations.append(renewals)
-        }
-        if let setup = snapshot.setup { examinations.append(examine(filesOf: setup)) }
-        let state = snapshot.setup?.stateDirectory ?? configuration?.stateDirectory
-        let runtime = snapshot.setup?.runtimeDirectory ?? configuration?.runtimeDirectory
+        let state = setup?.stateDirectory ?? configuration?.stateDirectory
+        let runtime = setup?.runtimeDirectory ?? configuration?.runtimeDirectory
         let isMainUnit = [nil, Instance.current.runtimeDirectory].contains(runtime)
         let daemon = Self.process(state, isMainUnit: isMainUnit)
-        examinations += [
+        all += [
             daemon.flatMap { ProcessSnapshot(of: $0) }?.examined(),
             MemorySnapshot.here(daemon: daemon, isMainUnit: isMainUnit).examined(),
-        ].compactMap { $0 }
-        let units = UnitSnapshot.here(
-            runtime: runtime ?? Instance.current.runtimeDirectory,
-            stopGuard: configuration?.stopGuard ?? .milliseconds(timing.lease / 3)
-        )
-        if let units {
-            examinations.append(units.examined())
-        }
+            UnitSnapshot.here(
+                runtime: runtime ?? Instance.current.runtimeDirectory,
+                stopGuard: configuration?.stopGuard ?? .milliseconds(timing.lease / 3)
+            )?.examined(),
+        ]
+        examinations = all.compactMap(\.self)
         add(snapshot.diagnosis)
     }
 
@@ -259,7 +248,7 @@ extension DoctorReport {
 }
 
 /// The result for one topic, such as the clocks: what was checked, and what is wrong.
-struct Examination: Sendable {
+struct Examination: JSONWritable, Sendable {
     var group: String
     var summary: String
     var findings: [Finding]
@@ -271,6 +260,23 @@ struct Examination: Sendable {
         self.group = group
         self.summary = summary
         self.findings = findings
+    }
+
+    func write(to writer: inout JSONWriter) {
+        writer.object { writer in
+            writer.field("group", group)
+            writer.field("saw", summary)
+            writer.field("findings") { writer in writer.array(findings, Self.writeFinding) }
+        }
+    }
+
+    private static func writeFinding(_ writer: inout JSONWriter, _ finding: Finding) {
+        writer.object { writer in
+            writer.field("word", finding.code)
+            writer.field("fault", finding.isFault)
+            writer.field("sentence", finding.message)
+            writer.field("step", Instance.current.qualify(finding.remedy))
+        }
     }
 }
 
@@ -327,26 +333,7 @@ struct DoctorReport: JSONWritable {
     func write(to writer: inout JSONWriter) {
         writer.object { writer in
             writer.field("faults", faults)
-            writer.field("examinations") { writer in
-                writer.array(examinations) { writer, one in
-                    writer.object { writer in
-                        writer.field("group", one.group)
-                        writer.field("saw", one.summary)
-                        writer.field("findings") { writer in
-                            writer.array(one.findings, writeFinding)
-                        }
-                    }
-                }
-            }
-        }
-    }
-
-    private func writeFinding(_ writer: inout JSONWriter, _ finding: Finding) {
-        writer.object { writer in
-            writer.field("word", finding.code)
-            writer.field("fault", finding.isFault)
-            writer.field("sentence", finding.message)
-            writer.field("step", Instance.current.qualify(finding.remedy))
+            writer.field("examinations", examinations)
         }
     }
 }

@@ -154,14 +154,11 @@ struct TimingSnapshot {
         return Examination("timing", summary: all, findings)
     }
 
-    static func syncs(
-        in directory: borrowing Directory,
-        count: Int = 16
-    ) throws(SystemError) -> Measured {
+    static func syncs(in directory: borrowing Directory) throws(SystemError) -> Measured {
         let file = try directory.createTemporary("doctor", mode: 0o600)
         var spans: [UInt64] = []
         do throws(SystemError) {
-            for turn in 0..<count {
+            for turn in 0..<16 {
                 try file.write([UInt8](repeating: UInt8(turn), count: 4096), at: 0)
                 let before = Instant.now()
                 try file.sync()
@@ -175,7 +172,7 @@ struct TimingSnapshot {
         spans.sort()
         return Measured(
             name: "sync",
-            count: count,
+            count: spans.count,
             typical: spans[spans.count / 2],
             worst: spans.last
         )

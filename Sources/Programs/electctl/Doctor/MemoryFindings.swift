@@ -43,11 +43,9 @@ struct MemorySnapshot {
     static func here(daemon: Int32?, isMainUnit: Bool) -> MemorySnapshot {
         var named = daemon.map { [("electd", $0)] } ?? []
         if isMainUnit {
-            named +=
-                HostProbe.mainProcess(of: Instance.current.unit(.guard)).map {
-                    [("electd-guard", $0)]
-                }
-                ?? []
+            if let process = HostProbe.mainProcess(of: Instance.current.unit(.guard)) {
+                named.append(("electd-guard", process))
+            }
             named += ProcessStatus.all().filter { $0.name == AddressGuard.processName }
                 .map { ("electctl run", $0.process) }
         }
