@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
+package import ElectTypes
 import Linux
 
 /// An address and a port as an operator writes them: `10.0.0.1:7377`, `[fd00::1]:7377`,
@@ -42,6 +42,9 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
     public var description: String {
         kind == .ipv6 ? "[\(host)]:\(port)" : "\(host):\(port)"
     }
+
+    /// Nil for a DNS name, and for a zone that this host does not have.
+    package var socketAddress: SocketAddress? { SocketAddress(numericHost: host, port: port) }
 
     package func with(port: UInt16) -> Endpoint {
         var changed = self

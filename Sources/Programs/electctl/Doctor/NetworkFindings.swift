@@ -121,9 +121,9 @@ struct AddressSnapshot {
     /// linked statically and has no resolver.
     mutating func lookUpNames() {
         for address in members.flatMap(\.addresses) {
-            guard let endpoint = try? Endpoint(address),
-                SocketAddress(numericHost: endpoint.host, port: 1) == nil
-            else { continue }
+            guard let endpoint = try? Endpoint(address), endpoint.socketAddress == nil else {
+                continue
+            }
             let isKnown = HostProbe.program("getent", "ahosts", endpoint.host) != nil
             if !isKnown { unknown.append(address) }
         }
@@ -160,8 +160,7 @@ struct AddressSnapshot {
 
     mutating func tryListening(on endpoints: [Endpoint]) {
         for endpoint in endpoints {
-            guard let address = SocketAddress(numericHost: endpoint.host, port: endpoint.port)
-            else {
+            guard let address = endpoint.socketAddress else {
                 // The address itself is valid, so its zone must be wrong.
                 unbindable.append((endpoint.description, "this host has no such interface"))
                 continue
@@ -299,9 +298,7 @@ struct PathSnapshot {
         return silent.map { name in
             let addresses = members.first { $0.name == name }?.addresses ?? []
             let rule = addresses.lazy.compactMap { address in
-                let source = (try? Endpoint(address)).flatMap {
-                    SocketAddress(numericHost: $0.host, port: $0.port)
-                }
+                let source = try? Endpoint(address).socketAddress
                 return source.flatMap { firewall.rule(dropping: $0, port: port) }
             }.first
             if let rule { return dropped(from: name, by: rule) }

@@ -12,7 +12,8 @@ enum Callers {
     /// Listens briefly without replying, and returns the sender of the first electd datagram.
     /// Returns nil if none arrives, or if the addresses cannot be bound.
     static func listen(at endpoints: [Endpoint]) -> SocketAddress? {
-        let ports = endpoints.compactMap(Port.open)
+        let addresses = endpoints.compactMap(\.socketAddress)
+        let ports = addresses.compactMap { try? Port(socket: UDPSocket(bind: $0)) }
         let end = Instant.now() + time
         while !ports.isEmpty, Instant.now() < end {
             sleep(for: .milliseconds(50))
@@ -27,15 +28,7 @@ enum Callers {
     private final class Port {
         private var socket: UDPSocket
 
-        private init(socket: consuming UDPSocket) { self.socket = socket }
-
-        static func open(_ endpoint: Endpoint) -> Port? {
-            guard let address = SocketAddress(numericHost: endpoint.host, port: endpoint.port)
-            else {
-                return nil
-            }
-            return try? Port(socket: UDPSocket(bind: address))
-        }
+        init(socket: consuming UDPSocket) { self.socket = socket }
 
         func caller() -> SocketAddress? {
             var head = [UInt8](repeating: 0, count: 2)
