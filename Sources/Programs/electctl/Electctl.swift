@@ -60,32 +60,22 @@ struct Electctl: ParsableCommand {
                 let footer = message.hasPrefix("OVERVIEW: ") ? "\n\(selectionHelp)" : ""
                 standardOutput(message == helpMessage() ? overview : message + footer)
             } else {
-                var lines = message.trimming(prefix: "Error: ").split(
-                    separator: "\n",
-                    omittingEmptySubsequences: false
-                ).map(String.init)
-                lines[0] += hint(for: words, after: lines[0])
-                standardError("electctl: \(lines.joined(separator: "\n"))")
+                let text = message.trimmingPrefix("Error: ")
+                let firstLine = String(text.prefix { $0 != "\n" })
+                let rest = text.dropFirst(firstLine.count)
+                standardError("electctl: \(firstLine)\(hint(for: words, after: firstLine))\(rest)")
                 Glibc.exit(Control.ExitCode.usage.rawValue)
             }
         }
     }
 }
 
-extension String {
-    fileprivate func trimming(prefix: String) -> Substring {
-        hasPrefix(prefix) ? dropFirst(prefix.count) : self[...]
-    }
-}
-
 extension Electctl {
-    static func objection(toCommand words: some Sequence<String>) -> String? {
-        var words = Array(words)
+    static func objection(toCommand words: [String]) -> String? {
         let asksForHelp = words.first == "help"
-        if asksForHelp { words.removeFirst() }
         var path = "electctl"
         var command: any ParsableCommand.Type = Electctl.self
-        for word in words {
+        for word in words.dropFirst(asksForHelp ? 1 : 0) {
             let known = command.configuration.subcommands
             if known.isEmpty || word.hasPrefix("-") { return nil }
             if let next = known.first(where: { $0.configuration.commandName == word }) {
@@ -102,8 +92,7 @@ extension Electctl {
         return nil
     }
 
-    static func hint(for words: some Sequence<String>, after message: String) -> String {
-        let words = Array(words)
+    static func hint(for words: [String], after message: String) -> String {
         guard let verb = words.first, let option = likelyOptions[verb],
             let start = message.firstRange(of: "nexpected argument '")?.upperBound,
             let end = message[start...].firstIndex(of: "'")

@@ -173,10 +173,7 @@ func survivors(_ records: [(path: String, record: Record)]) -> [String] {
     let equals = members.filter { $0.record.newest == most.record.newest }.map {
         "\($0.record.node)"
     }
-    let who =
-        equals.count == 1
-        ? "\(equals[0]) has the newest state"
-        : "\(equals.joined(separator: ", ")) have the same, newest state"
+    let who = equals.subject("has the newest state", "have the same, newest state")
     return lines + [
         "",
         "\(who): recover there if no majority of the voters can be started again. "
@@ -227,9 +224,6 @@ extension Record {
 }
 
 func leftBehind(_ names: [String]) -> String {
-    switch names.count {
-    case 0: "every member is kept"
-    case 1: "\(names[0]) is no longer a member"
-    default: "\(names.joined(separator: ", ")) are no longer members"
-    }
+    if names.isEmpty { return "every member is kept" }
+    return names.subject("is no longer a member", "are no longer members")
 }
