@@ -78,34 +78,28 @@ struct ConfigurationReader {
 
     private mutating func set(_ key: ConfigurationKey, _ text: String) throws(OperatorValueError) {
         let defaults = Configuration(of: configuration.instance)
+        let before = configuration
         let isReset = text.isEmpty
         // Lists and labels are unquoted later, because each of their parts may have its own quotes.
         let value = key.isList || key == .label ? text : try unquoted(text[...])
+        // An empty value restores the default, and is not parsed.
         func assign<Value>(
             _ field: WritableKeyPath<Configuration, Value>,
-            _ parse: (String) throws(OperatorValueError) -> Value
+            _ parsed: @autoclosure () throws(OperatorValueError) -> Value
         ) throws(OperatorValueError) {
-            configuration[keyPath: field] = isReset ? defaults[keyPath: field] : try parse(value)
+            configuration[keyPath: field] = isReset ? defaults[keyPath: field] : try parsed()
         }
-        func assignSpan(
-            _ field: WritableKeyPath<Configuration, Span>,
-            _ range: ClosedRange<Span>
-        ) throws(OperatorValueError) {
-            configuration[keyPath: field] =
-                isReset ? defaults[keyPath: field] : try OperatorValue.span(value, range)
+        func span(from least: Span = .zero, to most: Span) throws(OperatorValueError) -> Span {
+            try OperatorValue.span(value, least...most)
         }
         switch key {
-        case .clusterName: try assign(\.clusterName, OperatorValue.name)
-        case .nodeName: try assign(\.nodeName, OperatorValue.name)
-        case .clusterKey: try assign(\.clusterKeyPath, OperatorValue.path)
-        case .state: try assign(\.stateDirectory, OperatorValue.path)
-        case .runtime: try assign(\.runtimeDirectory, Self.runtimePath)
-        case .join:
-            let added = try OperatorValue.endpoints(value)
-            configuration.join = isReset ? [] : configuration.join + added
-        case .address:
-            let added = try OperatorValue.reachable(value)
-            configuration.addresses = isReset ? [] : configuration.addresses + added
+        case .clusterName: try assign(\.clusterName, OperatorValue.name(value))
+        case .nodeName: try assign(\.nodeName, OperatorValue.name(value))
+        case .clusterKey: try assign(\.clusterKeyPath, OperatorValue.path(value))
+        case .state: try assign(\.stateDirectory, OperatorValue.path(value))
+        case .runtime: try assign(\.runtimeDirectory, Self.runtimePath(value))
+        case .join: try assign(\.join, before.join + OperatorValue.endpoints(value))
+        case .address: try assign(\.addresses, before.addresses + OperatorValue.reachable(value))
         case .listen:
             let added = try OperatorValue.endpoints(value)
             if let named = added.first(where: { $0.kind == .name }) {
@@ -113,41 +107,31 @@ struct ConfigurationReader {
                     "contains the name \(named): write an address of this host, or 0.0.0.0 or [::]"
                 )
             }
-            let before = isListenGiven ? configuration.listen : []
-            configuration.listen = isReset ? defaults.listen : before + added
+            try assign(\.listen, isListenGiven ? before.listen + added : added)
             isListenGiven = !isReset
-        case .role:
-            configuration.role = isReset ? defaults.role : try OperatorValue.choice(value, "role")
+        case .role: try assign(\.role, OperatorValue.choice(value, "role"))
         case .priority:
-            configuration.priority =
-                isReset
-                ? defaults.priority
-                : Int(try OperatorValue.number(value, OperatorValue.priorities))
+            try assign(\.priority, Int(OperatorValue.number(value, OperatorValue.priorities)))
         case .label: try setLabel(isReset ? nil : value)
-        case .lease: try assignSpan(\.lease, .milliseconds(20) ... .seconds(60))
+        case .lease: try assign(\.lease, span(from: .milliseconds(20), to: .seconds(60)))
         case .heartbeat:
-            try assignSpan(\.heartbeat, .milliseconds(1) ... .seconds(20))
+            try assign(\.heartbeat, span(from: .milliseconds(1), to: .seconds(20)))
             isHeartbeatGiven = !isReset
-        case .admission:
-            configuration.admission =
-                isReset ? defaults.admission : try OperatorValue.choice(value, "rule of admission")
-        case .autoReplace: try assign(\.autoReplace, OperatorValue.boolean)
-        case .maxVoters:
-            configuration.maxVoters =
-                isReset ? defaults.maxVoters : try OperatorValue.number(value, 1...31)
-        case .preemptAfter: try assignSpan(\.preemptAfter, .zero ... .seconds(86_400))
-        case .restartGrace: try assignSpan(\.restartGrace, .zero ... .seconds(60))
+        case .admission: try assign(\.admission, OperatorValue.choice(value, "rule of admission"))
+        case .autoReplace: try assign(\.autoReplace, OperatorValue.boolean(value))
+        case .maxVoters: try assign(\.maxVoters, OperatorValue.number(value, 1...31))
+        case .preemptAfter: try assign(\.preemptAfter, span(to: .seconds(86_400)))
+        case .restartGrace: try assign(\.restartGrace, span(to: .seconds(60)))
         case .readyUnit: try configuration.ready.add(.unit, value)
         case .readyLink: try configuration.ready.add(.link, value)
         case .readyCommand: try configuration.ready.add(.command, value)
         case .readyProgram: try configuration.ready.add(.program, value)
-        case .readyInterval: try assignSpan(\.ready.interval, .milliseconds(100) ... .seconds(60))
-        case .readyFailures:
-            configuration.ready.failures =
-                isReset ? defaults.ready.failures : try OperatorValue.number(value, 1...100)
-        case .readyUser: configuration.ready.user = isReset ? nil : value
-        case .readyStrict: try assign(\.ready.isStrict, OperatorValue.boolean)
-        case .holdLimit: try assignSpan(\.holdLimit, .zero ... .seconds(3_600))
+        case .readyInterval:
+            try assign(\.ready.interval, span(from: .milliseconds(100), to: .seconds(60)))
+        case .readyFailures: try assign(\.ready.failures, OperatorValue.number(value, 1...100))
+        case .readyUser: try assign(\.ready.user, value)
+        case .readyStrict: try assign(\.ready.isStrict, OperatorValue.boolean(value))
+        case .holdLimit: try assign(\.holdLimit, span(to: .seconds(3_600)))
         case .fence:
             let added = try words(of: value)
             if let other = added.first(where: { !$0.hasSuffix(".service") || $0.contains("/") }) {
@@ -155,11 +139,9 @@ struct ConfigurationReader {
                     "contains \(other): write the full name of a service, such as redis-server.service"
                 )
             }
-            configuration.fence = isReset ? [] : configuration.fence + added
-        case .stopGuard:
-            configuration.stopGuard =
-                isReset ? nil : try OperatorValue.span(value, .zero ... .seconds(60))
-        case .moveAfter: try assignSpan(\.moveAfter, .zero ... .seconds(86_400))
+            try assign(\.fence, before.fence + added)
+        case .stopGuard: try assign(\.stopGuard, span(to: .seconds(60)))
+        case .moveAfter: try assign(\.moveAfter, span(to: .seconds(86_400)))
         }
     }
 
