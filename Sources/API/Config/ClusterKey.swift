@@ -27,28 +27,19 @@ extension ClusterKey {
         path: String,
         credentialsDirectory: String?
     ) throws(ConfigurationError) -> [ClusterKey] {
-        var file = path
-        var result = Result { () throws(KeyFileError) in try all(in: file, checksMode: true) }
-        if let credentialsDirectory {
-            let credential = credentialPath(in: credentialsDirectory)
+        if let credential = credentialsDirectory.map(credentialPath) {
             // Do not check the mode of a credential. systemd protects it with an ACL, which stat(2)
             // shows as if the group could read the file.
-            let passed = Result { () throws(KeyFileError) in
-                try all(in: credential, checksMode: false)
-            }
-            switch passed {
-            // No credential, or the empty one that the unit passes for a missing file.
-            case .failure(.system(.noSuchFileOrDirectory)), .failure(.wrongLength(0)):
-                break
-            default:
-                file = credential
-                result = passed
+            do { return try all(in: credential, checksMode: false) } catch {
+                switch error {
+                // No credential, or the empty one that the unit passes for a missing file.
+                case .system(.noSuchFileOrDirectory), .wrongLength(0): break
+                default: throw ConfigurationError(file: credential, error.message(credential))
+                }
             }
         }
-        do {
-            return try result.get()
-        } catch {
-            throw ConfigurationError(file: file, error.message(file))
+        do { return try all(in: path, checksMode: true) } catch {
+            throw ConfigurationError(file: path, error.message(path))
         }
     }
 
