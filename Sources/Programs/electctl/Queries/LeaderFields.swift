@@ -7,14 +7,12 @@ import ElectTypes
 
 /// The fields that `--print` selects, for a script that splits the line at spaces.
 struct LeaderFields: Sendable {
-    private enum Field: Sendable {
-        case name, epoch, role, host
-        case label(key: String)
-    }
+    /// Takes the word for one field from the answer.
+    private typealias Field = @Sendable (LeaderReply) -> String
 
     private let fields: [Field]
 
-    static let name = LeaderFields(fields: [.name])
+    static let name = LeaderFields(fields: [{ word($0.leader) }])
 
     static var help: ArgumentHelp {
         ArgumentHelp(
@@ -28,33 +26,25 @@ struct LeaderFields: Sendable {
         return LeaderFields(fields: try words.map { try field(String($0)) })
     }
 
-    private static func field(_ word: String) throws -> Field {
-        switch word {
-        case "name": return .name
-        case "epoch": return .epoch
-        case "role": return .role
-        case "host": return .host
-        case _ where word.hasPrefix("label."):
-            let label = Labels.Pair(key: String(word.dropFirst("label.".count)), value: "v")
+    private static func field(_ name: String) throws -> Field {
+        switch name {
+        case "name": return { word($0.leader) }
+        case "epoch": return { String($0.epoch) }
+        case "role": return { $0.role.rawValue }
+        case "host": return { word($0.leaderHost) }
+        case _ where name.hasPrefix("label."):
+            let label = Labels.Pair(key: String(name.dropFirst("label.".count)), value: "v")
             if let objection = label.objection { throw ValidationError(objection) }
-            return .label(key: label.key)
+            return { word($0.leaderLabels[label.key]) }
         default:
             throw ValidationError(
-                "there is no field \(word.quoted); use name, epoch, role, host or label.KEY"
+                "there is no field \(name.quoted); use name, epoch, role, host or label.KEY"
             )
         }
     }
 
     func line(for answer: LeaderReply) -> String {
-        fields.map { field in
-            switch field {
-            case .name: Self.word(answer.leader)
-            case .epoch: String(answer.epoch)
-            case .role: answer.role.rawValue
-            case .host: Self.word(answer.leaderHost)
-            case .label(let key): Self.word(answer.leaderLabels[key])
-            }
-        }.joined(separator: " ")
+        fields.map { field in field(answer) }.joined(separator: " ")
     }
 
     /// Makes exactly one word of a value, because any member can set a label. The bytes of spaces,
