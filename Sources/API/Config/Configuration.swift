@@ -85,8 +85,6 @@ public struct Configuration: Hashable, Sendable {
         if runtimeDirectory != old.runtimeDirectory { keys.append(.runtime) }
         return keys
     }
-}
 
-extension Configuration {
     package var socket: String { RuntimeFile.socket.path(in: runtimeDirectory) }
 }

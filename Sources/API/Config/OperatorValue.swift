@@ -11,9 +11,7 @@ public enum OperatorValue {
     }
 
     public static func names(_ text: String) throws(OperatorValueError) -> [String] {
-        var names: [String] = []
-        for item in try words(of: text) { names.append(try name(item)) }
-        return names
+        try words(of: text).map(name)
     }
 
     public static func endpoints(_ text: String) throws(OperatorValueError) -> [Endpoint] {
