@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ArgumentParser
-import Control
 import ElectClient
 
 /// `electctl completion` prints the script with which a shell completes commands and member names.

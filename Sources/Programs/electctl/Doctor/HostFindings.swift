@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Config
 import Control
 import Election
-import Glibc
 import Linux
 
 /// The source and rate of this host's clock, and the rates of the other members' clocks.

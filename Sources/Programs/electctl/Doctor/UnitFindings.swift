@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Config
-import Control
 import ElectTypes
 import JobRules
 import Linux

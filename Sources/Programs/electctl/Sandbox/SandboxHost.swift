@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Control
-import ElectClient
 import Election
 import Glibc
 import Linux
-import StateStore
 import SystemPackage
 
 /// One daemon of a sandbox, with its files.

@@ -2,12 +2,10 @@
 
 import Config
 import Control
-import ElectClient
 import ElectTypes
 import Election
 import Linux
 import StateStore
-import SystemPackage
 
 /// Plans and writes the configuration and key for `electctl create` and `electctl join`.
 ///

@@ -6,7 +6,6 @@ import Control
 import Election
 import Linux
 import StateStore
-import SystemPackage
 
 /// `electctl recover` is the last resort after a majority of the voters is lost for good.
 struct RecoverCommand: ParsableCommand {
