@@ -3,6 +3,7 @@
 import Control
 import Glibc
 import Linux
+import Synchronization
 
 /// Three hosts on loopback.
 final class Cluster {
@@ -232,7 +233,7 @@ final class PageView {
             writtenAt: time(LeasePageLayout.writtenAtOffset),
             seenAt: .now()
         )
-        SharedMapping.fence(.acquire)
+        atomicMemoryFence(ordering: .acquiring)
         let after = mapping.load32(at: LeasePageLayout.sequenceOffset, .relaxed)
         return before == after && before & 1 == 0 ? look : nil
     }

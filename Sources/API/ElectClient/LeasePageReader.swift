@@ -2,6 +2,7 @@
 
 public import Control
 package import Linux
+import Synchronization
 import SystemPackage
 
 /// Answers "does this host lead right now?" without a system call.
@@ -170,7 +171,7 @@ public struct LeasePageReader: ~Copyable {
             page.load64(at: LeasePageLayout.wordsOffset + 8 * $0, .relaxed)
         }
         // The daemon stores the answer first, so a follower's times never appear under `leader`.
-        SharedMapping.fence(.acquire)
+        atomicMemoryFence(ordering: .acquiring)
         let answer = page.load32(at: LeasePageLayout.answerOffset, .relaxed)
         return LeaseFields(answer: answer, words: words)
     }
@@ -182,7 +183,7 @@ public struct LeasePageReader: ~Copyable {
         while true {
             let before = page.load32(at: LeasePageLayout.sequenceOffset, .acquire)
             let seen = read(page)
-            SharedMapping.fence(.acquire)
+            atomicMemoryFence(ordering: .acquiring)
             let after = page.load32(at: LeasePageLayout.sequenceOffset, .relaxed)
             if before == after, before & 1 == 0 { return seen }
             // The daemon may be suspended in the middle of a write.

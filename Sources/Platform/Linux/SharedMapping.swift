@@ -22,18 +22,6 @@ internal import SystemPackage
     case release
 }
 
-/// The memory order of a fence, as in C11.
-@frozen public enum Fence: Sendable {
-    /// Earlier loads happen before all later accesses.
-    case acquire
-
-    /// All earlier accesses happen before later stores.
-    case release
-
-    /// Both, and all threads agree on the order of these fences.
-    case sequentiallyConsistent
-}
-
 /// The first bytes of a file as memory that several processes share. Every access is atomic, so
 /// threads may share the mapping too.
 ///
@@ -130,15 +118,6 @@ internal import SystemPackage
         switch ordering {
         case .relaxed: unsafe clinux_store64_relaxed(pointer, value)
         case .release: unsafe clinux_store64_release(pointer, value)
-        }
-    }
-
-    @inlinable
-    public static func fence(_ fence: Fence) {
-        switch fence {
-        case .acquire: clinux_fence_acquire()
-        case .release: clinux_fence_release()
-        case .sequentiallyConsistent: clinux_fence_sequential()
         }
     }
 }

@@ -3,6 +3,7 @@
 // Two mappings of one file stand for two processes.
 
 import Linux
+import Synchronization
 import SystemPackage
 import Testing
 
@@ -31,9 +32,9 @@ struct SharedMappingTests {
         )
         let read = try SharedMapping(directory.directory.open("page"), count: 208, writable: false)
         written.store32(1, at: 8, .relaxed)
-        SharedMapping.fence(.release)
+        atomicMemoryFence(ordering: .releasing)
         written.store64(0x0102_0304_0506_0708, at: 32, .relaxed)
-        SharedMapping.fence(.sequentiallyConsistent)
+        atomicMemoryFence(ordering: .sequentiallyConsistent)
         written.store32(2, at: 8, .release)
         written.store64(77, at: 200, .release)
 
@@ -41,7 +42,7 @@ struct SharedMappingTests {
         #expect(read.load32(at: 8, .relaxed) == 2)
         #expect(read.load64(at: 32, .relaxed) == 0x0102_0304_0506_0708)
         #expect(read.load64(at: 200, .acquire) == 77)
-        SharedMapping.fence(.acquire)
+        atomicMemoryFence(ordering: .acquiring)
         #expect(
             try directory.directory.contents("page", limit: 4096)[32..<40]
                 == [8, 7, 6, 5, 4, 3, 2, 1]
@@ -78,7 +79,7 @@ struct SharedMappingTests {
         worker.submit(id: 1) {
             for round in 1...rounds {
                 page.mapping.store32(2 * round - 1, at: 8, .relaxed)
-                SharedMapping.fence(.release)
+                atomicMemoryFence(ordering: .releasing)
                 for word in 0..<4 {
                     page.mapping.store64(UInt64(round), at: 32 + 8 * word, .relaxed)
                 }
@@ -89,7 +90,7 @@ struct SharedMappingTests {
         while seen < 2 * rounds {
             let before = read.load32(at: 8, .acquire)
             let words = (0..<4).map { word in read.load64(at: 32 + 8 * word, .relaxed) }
-            SharedMapping.fence(.acquire)
+            atomicMemoryFence(ordering: .acquiring)
             guard before & 1 == 0, read.load32(at: 8, .relaxed) == before else { continue }
             #expect(words == [UInt64](repeating: UInt64(before / 2), count: 4))
             #expect(before >= seen)

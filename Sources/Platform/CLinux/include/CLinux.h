@@ -270,8 +270,5 @@ static inline void clinux_store64_relaxed(void *at, uint64_t value) {
 static inline void clinux_store64_release(void *at, uint64_t value) {
     __atomic_store_n((uint64_t *)at, value, __ATOMIC_RELEASE);
 }
-static inline void clinux_fence_acquire(void) { __atomic_thread_fence(__ATOMIC_ACQUIRE); }
-static inline void clinux_fence_release(void) { __atomic_thread_fence(__ATOMIC_RELEASE); }
-static inline void clinux_fence_sequential(void) { __atomic_thread_fence(__ATOMIC_SEQ_CST); }
 
 #endif

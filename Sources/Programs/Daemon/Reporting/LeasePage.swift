@@ -13,6 +13,7 @@ internal import Election
 internal import JobRules
 internal import Linux
 internal import Paxos
+internal import Synchronization
 
 /// The writing side of the lease page.
 struct LeasePage: ~Copyable {
@@ -135,7 +136,7 @@ struct LeasePage: ~Copyable {
     /// afterwards (R12, chosen; R14, who leads; R18, release).
     mutating func withdraw(to answer: Answer, at now: Instant) {
         write(answer, at: now)
-        SharedMapping.fence(.sequentiallyConsistent)
+        atomicMemoryFence(ordering: .sequentiallyConsistent)
     }
 
     /// Until when programs were told that they may work. It is stored in the page, so that a daemon
@@ -178,7 +179,7 @@ struct LeasePage: ~Copyable {
         over.validUntil = .zero
         store(Self.fields(over, as: .closed, of: identity, at: now))
         last = nil
-        SharedMapping.fence(.sequentiallyConsistent)
+        atomicMemoryFence(ordering: .sequentiallyConsistent)
     }
 
     private static func fields(
@@ -208,7 +209,7 @@ struct LeasePage: ~Copyable {
         let odd = beginWriting()
         mapping.store32(fields.answer.rawValue, at: LeasePageLayout.answerOffset, .relaxed)
         // `LeasePageReader.readForRunningJob` must not see new times under the old answer.
-        SharedMapping.fence(.release)
+        atomicMemoryFence(ordering: .releasing)
         for (index, word) in fields.words.enumerated() {
             mapping.store64(word, at: LeasePageLayout.wordsOffset + 8 * index, .relaxed)
         }
@@ -220,7 +221,7 @@ struct LeasePage: ~Copyable {
     private func beginWriting() -> UInt32 {
         let odd = mapping.load32(at: LeasePageLayout.sequenceOffset, .relaxed) | 1
         mapping.store32(odd, at: LeasePageLayout.sequenceOffset, .relaxed)
-        SharedMapping.fence(.release)
+        atomicMemoryFence(ordering: .releasing)
         return odd
     }
 }
