@@ -40,28 +40,22 @@ internal import SystemPackage
         guard count > 0, try file.size() >= count else {
             throw SystemError("map", file.path, .invalidArgument)
         }
-        var mapped: UnsafeMutableRawPointer?
-        let result = unsafe clinux_map(
-            file.descriptor.rawValue,
-            count,
-            writable ? 1 : 0,
-            &mapped
-        )
-        try checked(result, "map", file.path)
-        guard let mapped = unsafe mapped else { throw SystemError("map", file.path, .badAddress) }
-        unsafe start = mapped
-        self.count = count
-        isWritable = writable
+        try self.init(file.descriptor.rawValue, named: file.path, count: count, writable: writable)
     }
 
     /// Creates memory, filled with zeros, that forked processes share.
     public init(sharedWithForks count: Int) throws(SystemError) {
+        try self.init(-1, named: "shared memory", count: count, writable: true)
+    }
+
+    private init(_ file: Int32, named name: String, count: Int, writable: Bool) throws(SystemError)
+    {
         var mapped: UnsafeMutableRawPointer?
-        try checked(unsafe clinux_map(-1, count, 1, &mapped), "map", "shared memory")
-        guard let mapped = unsafe mapped else { throw SystemError("map", "", .badAddress) }
+        try checked(unsafe clinux_map(file, count, writable ? 1 : 0, &mapped), "map", name)
+        guard let mapped = unsafe mapped else { throw SystemError("map", name, .badAddress) }
         unsafe start = mapped
         self.count = count
-        isWritable = true
+        isWritable = writable
     }
 
     deinit { unsafe clinux_unmap(start, count) }
