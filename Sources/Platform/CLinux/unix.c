@@ -72,8 +72,11 @@ int64_t clinux_unix_send_to(int fd, const char *path, const void *bytes, size_t 
     struct sockaddr_un address;
     int failed = named(path, &address);
     if (failed < 0) return failed;
+    // An abstract name starts with a NUL, and its length is part of it.
+    if (path[0] == '@') address.sun_path[0] = 0;
+    socklen_t length = offsetof(struct sockaddr_un, sun_path) + strlen(path);
     ssize_t sent = TEMP_FAILURE_RETRY(
-        sendto(fd, bytes, count, MSG_NOSIGNAL, (struct sockaddr *)&address, sizeof address));
+        sendto(fd, bytes, count, MSG_NOSIGNAL, (struct sockaddr *)&address, length));
     return sent < 0 ? -errno : sent;
 }
 

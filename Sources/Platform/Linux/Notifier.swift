@@ -12,7 +12,8 @@ internal import Glibc
 ///
 /// The loop that does the work calls `sendDueNotifications` after each turn, and wakes at `due`.
 public final class Notifier {
-    private let manager: ManagerSocket?
+    /// The datagram socket to `$NOTIFY_SOCKET`.
+    private let manager: UnixDatagram?
     /// The longest time between two `WATCHDOG=1`; nil if the manager does not expect any.
     public let watchdogInterval: Span?
     /// The line for `systemctl status`.
@@ -41,8 +42,14 @@ public final class Notifier {
     /// - Parameter path: The service manager's socket, with a leading `@` for an abstract name; nil
     ///   if there is no service manager.
     public init(path: String?, watchdog: Span? = nil) {
-        manager = path.flatMap { ManagerSocket($0) }
+        var manager: UnixDatagram?
+        if let path, path.hasPrefix("/") || path.hasPrefix("@"),
+            path.utf8.count <= UnixListener.pathBytesMax
+        {
+            manager = try? UnixDatagram(to: path)
+        }
         watchdogInterval = manager == nil ? nil : watchdog
+        self.manager = consume manager
     }
 
     public var isSupervised: Bool { manager != nil }
@@ -96,7 +103,9 @@ public final class Notifier {
         sendDueNotifications()
         // When the manager has taken this second message, it has handled the first.
         guard notify("STATUS=nothing to do") else { return }
-        for _ in 0..<200 where manager?.hasUnreadMessages == true { sleep(for: .milliseconds(10)) }
+        for _ in 0..<200 where manager?.hasUnreadMessages() == true {
+            sleep(for: .milliseconds(10))
+        }
     }
 
     /// Reports that a reload has begun. The next `sendDueNotifications` reports that the service is ready
@@ -109,51 +118,7 @@ public final class Notifier {
     /// Returns false if the manager is busy or gone.
     @discardableResult
     public func notify(_ assignments: String...) -> Bool {
-        manager?.send(assignments.joined(separator: "\n")) ?? false
-    }
-}
-
-/// The datagram socket to `$NOTIFY_SOCKET`.
-private struct ManagerSocket {
-    private let descriptor: Int32
-    private let address: sockaddr_un
-    private let length: Int
-
-    init?(_ path: String) {
-        let name = Array(path.utf8)
-        var address = sockaddr_un()
-        guard name.first == UInt8(ascii: "/") || name.first == UInt8(ascii: "@"),
-            name.count < MemoryLayout.size(ofValue: address.sun_path)
-        else { return nil }
-        address.sun_family = sa_family_t(AF_UNIX)
-        unsafe withUnsafeMutableBytes(of: &address.sun_path) { buffer in
-            unsafe buffer.copyBytes(from: name)
-            if name.first == UInt8(ascii: "@") { unsafe buffer[0] = 0 }
-        }
-        self.address = address
-        length = MemoryLayout<sa_family_t>.size + name.count
-        let kind = SOCK_DGRAM.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue
-        descriptor = socket(AF_UNIX, Int32(kind), 0)
-        if descriptor < 0 { return nil }
-    }
-
-    var hasUnreadMessages: Bool {
-        var count: Int32 = 0
-        return unsafe ioctl(descriptor, UInt(TIOCOUTQ), &count) == 0 && count > 0
-    }
-
-    func send(_ text: String) -> Bool {
-        let bytes = Array(text.utf8)
-        let sent = unsafe withUnsafeBytes(of: address) { buffer in
-            unsafe sendto(
-                descriptor,
-                bytes,
-                bytes.count,
-                Int32(MSG_NOSIGNAL),
-                buffer.assumingMemoryBound(to: sockaddr.self).baseAddress,
-                socklen_t(length)
-            )
-        }
-        return sent == bytes.count
+        let bytes = Array(assignments.joined(separator: "\n").utf8)
+        return manager?.send(bytes) == .bytes(bytes.count)
     }
 }

@@ -52,10 +52,12 @@ public struct UnixListener: ~Copyable {
     /// refused when the backlog is full. The kernel caps it at `net.core.somaxconn`.
     private static let backlog: Int32 = 4096
 
+    static let pathBytesMax = 107
+
     /// Creates a socket file, which is removed when the listener is destroyed. Its permissions are
     /// set before any program can connect.
     public init(path: String, mode: UInt32 = 0o666) throws(ListenError) {
-        guard path.utf8.count <= 107 else { throw .pathTooLong(path) }
+        guard path.utf8.count <= Self.pathBytesMax else { throw .pathTooLong(path) }
         do throws(SystemError) {
             try Self.clear(path)
             let bound = unsafe clinux_unix_bind(path)
