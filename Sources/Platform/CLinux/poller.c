@@ -16,10 +16,10 @@
 
 enum { events_max = 64 };
 
-static uint32_t state_of(uint32_t events, uint32_t in, uint32_t out, uint32_t hup, uint32_t err) {
-    return (events & in ? CLINUX_READABLE : 0) | (events & out ? CLINUX_WRITABLE : 0) |
-           (events & hup ? CLINUX_HANGUP : 0) | (events & err ? CLINUX_ERROR : 0);
-}
+_Static_assert(EPOLLIN == POLLIN && EPOLLOUT == POLLOUT, "the same interests");
+_Static_assert(EPOLLHUP == POLLHUP && EPOLLERR == POLLERR, "the same states");
+_Static_assert(CLINUX_ADD == EPOLL_CTL_ADD && CLINUX_REMOVE == EPOLL_CTL_DEL &&
+               CLINUX_MODIFY == EPOLL_CTL_MOD, "the verbs of epoll_ctl(2)");
 
 int clinux_poller_open(void) {
     int fd = epoll_create1(EPOLL_CLOEXEC);
@@ -27,14 +27,8 @@ int clinux_poller_open(void) {
 }
 
 int clinux_poller_control(int poller, int verb, int fd, uint32_t interest, uint64_t token) {
-    struct epoll_event event = {0};
-    event.events = (interest & CLINUX_READABLE ? EPOLLIN : 0) |
-                   (interest & CLINUX_WRITABLE ? EPOLLOUT : 0);
-    event.data.u64 = token;
-    int operation = verb == CLINUX_ADD      ? EPOLL_CTL_ADD
-                    : verb == CLINUX_MODIFY ? EPOLL_CTL_MOD
-                                            : EPOLL_CTL_DEL;
-    return epoll_ctl(poller, operation, fd, &event) < 0 ? -errno : 0;
+    struct epoll_event event = {.events = interest, .data.u64 = token};
+    return epoll_ctl(poller, verb, fd, &event) < 0 ? -errno : 0;
 }
 
 int clinux_poller_wait(int poller, struct clinux_ready *ready, int capacity, int64_t timeout_ns) {
@@ -42,28 +36,26 @@ int clinux_poller_wait(int poller, struct clinux_ready *ready, int capacity, int
     if (capacity > events_max) capacity = events_max;
     // epoll_wait counts whole milliseconds, and epoll_pwait2 needs Linux 5.11 and glibc 2.35.
     if (timeout_ns > 0) {
-        int state = clinux_poll_one(poller, CLINUX_READABLE, timeout_ns);
+        int state = clinux_poll_one(poller, POLLIN, timeout_ns);
         if (state <= 0) return state;
     }
     int count = TEMP_FAILURE_RETRY(epoll_wait(poller, events, capacity, timeout_ns < 0 ? -1 : 0));
     if (count < 0) return -errno;
     for (int i = 0; i < count; i++) {
         ready[i].token = events[i].data.u64;
-        ready[i].state = state_of(events[i].events, EPOLLIN, EPOLLOUT, EPOLLHUP, EPOLLERR);
+        ready[i].state = events[i].events;
     }
     return count;
 }
 
 int clinux_poll_one(int fd, uint32_t interest, int64_t timeout_ns) {
-    struct pollfd one = {.fd = fd};
-    one.events = (interest & CLINUX_READABLE ? POLLIN : 0) |
-                 (interest & CLINUX_WRITABLE ? POLLOUT : 0);
+    struct pollfd one = {.fd = fd, .events = (short)interest};
     int64_t end = timeout_ns < 0 ? 0 : clinux_boot_time() + timeout_ns;
     for (;;) {
         struct timespec left = {timeout_ns / 1000000000, timeout_ns % 1000000000};
         int count = ppoll(&one, 1, timeout_ns < 0 ? NULL : &left, NULL);
         if (count == 0) return 0;
-        if (count > 0) return (int)state_of(one.revents, POLLIN, POLLOUT, POLLHUP, POLLERR);
+        if (count > 0) return one.revents;
         if (errno != EINTR) return -errno;
         if (timeout_ns < 0) continue;
         timeout_ns = end - clinux_boot_time();

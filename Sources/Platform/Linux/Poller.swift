@@ -14,9 +14,9 @@ public struct Interest: OptionSet, Sendable {
     public init(rawValue: UInt32) { self.rawValue = rawValue }
 
     /// Data or a connection is waiting, or the peer has closed.
-    public static let readable = Interest(rawValue: UInt32(CLINUX_READABLE))
+    public static let readable = Interest(rawValue: UInt32(POLLIN))
 
-    public static let writable = Interest(rawValue: UInt32(CLINUX_WRITABLE))
+    public static let writable = Interest(rawValue: UInt32(POLLOUT))
 }
 
 /// A descriptor that `Poller.wait` has found ready, identified by the token under which it was
@@ -26,15 +26,15 @@ public struct Ready: Equatable, Sendable {
 
     var state: UInt32
 
-    public var readable: Bool { state & UInt32(CLINUX_READABLE) != 0 }
+    public var readable: Bool { state & UInt32(POLLIN) != 0 }
 
-    public var writable: Bool { state & UInt32(CLINUX_WRITABLE) != 0 }
+    public var writable: Bool { state & UInt32(POLLOUT) != 0 }
 
     /// Both directions of the stream have ended.
-    public var hangup: Bool { state & UInt32(CLINUX_HANGUP) != 0 }
+    public var hangup: Bool { state & UInt32(POLLHUP) != 0 }
 
     /// Whether an error is pending. On a UDP socket, clear it with `UDPSocket.drainErrors()`.
-    public var error: Bool { state & UInt32(CLINUX_ERROR) != 0 }
+    public var error: Bool { state & UInt32(POLLERR) != 0 }
 }
 
 /// Waits for many descriptors at once (epoll(7)). It is a class, so that each part of a program

@@ -26,17 +26,8 @@ struct clinux_address {
 int clinux_address_parse(const char *text, struct clinux_address *address);
 
 // epoll(7), timerfd_create(2), eventfd(2), signalfd(2)
-enum {
-    CLINUX_READABLE = 1,
-    CLINUX_WRITABLE = 2,
-    CLINUX_HANGUP = 4,
-    CLINUX_ERROR = 8,
-};
-enum {
-    CLINUX_ADD = 1,
-    CLINUX_MODIFY = 2,
-    CLINUX_REMOVE = 3,
-};
+// Interests and states are the flags of poll(2), such as POLLIN.
+enum { CLINUX_ADD = 1, CLINUX_REMOVE = 2, CLINUX_MODIFY = 3 };
 struct clinux_ready {
     uint64_t token;
     uint32_t state;
