@@ -36,16 +36,14 @@ int clinux_group_named(const char *name, uint32_t *gid) {
 }
 
 int clinux_look_up(
-    const char *host, struct clinux_address *addresses, int capacity, char *reason,
-    size_t reason_capacity) {
+    const char *host, struct clinux_address *addresses, int capacity, const char **reason) {
     if (getaddrinfo == NULL || freeaddrinfo == NULL) return -ENOSYS;
     struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_DGRAM};
     struct addrinfo *list = NULL;
     int failed = getaddrinfo(host, NULL, &hints, &list);
     if (failed == EAI_SYSTEM) return -errno;
     if (failed != 0) {
-        strncpy(reason, gai_strerror(failed), reason_capacity - 1);
-        reason[reason_capacity - 1] = 0;
+        *reason = gai_strerror(failed);
         return -CLINUX_LOOKUP_FAILED;
     }
     int count = 0;

@@ -163,19 +163,11 @@ private let addressesMax = 16
 @Sendable
 public func systemLookUp(_ host: String) throws(ResolverError) -> [SocketAddress] {
     var addresses = [clinux_address](repeating: clinux_address(), count: addressesMax)
-    var reason = [CChar](repeating: 0, count: 128)
-    let count = unsafe clinux_look_up(
-        host,
-        &addresses,
-        Int32(addressesMax),
-        &reason,
-        reason.count
-    )
+    var reason: UnsafePointer<CChar>?
+    let count = unsafe clinux_look_up(host, &addresses, Int32(addressesMax), &reason)
     if count >= 0 { return addresses.prefix(Int(count)).map(SocketAddress.init) }
-    guard count == -CLINUX_LOOKUP_FAILED else {
+    guard count == -CLINUX_LOOKUP_FAILED, let reason = unsafe reason else {
         throw .failed(host: host, reason: "\(Errno(rawValue: -count))")
     }
-    let end = reason.firstIndex(of: 0) ?? reason.endIndex
-    let words = String(decoding: reason[..<end].map(UInt8.init(bitPattern:)), as: UTF8.self)
-    throw .failed(host: host, reason: words)
+    throw .failed(host: host, reason: unsafe String(cString: reason))
 }

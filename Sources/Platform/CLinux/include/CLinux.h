@@ -172,11 +172,10 @@ int clinux_host_name(char *text, size_t capacity);
 int clinux_group_named(const char *name, uint32_t *gid);
 
 // getaddrinfo(3): returns how many addresses were written, or minus an errno (-ENOSYS in a static
-// program), or -CLINUX_LOOKUP_FAILED with a message in `reason`.
+// program), or -CLINUX_LOOKUP_FAILED with a constant message in `reason`.
 enum { CLINUX_LOOKUP_FAILED = 4096 };
 int clinux_look_up(
-    const char *host, struct clinux_address *addresses, int capacity, char *reason,
-    size_t reason_capacity);
+    const char *host, struct clinux_address *addresses, int capacity, const char **reason);
 
 // Child processes. fork(2): the caller must have a single thread.
 int clinux_fork(void);
