@@ -9,17 +9,12 @@ public struct Processors: Equatable, Sendable {
 
     /// - Parameter thread: 0 is the calling thread, and a process ID its first thread.
     public init(of thread: Int32) throws(SystemError) {
-        let result = unsafe words.withUnsafeMutableBufferPointer { buffer in
-            unsafe clinux_processors(thread, buffer.baseAddress)
-        }
+        let result = unsafe clinux_processors(thread, &words)
         try checked(result, "sched_getaffinity", "thread \(thread)")
     }
 
     public func confine(_ thread: Int32) throws(SystemError) {
-        let result = unsafe words.withUnsafeBufferPointer { buffer in
-            unsafe clinux_confine(thread, buffer.baseAddress)
-        }
-        try checked(result, "sched_setaffinity", "thread \(thread)")
+        try checked(unsafe clinux_confine(thread, words), "sched_setaffinity", "thread \(thread)")
     }
 
     public var count: Int { words.reduce(0) { $0 + $1.nonzeroBitCount } }

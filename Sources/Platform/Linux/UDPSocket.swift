@@ -91,9 +91,7 @@ public struct UDPSocket: ~Copyable {
         var source = clinux_address()
         // Each failed call removes one pending error, so this loop ends.
         for _ in 0..<Self.unreachableMax {
-            let count = unsafe buffer.withUnsafeMutableBytes { bytes in
-                unsafe clinux_udp_receive(owned.number, bytes.baseAddress, bytes.count, &source)
-            }
+            let count = unsafe clinux_udp_receive(owned.number, &buffer, buffer.count, &source)
             if count >= 0 {
                 return Arrival(
                     count: min(Int(count), buffer.count),
@@ -112,22 +110,19 @@ public struct UDPSocket: ~Copyable {
     }
 
     public mutating func send(_ bytes: [UInt8], to peer: SocketAddress) -> SendResult {
-        var errno = sendOnce(bytes, to: peer)
-        if errno == nil { return .sent }
-        if errno == .wouldBlock { return .wouldBlock }
+        let result = sendOnce(bytes, to: peer)
+        guard case .failed = result else { return result }
         // The error may belong to an earlier datagram to another peer, so clear it and try again.
         collectErrors()
-        errno = sendOnce(bytes, to: peer)
-        guard let errno else { return .sent }
-        return errno == .wouldBlock ? .wouldBlock : .failed(errno)
+        return sendOnce(bytes, to: peer)
     }
 
-    private func sendOnce(_ bytes: [UInt8], to peer: SocketAddress) -> Errno? {
+    private func sendOnce(_ bytes: [UInt8], to peer: SocketAddress) -> SendResult {
         var destination = peer.kernelForm
-        let result = unsafe bytes.withUnsafeBytes { buffer in
-            unsafe clinux_udp_send(owned.number, buffer.baseAddress, buffer.count, &destination)
-        }
-        return result < 0 ? Errno(rawValue: -result) : nil
+        let result = unsafe clinux_udp_send(owned.number, bytes, bytes.count, &destination)
+        if result >= 0 { return .sent }
+        let errno = Errno(rawValue: -result)
+        return errno == .wouldBlock ? .wouldBlock : .failed(errno)
     }
 
     /// Clears pending errors, and returns each peer for which ICMP "port unreachable" has arrived.

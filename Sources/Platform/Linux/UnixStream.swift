@@ -48,9 +48,7 @@ public struct UnixStream: ~Copyable, Sendable {
 
     public func receive(into buffer: inout [UInt8]) -> Received {
         precondition(!buffer.isEmpty, "no room to receive into")
-        let got = unsafe buffer.withUnsafeMutableBytes { bytes in
-            unsafe clinux_receive(owned.number, bytes.baseAddress, bytes.count)
-        }
+        let got = unsafe clinux_receive(owned.number, &buffer, buffer.count)
         if got > 0 { return .bytes(Int(got)) }
         return got == -Int64(Errno.wouldBlock.rawValue) ? .wouldBlock : .closed
     }
