@@ -17,18 +17,7 @@ public struct Directory: ~Copyable, Sendable {
     private let newOwner: (user: UInt32, group: UInt32)?
 
     public static func open(_ path: String) throws(SystemError) -> Directory {
-        try Directory(try open(in: Int32(CLINUX_CWD), path, 0, path: path), path: path)
-    }
-
-    private static func open(
-        in directory: Int32,
-        _ name: String,
-        _ extra: Int,
-        path: String
-    ) throws(SystemError) -> OwnedDescriptor {
-        let flags = CLINUX_READ_ONLY | CLINUX_DIRECTORY | extra
-        let opened = unsafe clinux_open(directory, name, Int32(flags), 0)
-        return OwnedDescriptor(try checked(opened, "open", path))
+        try Directory(try OwnedDescriptor.open(path, CLINUX_DIRECTORY, path: path), path: path)
     }
 
     /// Wraps an open directory. If this process is root, new files will be given to the directory's
@@ -49,9 +38,9 @@ public struct Directory: ~Copyable, Sendable {
         if made == -Errno.fileExists.rawValue { return try open(path) }
         try checked(made, SystemError.makeDirectory, path)
         // Do not follow a link that another user has put there since.
-        let new = try open(in: Int32(CLINUX_CWD), path, CLINUX_NO_FOLLOW, path: path)
-        let parentPath = path + "/.."
-        let parent = try Directory(try open(in: new.number, "..", 0, path: path), path: parentPath)
+        let new = try OwnedDescriptor.open(path, CLINUX_DIRECTORY | CLINUX_NO_FOLLOW, path: path)
+        let above = try OwnedDescriptor.open("..", in: new.number, CLINUX_DIRECTORY, path: path)
+        let parent = try Directory(above, path: path + "/..")
         // Set the mode again, because mkdir(2) has applied the umask.
         try checked(clinux_set_mode(new.number, mode), "chmod", path)
         try parent.setOwner(new.number, path)
@@ -81,7 +70,9 @@ public struct Directory: ~Copyable, Sendable {
     /// symbolic link, because that user could point it at any of root's files.
     public func open(_ name: String, _ access: File.Access = .read) throws(SystemError) -> File {
         let extra = newOwner?.user ?? 0 == 0 ? 0 : CLINUX_NO_FOLLOW
-        return try File.open(in: owned.number, name, access, extra, path: path(of: name))
+        let path = path(of: name)
+        let file = try OwnedDescriptor.open(name, in: owned.number, access.flag | extra, path: path)
+        return File(file, path: path)
     }
 
     public func contents(_ name: String, limit: Int) throws(SystemError) -> [UInt8] {

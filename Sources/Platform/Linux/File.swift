@@ -10,6 +10,8 @@ public struct File: ~Copyable, Sendable {
         case read
 
         case readWrite
+
+        var flag: Int { self == .read ? CLINUX_READ_ONLY : CLINUX_READ_WRITE }
     }
 
     private let owned: OwnedDescriptor
@@ -25,19 +27,7 @@ public struct File: ~Copyable, Sendable {
         _ path: String,
         _ access: Access = .read
     ) throws(SystemError) -> File {
-        try open(in: Int32(CLINUX_CWD), path, access, path: path)
-    }
-
-    static func open(
-        in directory: Int32,
-        _ name: String,
-        _ access: Access,
-        _ extra: Int = 0,
-        path: String
-    ) throws(SystemError) -> File {
-        let flags = (access == .read ? CLINUX_READ_ONLY : CLINUX_READ_WRITE) | extra
-        let opened = unsafe clinux_open(directory, name, Int32(flags), 0)
-        return File(OwnedDescriptor(try checked(opened, "open", path)), path: path)
+        File(try OwnedDescriptor.open(path, access.flag, path: path), path: path)
     }
 
     /// Reads a whole file, even in /proc, where files report no size. Throws `EFBIG` if the file is
@@ -52,8 +42,8 @@ public struct File: ~Copyable, Sendable {
     package static func contents(ofFileOrPipe path: String, limit: Int) throws(SystemError)
         -> [UInt8]
     {
-        let file = try open(in: Int32(CLINUX_CWD), path, .read, CLINUX_MAY_BE_PIPE, path: path)
-        return try file.readToEnd(limit: limit)
+        let file = try OwnedDescriptor.open(path, CLINUX_MAY_BE_PIPE, path: path)
+        return try File(file, path: path).readToEnd(limit: limit)
     }
 
     /// Reads sequentially, which works for files that have no offsets too.

@@ -13,6 +13,17 @@ struct OwnedDescriptor: ~Copyable, Sendable {
         self.number = number
     }
 
+    /// - Parameter path: only for the error message.
+    static func open(
+        _ name: String,
+        in directory: Int32 = Int32(CLINUX_CWD),
+        _ flags: Int,
+        path: String
+    ) throws(SystemError) -> OwnedDescriptor {
+        let opened = unsafe clinux_open(directory, name, Int32(flags), 0)
+        return OwnedDescriptor(try checked(opened, "open", path))
+    }
+
     var descriptor: FileDescriptor { FileDescriptor(rawValue: number) }
 
     /// - Parameter path: only for the error message.
