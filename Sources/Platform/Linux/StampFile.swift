@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import CLinux
 internal import Glibc
 
 /// An empty file whose modification time records an event. Times are microseconds of the wall clock.
@@ -9,16 +8,12 @@ package struct StampFile {
 
     package init(_ path: String) { self.path = path }
 
-    package static var now: UInt64 {
-        var time = timespec()
-        unsafe clock_gettime(CLOCK_REALTIME, &time)
-        return microseconds(time)
-    }
+    package static var now: UInt64 { WallClock.microseconds }
 
     /// Nil if the file does not exist.
     package var time: UInt64? {
         var status = stat()
-        return unsafe stat(path, &status) == 0 ? Self.microseconds(status.st_mtim) : nil
+        return unsafe stat(path, &status) == 0 ? status.st_mtim.microseconds : nil
     }
 
     /// Sets the modification time, and creates the file if necessary. Errors, such as a read-only
@@ -29,9 +24,5 @@ package struct StampFile {
         defer { close(file) }
         let date = timespec(tv_sec: Int(time / 1_000_000), tv_nsec: Int(time % 1_000_000) * 1_000)
         unsafe futimens(file, [date, date])
-    }
-
-    private static func microseconds(_ time: timespec) -> UInt64 {
-        UInt64(clamping: time.tv_sec) &* 1_000_000 &+ UInt64(time.tv_nsec / 1_000)
     }
 }

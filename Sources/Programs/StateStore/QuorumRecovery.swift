@@ -55,7 +55,7 @@ public func recover(at path: String, keeping kept: [String], above: UInt64 = 0)
     }
     let state: ClusterState
     do throws(RecoveryDecreeError) {
-        let now = WallClock.milliseconds
+        let now = WallClock.microseconds / 1000
         state = try record.root(keeping: kept, after: decided, above: above, wallClock: now)
     } catch {
         throw .root(error)
