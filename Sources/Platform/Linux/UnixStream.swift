@@ -111,12 +111,6 @@ public struct PeerCredentials: Hashable, Sendable {
     public var user: UInt32
 
     public var group: UInt32
-
-    public init(process: Int32, user: UInt32, group: UInt32) {
-        self.process = process
-        self.user = user
-        self.group = group
-    }
 }
 
 extension UnixStream {

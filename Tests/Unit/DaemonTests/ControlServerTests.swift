@@ -5,7 +5,7 @@ import Control
 import Election
 import FakeElectd
 import GoldenFile
-import Linux
+@testable import Linux
 import Testing
 
 /// Calls that arrive complete, in pieces or by the hundred, and invalid input.
