@@ -29,13 +29,13 @@ struct OpenedStateTests {
     }
 
     /// The error of a start that fails.
-    private func refusal(name: String = "db1", isLocked: Bool = false) throws -> StartupError? {
+    private func refusal(name: String = "db1", isLocked: Bool = false) throws -> Failure? {
         func attempt() throws -> OpenedState { try OpenedState(at: path, name: name) }
         do {
             let state = isLocked ? try attempt() : try onceUnlocked(attempt)
             Issue.record("started on \(state.record)")
             return nil
-        } catch let error as StartupError {
+        } catch let error as Failure {
             return error
         }
     }
@@ -69,14 +69,14 @@ struct OpenedStateTests {
         do {
             _ = try onceUnlocked { try OpenedState(at: path, name: "db1", versions: 2...3) }
             Issue.record("it started")
-        } catch let error as StartupError {
+        } catch let error as Failure {
             #expect(
                 error.message == """
                     \(path): its cluster speaks protocol version 1, and this release 2 to 3: nothing \
                     was touched; install a release that speaks it
                     """
             )
-            #expect(error.exitCode == .failure)
+            #expect(error.status == .failure)
         }
         #expect(try start().record.decided?.slot == 7)
     }
@@ -129,7 +129,7 @@ struct OpenedStateTests {
         try written.write(in: directory)
         for _ in 0..<2 {
             let error = try refusal()
-            #expect(error?.exitCode == .removed)
+            #expect(error?.status == .removed)
             #expect(
                 error?.message
                     == "db1 was removed from the cluster test (\(Samples.decree().cluster)), as it "
@@ -155,7 +155,7 @@ struct OpenedStateTests {
     func otherName() throws {
         _ = try start()
         let error = try refusal(name: "db2")
-        #expect(error?.exitCode == .configuration)
+        #expect(error?.status == .configuration)
         #expect(
             error?.message.contains("is the state of db1, and Name= in [Node] says db2") == true
         )
@@ -166,7 +166,7 @@ struct OpenedStateTests {
     func locked() throws {
         let first = try start()
         let error = try refusal(isLocked: true)
-        #expect(error?.exitCode == .failure)
+        #expect(error?.status == .failure)
         #expect(error?.message.contains("uses this directory; stop it") == true)
         _ = first.record
     }

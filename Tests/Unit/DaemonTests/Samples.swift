@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Control
 @testable import Daemon
 import Election
 import Glibc
@@ -62,7 +63,7 @@ func onceUnlocked<Result: ~Copyable>(_ body: () throws -> Result) throws -> Resu
     for _ in 0..<10_000 {
         do {
             return try body()
-        } catch let error as StartupError where error.message.contains(" uses this directory") {
+        } catch let error as Failure where error.message.contains(" uses this directory") {
             usleep(1_000)
         } catch BootstrapError.inUse {
             usleep(1_000)

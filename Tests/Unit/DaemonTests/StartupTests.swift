@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Config
+import Control
 @testable import Daemon
 import Election
 import FakeElectd
@@ -87,7 +88,7 @@ struct StartupErrorTests {
         ]
     )
     func steps(error: SystemError, what: String, sentence: String) {
-        #expect(StartupError.refused(error, what) == .failed(sentence))
+        #expect(Failure.refused(error, what) == Failure(.failure, sentence))
     }
 }
 

@@ -11,6 +11,7 @@
 // A damaged record is never treated as an empty one: a voter that has forgotten a promise
 // may promise twice.
 
+internal import Control
 internal import Election
 internal import Linux
 internal import Paxos
@@ -41,16 +42,17 @@ struct OpenedState: ~Copyable {
         name: String,
         isNameConfigured: Bool = true,
         versions: ClosedRange<UInt8> = ProtocolVersion.supported
-    ) throws(StartupError) {
+    ) throws(Failure) {
         let directory = try Self.open(path)
         try Self.rejectTombstone(in: directory)
         if let objection = MachineBinding.objection(to: directory) {
-            throw .configuration(objection)
+            throw Failure(.configuration, objection)
         }
         var (identity, record, slots, warnings) = try Self.load(directory, name)
         // A host cannot be renamed, because its name is part of its identity (R2).
         guard record.node.name == name || !isNameConfigured else {
-            throw .configuration(
+            throw Failure(
+                .configuration,
                 "\(path) is the state of \(record.node.name), and Name= in [Node] says \(name): put "
                     + "the old name back, or run 'electctl leave' and join as a new host"
             )
@@ -59,7 +61,8 @@ struct OpenedState: ~Copyable {
         if let state = record.decided?.state, state.voters.contains(record.node),
             !versions.contains(state.settings.protocolVersion)
         {
-            throw .failed(
+            throw Failure(
+                .failure,
                 "\(path): its cluster speaks protocol version \(state.settings.protocolVersion), and "
                     + "this release \(versions.lowerBound) to \(versions.upperBound): nothing was "
                     + "touched; install a release that speaks it"
@@ -68,7 +71,8 @@ struct OpenedState: ~Copyable {
         guard let key = StaticKey(bytes: identity.privateKey),
             key.publicKey.bytes == identity.publicKey.bytes
         else {
-            throw .failed(
+            throw Failure(
+                .failure,
                 "\(path)/identity: its two keys do not belong together; follow the steps under 'A "
                     + "disk is lost' in electd-troubleshooting(7)"
             )
@@ -89,7 +93,7 @@ struct OpenedState: ~Copyable {
         self.warnings = warnings
     }
 
-    private static func open(_ path: String) throws(StartupError) -> Directory {
+    private static func open(_ path: String) throws(Failure) -> Directory {
         let directory: Directory
         do throws(SystemError) {
             directory = try Directory.create(path, mode: 0o700)
@@ -100,19 +104,19 @@ struct OpenedState: ~Copyable {
         do throws(LockError) {
             try directory.lock()
         } catch {
-            throw .failed(error.description)
+            throw Failure(.failure, error.description)
         }
         return directory
     }
 
-    private static func rejectTombstone(in directory: borrowing Directory) throws(StartupError) {
+    private static func rejectTombstone(in directory: borrowing Directory) throws(Failure) {
         let tombstone: Tombstone?
         do throws(SystemError) {
             tombstone = try Tombstone(in: directory)
         } catch {
             throw .refused(error, "the state directory cannot be used")
         }
-        if let tombstone { throw .removed(tombstone.message(at: directory.path)) }
+        if let tombstone { throw Failure(.removed, tombstone.message(at: directory.path)) }
     }
 
     private typealias Found = (Identity, Record, RecordSlots<SHA256Digest>, [String])
@@ -120,7 +124,7 @@ struct OpenedState: ~Copyable {
     private static func load(
         _ directory: borrowing Directory,
         _ name: String
-    ) throws(StartupError) -> Found {
+    ) throws(Failure) -> Found {
         let unreadable: Unreadable
         do throws(SystemError) {
             let stored = try directory.loadState(SHA256Digest.self)
@@ -142,7 +146,7 @@ struct OpenedState: ~Copyable {
         } catch {
             throw .refused(error, "the state directory cannot be used")
         }
-        throw .failed("\(directory.path): \(unreadable)")
+        throw Failure(.failure, "\(directory.path): \(unreadable)")
     }
 
     private static func createIdentity(

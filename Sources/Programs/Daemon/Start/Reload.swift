@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import Config
+internal import Control
 internal import Linux
 internal import Systemd
 
@@ -27,7 +28,7 @@ final class Reload {
 
     func run() -> Bool {
         let read: RunSettings
-        do throws(StartupError) {
+        do throws(Failure) {
             var configuration = try Configuration(options)
             // Without Name=, ignore a changed host name, because a member keeps its first name.
             if configuration.places[.nodeName] == nil { configuration.nodeName = started.nodeName }

@@ -42,7 +42,7 @@ public func runDaemon(_ options: Options) -> Int32 {
     // If standard error is closed, the record file could get its descriptor and be overwritten by
     // log messages.
     reserveStandardStreams()
-    do throws(StartupError) {
+    do throws(Failure) {
         let configuration = try Configuration(options)
         // Only a service waits. If a person starts electd, it fails at once with the reason.
         if Notifier().isSupervised, !options.checksOnly,
@@ -68,8 +68,8 @@ public func runDaemon(_ options: Options) -> Int32 {
     } catch {
         var journal = JournalLines(environment)
         journal.log(.error, error.message)
-        guard case .failed(let message) = error else { return error.exitCode.rawValue }
-        return RestartDelay.wait(message, since: began).rawValue
+        guard error.status == .failure else { return error.status.rawValue }
+        return RestartDelay.wait(error.message, since: began).rawValue
     }
 }
 
@@ -77,7 +77,7 @@ public func runDaemon(_ options: Options) -> Int32 {
 private func run(
     _ startup: Startup,
     _ settings: RunSettings
-) throws(StartupError) -> (exit: ExitCode, wasAskedFor: Bool) {
+) throws(Failure) -> (exit: ExitCode, wasAskedFor: Bool) {
     var startup = startup
     let server = try startup.open(settings)
     do throws(SystemError) {

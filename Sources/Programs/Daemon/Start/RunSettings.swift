@@ -17,7 +17,7 @@ struct RunSettings {
     init(
         _ configuration: Configuration,
         _ environment: RunEnvironment
-    ) throws(StartupError) {
+    ) throws(Failure) {
         self.configuration = configuration
         do throws(ConfigurationError) {
             keys = try ClusterKey.all(
@@ -25,20 +25,20 @@ struct RunSettings {
                 credentialsDirectory: environment.credentialsDirectory
             )
         } catch {
-            throw .configuration(error.description)
+            throw Failure(.configuration, error.description)
         }
         if let objection = configuration.settings.objection {
-            throw .configuration("[Election]: \(objection)")
+            throw Failure(.configuration, "[Election]: \(objection)")
         }
     }
 }
 
 extension Configuration {
-    init(_ options: Options) throws(StartupError) {
+    init(_ options: Options) throws(Failure) {
         do throws(ConfigurationError) {
             self = try Configuration(readingFrom: options.configuration)
         } catch {
-            throw .configuration(error.description)
+            throw Failure(.configuration, error.description)
         }
         if let path = options.stateDirectory { stateDirectory = path }
         if let path = options.runtimeDirectory { runtimeDirectory = path }
@@ -46,9 +46,9 @@ extension Configuration {
 
     /// Throws if the user for the health checks is missing. A start does not require this, because
     /// a host with a broken check must still vote.
-    func requireUser() throws(StartupError) {
+    func requireUser() throws(Failure) {
         if let problem = userProblem(exists: Launch.hasUser) {
-            throw .configuration(problem.description)
+            throw Failure(.configuration, problem.description)
         }
     }
 

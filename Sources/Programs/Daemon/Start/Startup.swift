@@ -25,7 +25,7 @@ struct Startup {
         self.configuration = configuration
     }
 
-    func wait(for missing: Prerequisite) throws(StartupError) {
+    func wait(for missing: Prerequisite) throws(Failure) {
         ignoreSIGPIPE()
         let signals = try openSignalSource()
         let runtime = try openRuntimeDirectory()
@@ -49,7 +49,7 @@ struct Startup {
         }
     }
 
-    mutating func open(_ settings: RunSettings) throws(StartupError) -> Server {
+    mutating func open(_ settings: RunSettings) throws(Failure) -> Server {
         ignoreSIGPIPE()
         // Do this before any thread exists, because threads inherit the signal mask.
         let signals = try openSignalSource()
@@ -72,7 +72,7 @@ struct Startup {
         }
     }
 
-    private func openSignalSource() throws(StartupError) -> SignalSource {
+    private func openSignalSource() throws(Failure) -> SignalSource {
         do throws(SystemError) {
             return try SignalSource(Server.signalNumbers)
         } catch {
@@ -80,7 +80,7 @@ struct Startup {
         }
     }
 
-    private func lookUpAdminRights() throws(StartupError) -> AdminRights {
+    private func lookUpAdminRights() throws(Failure) -> AdminRights {
         do throws(SystemError) {
             let group = try groupID(named: AdminRights.groupName)
             return AdminRights(ownUser: effectiveUser(), group: group)
@@ -89,7 +89,7 @@ struct Startup {
         }
     }
 
-    private func openRuntimeDirectory() throws(StartupError) -> Directory {
+    private func openRuntimeDirectory() throws(Failure) -> Directory {
         do throws(SystemError) {
             return try Directory.create(configuration.runtimeDirectory, mode: 0o755)
         } catch {
@@ -97,13 +97,13 @@ struct Startup {
         }
     }
 
-    private func listen() throws(StartupError) -> UnixListener {
+    private func listen() throws(Failure) -> UnixListener {
         do throws(ListenError) {
             if let inherited = try inheritedListener() { return inherited }
             let path = RuntimeFile.socket.path(in: configuration.runtimeDirectory)
             return try UnixListener(path: path, mode: 0o660)
         } catch {
-            throw .failed(error.description)
+            throw Failure(.failure, error.description)
         }
     }
 

@@ -4,32 +4,14 @@ internal import Control
 internal import Linux
 internal import SystemPackage
 
-/// Why the daemon cannot start or continue. A restart helps only after `failed`.
-enum StartupError: Error, Equatable {
-    case configuration(String)
-    case removed(String)
-    case failed(String)
+// A `Failure` says why the daemon cannot start or continue. A restart helps only if its status is
+// `failure`.
 
-    var exitCode: ExitCode {
-        switch self {
-        case .configuration: .configuration
-        case .removed: .removed
-        case .failed: .failure
-        }
-    }
-
-    var message: String {
-        switch self {
-        case .configuration(let text), .removed(let text), .failed(let text): text
-        }
-    }
-}
-
-extension StartupError {
+extension Failure {
     /// The error for a failed system call, with its `consequence` if given, and any known remedy.
-    static func refused(_ error: SystemError, _ consequence: String = "") -> StartupError {
+    static func refused(_ error: SystemError, _ consequence: String = "") -> Failure {
         let message = consequence.isEmpty ? "\(error)" : "\(error): \(consequence)"
-        return .failed(error.remedy.map { "\(message); \($0)" } ?? message)
+        return Failure(.failure, error.remedy.map { "\(message); \($0)" } ?? message)
     }
 }
 
