@@ -94,12 +94,10 @@ struct OpenedState: ~Copyable {
     }
 
     private static func open(_ path: String) throws(Failure) -> Directory {
-        let directory: Directory
-        do throws(SystemError) {
-            directory = try Directory.create(path, mode: 0o700)
-        } catch {
-            throw .refused(error, "the state directory cannot be opened")
-        }
+        let directory = try attempt(
+            Directory.create(path, mode: 0o700),
+            else: "the state directory cannot be opened"
+        )
         // R1, one process for each state directory.
         do throws(LockError) {
             try directory.lock()
@@ -110,12 +108,8 @@ struct OpenedState: ~Copyable {
     }
 
     private static func rejectTombstone(in directory: borrowing Directory) throws(Failure) {
-        let tombstone: Tombstone?
-        do throws(SystemError) {
-            tombstone = try Tombstone(in: directory)
-        } catch {
-            throw .refused(error, "the state directory cannot be used")
-        }
+        let consequence = "the state directory cannot be used"
+        let tombstone = try attempt(Tombstone(in: directory), else: consequence)
         if let tombstone { throw Failure(.removed, tombstone.message(at: directory.path)) }
     }
 

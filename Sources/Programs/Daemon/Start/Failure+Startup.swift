@@ -15,6 +15,14 @@ extension Failure {
     }
 }
 
+/// Makes a system call, and turns its error into `Failure.refused`.
+func attempt<Value: ~Copyable>(
+    _ call: @autoclosure () throws(SystemError) -> Value,
+    else consequence: String = ""
+) throws(Failure) -> Value {
+    do { return try call() } catch { throw .refused(error, consequence) }
+}
+
 extension SystemError {
     fileprivate var remedy: String? {
         switch (operation, errno) {

@@ -80,9 +80,5 @@ private func run(
 ) throws(Failure) -> (exit: ExitCode, wasAskedFor: Bool) {
     var startup = startup
     let server = try startup.open(settings)
-    do throws(SystemError) {
-        return (try server.run(), server.wasAskedToExit)
-    } catch {
-        throw .refused(error, "the event loop has failed")
-    }
+    return (try attempt(server.run(), else: "the event loop has failed"), server.wasAskedToExit)
 }

@@ -27,7 +27,7 @@ struct Startup {
 
     func wait(for missing: Prerequisite) throws(Failure) {
         ignoreSIGPIPE()
-        let signals = try openSignalSource()
+        let signals = try attempt(SignalSource(Server.signalNumbers))
         let runtime = try openRuntimeDirectory()
         let listener = try listen()
         var journal = JournalLines(environment)
@@ -52,10 +52,11 @@ struct Startup {
     mutating func open(_ settings: RunSettings) throws(Failure) -> Server {
         ignoreSIGPIPE()
         // Do this before any thread exists, because threads inherit the signal mask.
-        let signals = try openSignalSource()
+        let signals = try attempt(SignalSource(Server.signalNumbers))
         // Look up the group before locking memory. The lookup loads the modules of nsswitch.conf,
         // and code that is loaded after `lockMemory` stays on disk until its first use.
-        let rights = try lookUpAdminRights()
+        let group = try attempt(groupID(named: AdminRights.groupName))
+        let rights = AdminRights(ownUser: effectiveUser(), group: group)
         lockMemory()
         let state = try OpenedState(
             at: configuration.stateDirectory,
@@ -72,29 +73,11 @@ struct Startup {
         }
     }
 
-    private func openSignalSource() throws(Failure) -> SignalSource {
-        do throws(SystemError) {
-            return try SignalSource(Server.signalNumbers)
-        } catch {
-            throw .refused(error)
-        }
-    }
-
-    private func lookUpAdminRights() throws(Failure) -> AdminRights {
-        do throws(SystemError) {
-            let group = try groupID(named: AdminRights.groupName)
-            return AdminRights(ownUser: effectiveUser(), group: group)
-        } catch {
-            throw .refused(error)
-        }
-    }
-
     private func openRuntimeDirectory() throws(Failure) -> Directory {
-        do throws(SystemError) {
-            return try Directory.create(configuration.runtimeDirectory, mode: 0o755)
-        } catch {
-            throw .refused(error, "the runtime directory cannot be used")
-        }
+        try attempt(
+            Directory.create(configuration.runtimeDirectory, mode: 0o755),
+            else: "the runtime directory cannot be used"
+        )
     }
 
     private func listen() throws(Failure) -> UnixListener {
