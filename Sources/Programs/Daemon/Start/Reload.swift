@@ -7,47 +7,38 @@ internal import Systemd
 
 /// Reads the configuration again on SIGHUP. electd.conf(5) says what takes effect.
 final class Reload {
-    private let options: Options
-    private let environment: RunEnvironment
-    private let started: Configuration
-    private var settings: RunSettings
+    private let startup: Startup
+    /// The configuration in force, and the newest key of its key file.
+    private var last: (configuration: Configuration, key: ClusterKey)
     private let node: Node
 
-    init(
-        _ options: Options,
-        _ environment: RunEnvironment,
-        _ settings: RunSettings,
-        _ node: Node
-    ) {
-        self.options = options
-        self.environment = environment
-        self.settings = settings
-        started = settings.configuration
+    init(after startup: Startup, key: ClusterKey, _ node: Node) {
+        self.startup = startup
+        last = (startup.configuration, key)
         self.node = node
     }
 
     func run() -> Bool {
+        let started = startup.configuration
+        let old = last.configuration
         let read: RunSettings
         do throws(Failure) {
-            var configuration = try Configuration(options)
+            var configuration = try Configuration(startup.options)
             // Without Name=, ignore a changed host name, because a member keeps its first name.
             if configuration.places[.nodeName] == nil { configuration.nodeName = started.nodeName }
             // Require the user of the health checks only if the old configuration passed this test.
             // Otherwise the checks may run in another container, where the user exists.
-            if settings.configuration.userProblem(exists: Launch.hasUser) == nil {
-                try configuration.requireUser()
-            }
-            read = try RunSettings(configuration, environment)
+            if old.userProblem(exists: Launch.hasUser) == nil { try configuration.requireUser() }
+            read = try RunSettings(configuration, startup.environment)
         } catch {
             node.log(.error, error.message)
             node.log(.error, "the configuration was not reloaded: the old one stays in force")
             return false
         }
-        let old = settings.configuration
         let current = read.configuration
-        let credential = environment.credentialsDirectory.map(ClusterKey.credentialPath)
-        let isOtherFile = read.key != settings.key
-        settings = read
+        let credential = startup.environment.credentialsDirectory.map(ClusterKey.credentialPath)
+        let isOtherFile = read.key != last.key
+        last = (current, read.key)
         let later = current.changesNeedingRestart(from: started)
         if !later.isEmpty {
             let keys = later.map(\.description).joined(separator: ", ")

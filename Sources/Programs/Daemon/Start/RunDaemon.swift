@@ -44,6 +44,11 @@ public func runDaemon(_ options: Options) -> Int32 {
     reserveStandardStreams()
     do throws(Failure) {
         let configuration = try Configuration(options)
+        let startup = Startup(
+            options: options,
+            environment: environment,
+            configuration: configuration
+        )
         // Only a service waits. If a person starts electd, it fails at once with the reason.
         if Notifier().isSupervised, !options.checksOnly,
             let missing = Prerequisite(
@@ -51,7 +56,7 @@ public func runDaemon(_ options: Options) -> Int32 {
                 credentialsDirectory: environment.credentialsDirectory
             )
         {
-            try Startup(options, environment, configuration).wait(for: missing)
+            try startup.wait(for: missing)
             return ExitCode.success.rawValue
         }
         let settings = try RunSettings(configuration, environment)
@@ -61,7 +66,7 @@ public func runDaemon(_ options: Options) -> Int32 {
             for line in configuration.absentAddresses { journal.log(.warning, line) }
             return ExitCode.success.rawValue
         }
-        let end = try run(Startup(options, environment, configuration), settings)
+        let end = try run(startup, settings)
         guard end.exit == .failure, !end.wasAskedFor else { return end.exit.rawValue }
         return RestartDelay.wait("electd has failed; see 'journalctl -u electd'", since: began)
             .rawValue

@@ -15,15 +15,9 @@ internal import Wire
 
 /// Assembles a `Server` from the configuration, or waits for a missing prerequisite.
 struct Startup {
-    private let options: Options
-    private let environment: RunEnvironment
-    private var configuration: Configuration
-
-    init(_ options: Options, _ environment: RunEnvironment, _ configuration: Configuration) {
-        self.options = options
-        self.environment = environment
-        self.configuration = configuration
-    }
+    let options: Options
+    let environment: RunEnvironment
+    var configuration: Configuration
 
     func wait(for missing: Prerequisite) throws(Failure) {
         ignoreSIGPIPE()
@@ -185,16 +179,13 @@ struct Startup {
             version: Release.version,
             poller: poller
         )
-        node.control = control
         node.job.configure(configuration)
         node.settings.configurationToCompare = configuration
         let files = WatchedFile.daemonFiles(
             state: configuration.stateDirectory,
             runtime: configuration.runtimeDirectory
         )
-        var settings = settings
-        settings.configuration = configuration
-        let reload = Reload(options, environment, settings, node)
+        let reload = Reload(after: self, key: settings.key, node)
         let server = try Server(
             poller: poller,
             signals: signals,
@@ -204,7 +195,14 @@ struct Startup {
             reload: { reload.run() },
             files: files
         )
-        var recovered = recovered(record, inherited, run: random.next())
+        var recovered = Recovered(
+            record: record,
+            member: configuration.member(record.node, origin: record.origin),
+            clusterName: configuration.clusterName,
+            settings: configuration.settings,
+            run: random.next(),
+            inherited: inherited
+        )
         recovered.wantedCluster = node.state.wantedCluster
         recovered.outlived = node.state.outlived
         recovered.hasAskedToLeave = node.state.hasAskedToLeave
@@ -270,16 +268,5 @@ struct Startup {
         )
         setup.keyIsCredential = isPassed
         return setup
-    }
-
-    private func recovered(_ record: Record, _ inherited: Instant?, run: UInt64) -> Recovered {
-        Recovered(
-            record: record,
-            member: configuration.member(record.node, origin: record.origin),
-            clusterName: configuration.clusterName,
-            settings: configuration.settings,
-            run: run,
-            inherited: inherited
-        )
     }
 }
