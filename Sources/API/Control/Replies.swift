@@ -283,11 +283,9 @@ public func timestamp(unixSeconds seconds: Int) -> String {
     var time = seconds
     var parts = unsafe tm()
     guard unsafe gmtime_r(&time, &parts) != nil else { return "" }
-    let date = unsafe [
-        digits(parts.tm_year + 1900, 4), digits(parts.tm_mon + 1, 2), digits(parts.tm_mday, 2),
-    ]
-    let clock = unsafe [parts.tm_hour, parts.tm_min, parts.tm_sec].map { digits($0, 2) }
-    return date.joined(separator: "-") + "T" + clock.joined(separator: ":") + "Z"
+    var text = [UInt8](repeating: 0, count: 32)
+    let count = unsafe strftime(&text, text.count, "%04Y-%m-%dT%H:%M:%SZ", &parts)
+    return String(decoding: text[..<count], as: UTF8.self)
 }
 
 /// The inverse of `timestamp(unixSeconds:)`; nil for any other text.
@@ -302,9 +300,4 @@ package func unixSeconds(timestamp text: String) -> Int? {
     unsafe parts.tm_min = numbers[4]
     unsafe parts.tm_sec = numbers[5]
     return unsafe timegm(&parts)
-}
-
-private func digits(_ number: Int32, _ count: Int) -> String {
-    let text = String(number)
-    return String(repeating: "0", count: max(0, count - text.count)) + text
 }
