@@ -247,12 +247,7 @@ extension Status: JSONWritable {
 /// which are rewritten several times a second, usually with only new timestamps.
 public struct MovingText: Equatable, Sendable {
     public private(set) var bytes: [UInt8]
-    private let places: [Range<Int>]
-
-    init(_ bytes: [UInt8], places: [Range<Int>]) {
-        self.bytes = bytes
-        self.places = places
-    }
+    let places: [Range<Int>]
 
     /// Replaces the numbers in place. Returns false if a new number has more or fewer digits than
     /// the old one; the caller must then format the whole text again.
@@ -294,7 +289,7 @@ extension Status {
         var writer = JSONWriter(capacity: 2048)
         write(to: &writer)
         writer.append(UInt8(ascii: "\n"))
-        return MovingText(writer.bytes, places: writer.moments)
+        return MovingText(bytes: writer.bytes, places: writer.moments)
     }
 }
 
@@ -340,7 +335,7 @@ extension Status {
             line("JOB_TEXT", job.text, to: &bytes)
         }
         let digits = String(answer.validUntil).utf8.count
-        return MovingText(bytes, places: [end - digits..<end])
+        return MovingText(bytes: bytes, places: [end - digits..<end])
     }
 }
 

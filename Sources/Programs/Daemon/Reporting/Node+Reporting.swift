@@ -26,19 +26,7 @@ struct Reporter: ~Copyable {
     var leaderKnownUntil = Instant.zero
     /// During a planned hand-over, when to log "leader lost" if no successor has appeared.
     var successorDue: Instant?
-    private var cached: CachedReply?
-
-    init(
-        publisher: consuming Publisher,
-        status: StatusReport,
-        journal: consuming JournalLines,
-        history: consuming History
-    ) {
-        self.publisher = publisher
-        self.status = status
-        self.journal = journal
-        self.history = history
-    }
+    var cached: CachedReply?
 
     /// The reply of GetLeader, made and encoded once for each answer.
     mutating func leader(_ answer: Answer) -> CachedReply {
