@@ -80,8 +80,7 @@ final class NodeUnderTest {
                 status: StatusReport(
                     name: name,
                     clusterName: "test",
-                    bootID: identity.bootID,
-                    version: "0.1.0"
+                    bootID: identity.bootID
                 ),
                 journal: JournalLines(
                     descriptor: unsafe open(

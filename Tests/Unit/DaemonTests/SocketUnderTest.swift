@@ -94,7 +94,6 @@ final class SocketUnderTest: ControlHost {
             mayChange: { [unowned self] _ in self.mayChange },
             userOf: { [unowned self] _ in self.user },
             host: self,
-            version: "0.1.0",
             poller: poller
         )
         try control?.start()

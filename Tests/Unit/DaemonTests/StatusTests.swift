@@ -15,8 +15,7 @@ struct StatusReportTests {
     private var report = StatusReport(
         name: "db1",
         clusterName: "configured",
-        bootID: (0..<16).map { UInt8($0 * 16) },
-        version: "0.1.0"
+        bootID: (0..<16).map { UInt8($0 * 16) }
     )
     private let decree = Samples.decree(leader: Samples.db2)
 
@@ -393,8 +392,7 @@ struct ReasonTests {
         var report = StatusReport(
             name: "db1",
             clusterName: "test",
-            bootID: [UInt8](repeating: 1, count: 16),
-            version: "1"
+            bootID: [UInt8](repeating: 1, count: 16)
         )
         let seen = View(
             decree: decree,

@@ -13,7 +13,6 @@ struct StatusReport {
     /// The configured name of the cluster, until a decree has one.
     let clusterName: String
     let bootID: String
-    private let version: String
     /// Reads the wall clock in Unix seconds. Tests replace it.
     var wallClock = { WallClock.seconds }
     private var last: CachedAnswer?
@@ -38,11 +37,10 @@ struct StatusReport {
         var locks: [LockClaim]
     }
 
-    init(name: String, clusterName: String, bootID: [UInt8], version: String) {
+    init(name: String, clusterName: String, bootID: [UInt8]) {
         self.name = name
         self.clusterName = clusterName
         self.bootID = bootID.uuid
-        self.version = version
     }
 
     func leader(_ answer: Answer) -> LeaderReply {
@@ -76,7 +74,7 @@ struct StatusReport {
         var reply = cached.reply
         reply.validUntil = UInt64(answer.validUntil)
         var status = Status(
-            version: version,
+            version: Release.version,
             cluster: known?.decree.state.name ?? clusterName,
             clusterID: known?.clusterID ?? "",
             selfName: name,

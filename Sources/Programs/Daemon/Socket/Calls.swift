@@ -71,7 +71,7 @@ extension ControlServer {
                 send(error.reply(), to: connection)
             }
         case .getInfo:
-            send(ServiceInfo(version: version).reply(), to: connection)
+            send(ServiceInfo().reply(), to: connection)
         case .getInterfaceDescription(let name):
             let reply =
                 Interface(rawValue: name).map { InterfaceDescription($0).reply() }

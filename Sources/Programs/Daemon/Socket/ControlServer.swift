@@ -12,7 +12,6 @@ final class ControlServer {
     let mayChange: (borrowing UnixStream) -> Bool
     let userOf: (borrowing UnixStream) -> UInt32?
     unowned let host: any ControlHost
-    let version: String
     let poller: Poller
 
     var connections: [ClientConnection] = []
@@ -47,14 +46,12 @@ final class ControlServer {
             (try? $0.peerCredentials())?.user
         },
         host: any ControlHost,
-        version: String,
         poller: Poller
     ) {
         self.listener = listener
         self.mayChange = mayChange
         self.userOf = userOf
         self.host = host
-        self.version = version
         self.poller = poller
     }
 

@@ -44,7 +44,6 @@ final class PrerequisiteWait {
             listener: listener,
             mayChange: { _ in true },
             host: self,
-            version: Release.version,
             poller: poller
         )
         self.control = control

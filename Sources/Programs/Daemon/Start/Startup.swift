@@ -154,8 +154,7 @@ struct Startup {
                 status: StatusReport(
                     name: record.node.name,
                     clusterName: configuration.clusterName,
-                    bootID: bootID,
-                    version: Release.version
+                    bootID: bootID
                 ),
                 journal: JournalLines(environment),
                 history: try History(in: configuration.stateDirectory)
@@ -176,7 +175,6 @@ struct Startup {
             listener: listener,
             mayChange: { rights.allow($0) },
             host: node,
-            version: Release.version,
             poller: poller
         )
         node.job.configure(configuration)
