@@ -26,16 +26,10 @@ struct JournalLines: ~Copyable {
         entries = hasPriorities ? try? UnixDatagram(to: JournalEntry.socketPath) : nil
     }
 
-    init(descriptor: Int32, hasPriorities: Bool) {
+    /// Sends structured entries, and falls back to the descriptor while the journal is unavailable.
+    init(entries: consuming UnixDatagram? = nil, descriptor: Int32, hasPriorities: Bool = true) {
         self.descriptor = descriptor
         self.hasPriorities = hasPriorities
-        entries = nil
-    }
-
-    /// Sends structured entries, and falls back to the descriptor while the journal is unavailable.
-    init(entries: consuming UnixDatagram, descriptor: Int32) {
-        self.descriptor = descriptor
-        hasPriorities = true
         self.entries = consume entries
     }
 
@@ -57,27 +51,19 @@ struct JournalLines: ~Copyable {
         _ fields: [JournalField]
     ) -> Sent {
         if entries == nil { return .closed }
-        if lost > 0,
-            case .bytes = send(entry(.warning, "\(lost) lines were lost before this one", []))
-        {
-            lost = 0
-        }
-        return send(entry(priority, line, fields))
+        if lost > 0, case .bytes = send(.warning, lossNotice, []) { lost = 0 }
+        return send(priority, line, fields)
     }
 
-    private func send(_ entry: JournalEntry) -> Sent { entries?.send(entry.bytes) ?? .closed }
+    private var lossNotice: String { "\(lost) lines were lost before this one" }
 
-    private func entry(
-        _ priority: Priority,
-        _ line: String,
-        _ fields: [JournalField]
-    ) -> JournalEntry {
+    private func send(_ priority: Priority, _ line: String, _ fields: [JournalField]) -> Sent {
         var entry = JournalEntry()
         entry.add("MESSAGE", line)
         entry.add("PRIORITY", String(priority.rawValue))
         entry.add("SYSLOG_IDENTIFIER", "electd")
         for field in fields { entry.add(field.name, field.value) }
-        return entry
+        return entries?.send(entry.bytes) ?? .closed
     }
 
     private mutating func logLine(_ priority: Priority, _ line: String) {
@@ -87,7 +73,7 @@ struct JournalLines: ~Copyable {
             return
         }
         var text = ""
-        if lost > 0 { text += prefix(.warning) + "\(lost) lines were lost before this one\n" }
+        if lost > 0 { text += prefix(.warning) + lossNotice + "\n" }
         text += prefix(priority) + line
         // Truncate to PIPE_BUF, which a writable pipe accepts without blocking.
         let bytes = text.utf8.prefix(4095) + [UInt8(ascii: "\n")]
