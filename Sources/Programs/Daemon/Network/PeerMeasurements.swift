@@ -18,9 +18,7 @@ struct PeerMeasurements {
         var shortest: Span
         var first: Reading
         var last: Reading
-        var release: String
-        var trips: [ProbeReply.Trip]
-        var slot: Slot?
+        var reply: ProbeReply
     }
 
     /// The peer's clock, and our time halfway through the round trip.
@@ -37,7 +35,8 @@ struct PeerMeasurements {
     }
 
     private var peers: [ProbedPeer] = []
-    private var nextRound = Instant.never
+    /// When the next round of probes is due.
+    private(set) var deadline: Instant?
     private var until = Instant.zero
     /// Until when this host asks others to measure too. Only a local request extends it; otherwise
     /// two hosts would keep each other measuring forever.
@@ -66,7 +65,7 @@ struct PeerMeasurements {
     mutating func begin(own: Bool, at now: Instant) -> Instant {
         if until <= now {
             peers = []
-            nextRound = now
+            deadline = now
         }
         if own {
             ownUntil = now + Self.ownSpan
@@ -76,15 +75,13 @@ struct PeerMeasurements {
         return until
     }
 
-    var deadline: Instant? { nextRound == .never ? nil : nextRound }
-
     mutating func dueProbe(at now: Instant) -> Probe? {
-        guard nextRound <= now else { return nil }
+        guard let due = deadline, due <= now else { return nil }
         guard now < until else {
-            nextRound = .never
+            deadline = nil
             return nil
         }
-        nextRound = now + Self.interval
+        deadline = now + Self.interval
         // Forget old replies. Other hosts may have kept this measurement going for so long that a
         // member which answered earlier is down by now.
         peers.removeAll { now - $0.last.middle > Self.ownSpan - Self.interval }
@@ -101,9 +98,7 @@ struct PeerMeasurements {
                 shortest: reading.trip,
                 first: reading,
                 last: reading,
-                release: reply.release,
-                trips: reply.trips,
-                slot: reply.durableSlot
+                reply: reply
             )
             // Limit the list, because members may come and go during a long measurement.
             if peers.count < ClusterState.memberLimit { peers.append(peer) }
@@ -111,9 +106,11 @@ struct PeerMeasurements {
         }
         peers[index].shortest = min(peers[index].shortest, reading.trip)
         peers[index].last = reading
-        peers[index].release = reply.release
-        peers[index].trips = reply.trips
-        peers[index].slot = reply.durableSlot
+        peers[index].reply = reply
+    }
+
+    private var trips: [ProbeReply.Trip] {
+        peers.map { ProbeReply.Trip(node: $0.node, span: $0.shortest) }
     }
 
     func reply(to probe: Probe, at now: Instant) -> ProbeReply {
@@ -121,8 +118,7 @@ struct PeerMeasurements {
             sentAt: probe.sentAt,
             clock: now,
             release: Release.version,
-            trips: now < until
-                ? peers.map { ProbeReply.Trip(node: $0.node, span: $0.shortest) } : []
+            trips: now < until ? trips : []
         )
     }
 
@@ -130,7 +126,9 @@ struct PeerMeasurements {
     ///
     /// - Parameter slot: the member's newest slot, if the member is this host.
     func slot(missedBy node: NodeID, own slot: Slot?) -> Slot? {
-        guard let slot = slot ?? peers.first(where: { $0.node == node })?.slot else { return nil }
+        guard let slot = slot ?? peers.first(where: { $0.node == node })?.reply.durableSlot else {
+            return nil
+        }
         return slot < expectedSlot ? expectedSlot : nil
     }
 
@@ -142,13 +140,11 @@ struct PeerMeasurements {
         }
         return members.map { node in
             if node == me {
-                let own = peers.map { ProbeReply.Trip(node: $0.node, span: $0.shortest) }
-                let release = Release.version
                 return MeasuredHost(
                     name: node.name,
                     answered: true,
-                    release: release,
-                    ways: ways(own)
+                    release: Release.version,
+                    ways: ways(trips)
                 )
             }
             guard let peer = peers.first(where: { $0.node == node }) else {
@@ -158,10 +154,10 @@ struct PeerMeasurements {
             return MeasuredHost(
                 name: node.name,
                 answered: true,
-                release: peer.release,
+                release: peer.reply.release,
                 clockPPM: rate?.ppm,
                 clockErrorPPM: rate?.error,
-                ways: ways(peer.trips)
+                ways: ways(peer.reply.trips)
             )
         }
     }
