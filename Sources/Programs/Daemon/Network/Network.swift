@@ -214,12 +214,10 @@ struct Network: ~Copyable {
         contact.addresses.flatMap { addressBook.addresses(of: $0) }
     }
 
-    private func lookUpNow(_ queries: [AddressBook.Query]) {
-        for one in queries { resolver.lookUp(id: one.id, host: one.host, port: one.port) }
-    }
-
     private mutating func lookUp(at now: Instant) {
-        lookUpNow(addressBook.queries(at: now))
+        for query in addressBook.queries(at: now) {
+            resolver.lookUp(id: query.id, host: query.host, port: query.port)
+        }
     }
 
     var searchAt: Instant? { addressBook.refreshAt }

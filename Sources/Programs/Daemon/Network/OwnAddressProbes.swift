@@ -18,9 +18,8 @@ struct OwnAddressProbes {
 
     /// Prepares a probe for each of these addresses that belongs to this host.
     mutating func begin(_ addresses: [(text: String, address: SocketAddress)]) {
-        var random = SystemRandomNumberGenerator()
         targets = addresses.filter(\.address.isOfThisHost).map { text, address in
-            let datagram = (0..<24).map { _ in UInt8.random(in: .min ... .max, using: &random) }
+            let datagram = (0..<24).map { _ in UInt8.random(in: .min ... .max) }
             return Target(text: text, address: address, datagram: datagram)
         }
         send()
@@ -28,18 +27,13 @@ struct OwnAddressProbes {
 
     mutating func send() {
         for (index, target) in targets.enumerated().reversed() where !target.isHeard {
-            let address = target.address
-            let source = SocketAddress(
-                high: address.high,
-                low: address.low,
-                port: 0,
-                scope: address.scope
-            )
+            var source = target.address
+            source.port = 0
             guard var socket = try? UDPSocket(bind: source, receiveBufferBytes: 0) else {
                 targets.remove(at: index)
                 continue
             }
-            _ = socket.send(target.datagram, to: address)
+            _ = socket.send(target.datagram, to: target.address)
         }
     }
 

@@ -239,8 +239,7 @@ struct Startup {
     /// The addresses of `Listen=`. Throws if the interface of a zone (`%eth0`) does not exist yet,
     /// as may happen early in a boot, so the next start may succeed.
     private func listening() throws(SystemError) -> [SocketAddress] {
-        var addresses: [SocketAddress] = []
-        for endpoint in configuration.listen {
+        try configuration.listen.map { endpoint throws(SystemError) in
             guard let address = SocketAddress(numericHost: endpoint.host, port: endpoint.port)
             else {
                 throw SystemError(
@@ -249,9 +248,8 @@ struct Startup {
                     .operationNotSupportedByDevice
                 )
             }
-            addresses.append(address)
+            return address
         }
-        return addresses
     }
 
     private var setup: Setup {
