@@ -27,12 +27,7 @@ public enum RecoveringError: Error, Equatable, Sendable, CustomStringConvertible
 
 /// Reads the record without a lock.
 public func inspect(_ path: String) throws(RecoveringError) -> Record {
-    let directory: Directory
-    do throws(SystemError) {
-        directory = try Directory.open(path)
-    } catch {
-        throw .system(error)
-    }
+    let directory = try attempt(Directory.open(path))
     return try readRecord(directory).record
 }
 
@@ -61,12 +56,8 @@ public func recover(at path: String, keeping kept: [String], above: UInt64 = 0)
         throw .root(error)
     }
     let root = Decree(state, digest: SHA256Digest.self)
-    do throws(SystemError) {
-        let file = try directory.open(StateFile.record, .readWrite)
-        _ = try file.renew(record.recovered(by: root), &slots)
-    } catch {
-        throw .system(error)
-    }
+    let file = try attempt(directory.open(StateFile.record, .readWrite))
+    _ = try attempt(file.renew(record.recovered(by: root), &slots))
     return root
 }
 
@@ -75,20 +66,11 @@ public func recover(at path: String, keeping kept: [String], above: UInt64 = 0)
 /// its cluster.
 public func followRecovery(at path: String) throws(RecoveringError) -> String? {
     let directory = try openAndLock(path)
-    let stored: StoredState<SHA256Digest>
-    do throws(SystemError) {
-        stored = try directory.loadState(SHA256Digest.self)
-    } catch {
-        throw .system(error)
-    }
+    let stored = try attempt(directory.loadState(SHA256Digest.self))
     if let reason = stored.reasonToStay { throw .nothing(path: path, reason: reason) }
-    do throws(SystemError) {
-        let suffix = stored.isOfACluster ? try directory.setAside() : nil
-        try directory.removeIfPresent(Tombstone.name)
-        return suffix
-    } catch {
-        throw .system(error)
-    }
+    let suffix = stored.isOfACluster ? try attempt(directory.setAside()) : nil
+    try attempt(directory.removeIfPresent(Tombstone.name))
+    return suffix
 }
 
 extension StoredState {
@@ -120,13 +102,15 @@ extension Record {
     var isOnlyVoter: Bool { decided?.state.voters == [node] }
 }
 
+/// Makes a system call, and turns its error into `RecoveringError.system`.
+private func attempt<Value: ~Copyable>(
+    _ call: @autoclosure () throws(SystemError) -> Value
+) throws(RecoveringError) -> Value {
+    do { return try call() } catch { throw .system(error) }
+}
+
 private func openAndLock(_ path: String) throws(RecoveringError) -> Directory {
-    let directory: Directory
-    do throws(SystemError) {
-        directory = try Directory.open(path)
-    } catch {
-        throw .system(error)
-    }
+    let directory = try attempt(Directory.open(path))
     // R1, one process for each state directory.
     do throws(LockError) {
         try directory.lock()
@@ -139,14 +123,8 @@ private func openAndLock(_ path: String) throws(RecoveringError) -> Directory {
 private func readRecord(
     _ directory: borrowing Directory
 ) throws(RecoveringError) -> (record: Record, slots: RecordSlots<SHA256Digest>) {
-    let stored: StoredState<SHA256Digest>
-    let tombstone: Tombstone?
-    do throws(SystemError) {
-        tombstone = try Tombstone(in: directory)
-        stored = try directory.loadState(SHA256Digest.self)
-    } catch {
-        throw .system(error)
-    }
+    let tombstone = try attempt(Tombstone(in: directory))
+    let stored = try attempt(directory.loadState(SHA256Digest.self))
     if let tombstone {
         throw .nothing(path: directory.path, reason: tombstone.message(at: directory.path))
     }
