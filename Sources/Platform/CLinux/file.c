@@ -121,5 +121,3 @@ int clinux_map(int fd, size_t count, int writable, void **mapping) {
     *mapping = at;
     return 0;
 }
-
-void clinux_unmap(void *mapping, size_t count) { (void)munmap(mapping, count); }

@@ -51,12 +51,6 @@ int clinux_confine(int thread, const uint64_t *words) {
 
 const char *clinux_program_name(void) { return program_invocation_short_name; }
 
-int clinux_host_name(char *text, size_t capacity) {
-    if (gethostname(text, capacity) < 0) return -errno;
-    text[capacity - 1] = 0;
-    return 0;
-}
-
 int clinux_allow_files(uint64_t count) {
     struct rlimit limit;
     if (getrlimit(RLIMIT_NOFILE, &limit) < 0) return -errno;
@@ -169,11 +163,4 @@ void clinux_exit_on_signals(void) {
     signal(SIGTERM, exit_by);
     signal(SIGINT, exit_by);
     signal(SIGQUIT, exit_by);
-}
-
-int clinux_has_terminal(void) {
-    int fd = open("/dev/tty", O_RDWR | O_NOCTTY | O_CLOEXEC);
-    if (fd < 0) return 0;
-    close(fd);
-    return 1;
 }

@@ -33,7 +33,11 @@ public enum Children {
     }
 
     /// Whether this process, and so its children, has a controlling terminal.
-    public static var haveTerminal: Bool { clinux_has_terminal() == 1 }
+    public static var haveTerminal: Bool {
+        let terminal = unsafe open("/dev/tty", O_RDWR | O_NOCTTY | O_CLOEXEC)
+        if terminal >= 0 { close(terminal) }
+        return terminal >= 0
+    }
 
     /// The next child that ended or stopped; nil if there is none.
     ///

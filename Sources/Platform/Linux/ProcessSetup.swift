@@ -7,10 +7,11 @@ internal import SystemPackage
 public func effectiveUser() -> UInt32 { geteuid() }
 
 public func hostName() throws(SystemError) -> String {
-    var text = [CChar](repeating: 0, count: 256)
-    try checked(unsafe clinux_host_name(&text, text.count), "gethostname")
-    let end = text.firstIndex(of: 0) ?? text.endIndex
-    return String(decoding: text[..<end].map(UInt8.init(bitPattern:)), as: UTF8.self)
+    var text = [UInt8](repeating: 0, count: 256)
+    guard unsafe gethostname(&text, text.count) == 0 else {
+        throw SystemError("gethostname", "", Errno(rawValue: errno))
+    }
+    return String(decoding: text.prefix { $0 != 0 }, as: UTF8.self)
 }
 
 /// Returns nil if the group does not exist. NSS may wait for a service, so call this only when a

@@ -4,6 +4,7 @@
 // sequence number shows a reader that it has seen a mixture of two versions.
 
 public import CLinux
+internal import Glibc
 internal import SystemPackage
 
 /// The memory order of an atomic load, as in C11.
@@ -58,7 +59,7 @@ internal import SystemPackage
         isWritable = writable
     }
 
-    deinit { unsafe clinux_unmap(start, count) }
+    deinit { unsafe munmap(start, count) }
 
     @inlinable @inline(__always)
     func address(_ offset: Int, _ size: Int) -> UnsafeMutableRawPointer {

@@ -151,7 +151,6 @@ int clinux_set_path_mode(const char *path, uint32_t mode);
 int clinux_is_in_memory(int fd);
 // Maps the file as shared memory, or new memory if `fd` is -1.
 int clinux_map(int fd, size_t count, int writable, void **mapping);
-void clinux_unmap(void *mapping, size_t count);
 
 // Threads and the process
 
@@ -167,7 +166,6 @@ enum { CLINUX_PROCESSOR_WORDS = 16 };
 int clinux_processors(int thread, uint64_t *words);
 int clinux_confine(int thread, const uint64_t *words);
 const char *clinux_program_name(void);
-int clinux_host_name(char *text, size_t capacity);
 // Asks NSS, which may block. -ENOENT if the group does not exist; -ENOSYS in a static program.
 int clinux_group_named(const char *name, uint32_t *gid);
 
@@ -215,8 +213,6 @@ int clinux_has_child_in(int group);
 void clinux_kill_children(void);
 // Makes SIGTERM, SIGINT and SIGQUIT end this process, with 128 plus the signal.
 void clinux_exit_on_signals(void);
-
-int clinux_has_terminal(void);
 
 // CLOCK_BOOTTIME, inline. Unlike CLOCK_MONOTONIC it counts time in suspend.
 static inline int64_t clinux_boot_time(void) {
