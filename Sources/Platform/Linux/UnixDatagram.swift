@@ -17,7 +17,7 @@ public struct UnixDatagram: ~Copyable {
     }
 
     /// Sends one datagram, completely or not at all.
-    public func send(_ bytes: [UInt8]) -> Sent {
+    public func send(_ bytes: [UInt8]) -> SocketResult {
         let sent = unsafe clinux_unix_send_to(owned.number, path, bytes, bytes.count)
         if sent >= 0 { return .bytes(Int(sent)) }
         return sent == -Int64(Errno.wouldBlock.rawValue) ? .wouldBlock : .closed

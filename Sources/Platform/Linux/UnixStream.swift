@@ -7,25 +7,15 @@
 internal import CLinux
 public import SystemPackage
 
-/// The result of one read from a stream.
-public enum Received: Equatable, Sendable {
-    /// At least one byte.
+/// The result of a read or a write on a Unix socket.
+public enum SocketResult: Equatable, Sendable {
+    /// The number of bytes. A read has at least one, and a write may have fewer than requested.
     case bytes(Int)
 
+    /// There was no data, or no room, before the deadline.
     case wouldBlock
 
-    /// The peer has closed the stream, or its sending direction.
-    case closed
-}
-
-/// The result of a write to a Unix socket.
-public enum Sent: Equatable, Sendable {
-    /// The number of bytes that were written, which may be fewer than requested.
-    case bytes(Int)
-
-    /// There was no room before the deadline.
-    case wouldBlock
-
+    /// The peer has closed the stream. For a read, it may have closed only its sending direction.
     case closed
 }
 
@@ -46,7 +36,7 @@ public struct UnixStream: ~Copyable, Sendable {
 
     public var descriptor: FileDescriptor { owned.descriptor }
 
-    public func receive(into buffer: inout [UInt8]) -> Received {
+    public func receive(into buffer: inout [UInt8]) -> SocketResult {
         precondition(!buffer.isEmpty, "no room to receive into")
         let got = unsafe clinux_receive(owned.number, &buffer, buffer.count)
         if got > 0 { return .bytes(Int(got)) }
@@ -54,7 +44,7 @@ public struct UnixStream: ~Copyable, Sendable {
     }
 
     /// Sends as much as there is room for.
-    public func send(_ bytes: [UInt8], from offset: Int = 0) -> Sent {
+    public func send(_ bytes: [UInt8], from offset: Int = 0) -> SocketResult {
         precondition(offset <= bytes.count, "nothing at \(offset) of \(bytes.count)")
         let sent = unsafe bytes.withUnsafeBytes { buffer in
             let rest = unsafe UnsafeRawBufferPointer(rebasing: buffer[offset...])
@@ -64,7 +54,7 @@ public struct UnixStream: ~Copyable, Sendable {
         return sent == -Int64(Errno.wouldBlock.rawValue) ? .wouldBlock : .closed
     }
 
-    public func receive(into buffer: inout [UInt8], until deadline: Instant?) -> Received {
+    public func receive(into buffer: inout [UInt8], until deadline: Instant?) -> SocketResult {
         // A reply has rarely arrived already, so wait first.
         while isReady(for: .readable, until: deadline) {
             let received = receive(into: &buffer)
@@ -75,7 +65,7 @@ public struct UnixStream: ~Copyable, Sendable {
 
     /// Sends all bytes, unless the deadline passes first. After `wouldBlock` an unknown part was
     /// sent, so the stream cannot be used any longer.
-    public func send(_ bytes: [UInt8], until deadline: Instant?) -> Sent {
+    public func send(_ bytes: [UInt8], until deadline: Instant?) -> SocketResult {
         var done = 0
         while done < bytes.count {
             switch send(bytes, from: done) {

@@ -49,7 +49,7 @@ struct JournalLines: ~Copyable {
         _ priority: Priority,
         _ line: String,
         _ fields: [JournalField]
-    ) -> Sent {
+    ) -> SocketResult {
         if entries == nil { return .closed }
         if lost > 0, case .bytes = send(.warning, lossNotice, []) { lost = 0 }
         return send(priority, line, fields)
@@ -57,7 +57,9 @@ struct JournalLines: ~Copyable {
 
     private var lossNotice: String { "\(lost) lines were lost before this one" }
 
-    private func send(_ priority: Priority, _ line: String, _ fields: [JournalField]) -> Sent {
+    private func send(_ priority: Priority, _ line: String, _ fields: [JournalField])
+        -> SocketResult
+    {
         var entry = JournalEntry()
         entry.add("MESSAGE", line)
         entry.add("PRIORITY", String(priority.rawValue))

@@ -102,7 +102,7 @@ final class ClientConnection {
     /// Whether to read more input. Reading pauses while buffered input waits for an earlier call.
     var mayReceive: Bool { splitter.isEmpty || isIdle }
 
-    func receive(with buffer: inout [UInt8]) -> Received {
+    func receive(with buffer: inout [UInt8]) -> SocketResult {
         let received = stream.receive(into: &buffer)
         if case .bytes(let count) = received { splitter.append(buffer[..<count]) }
         return received
