@@ -4,7 +4,6 @@ internal import ElectTypes
 internal import Election
 internal import Paxos
 internal import StateStore
-internal import Wire
 internal import Placement
 
 /// The replica as the daemon runs it, with the job as its policy.

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Systemd
-internal import Config
 internal import Control
 internal import ElectTypes
 internal import Election
@@ -9,7 +8,6 @@ internal import Linux
 internal import Paxos
 internal import Session
 internal import StateStore
-internal import SystemPackage
 internal import Wire
 
 /// Runs one replica: passes input and the current time to it, and carries out the effects in their

@@ -5,7 +5,6 @@
 
 public import Election
 public import Linux
-internal import Paxos
 internal import RecordFormat
 
 /// Why `electctl recover` cannot use a state directory.

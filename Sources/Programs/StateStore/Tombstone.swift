@@ -2,7 +2,6 @@
 
 public import Election
 public import Linux
-import Paxos
 
 /// The file that keeps a former member from voting or joining again with its old identity. The
 /// daemon writes it when the host is removed (R22, leaving), or learns that the cluster was

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import Config
 internal import Control
 internal import ElectTypes
 internal import Election

@@ -2,7 +2,6 @@
 
 import Systemd
 internal import Config
-internal import Control
 internal import Election
 internal import JobHost
 internal import JobRules

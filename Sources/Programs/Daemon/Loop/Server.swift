@@ -9,11 +9,9 @@
 
 import Systemd
 internal import Control
-internal import Election
 internal import Glibc
 internal import Linux
 internal import Paxos
-internal import SystemPackage
 
 /// Runs the event loop of the daemon, and dispatches each event to the node or the control socket.
 final class Server {

@@ -10,7 +10,6 @@
 //      db1.example:7377 10.0.0.1 fd00::1
 
 internal import Config
-internal import Election
 internal import Linux
 
 /// Caches the resolved addresses of the members, and schedules their lookups.

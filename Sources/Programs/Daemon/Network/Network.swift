@@ -7,7 +7,6 @@
 //
 // A network error never ends the daemon: any datagram may be lost.
 
-internal import Config
 internal import Election
 internal import Linux
 internal import Paxos

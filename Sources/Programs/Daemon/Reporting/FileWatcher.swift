@@ -10,7 +10,6 @@
 // So electd checks now and then whether the names still lead to its files. The worker does this,
 // because a disk may hang.
 
-import Systemd
 internal import Linux
 internal import Synchronization
 

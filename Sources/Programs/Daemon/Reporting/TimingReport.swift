@@ -12,7 +12,6 @@ internal import Control
 internal import ElectTypes
 internal import Election
 internal import Linux
-internal import Paxos
 
 /// Computes the reply of GetTiming.
 struct TimingReport {

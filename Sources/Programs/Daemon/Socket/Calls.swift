@@ -5,7 +5,6 @@ internal import Control
 internal import ElectTypes
 internal import Election
 internal import Linux
-internal import Paxos
 
 extension ControlServer {
     private static let keyProbeTime = Span.seconds(1)

@@ -5,9 +5,7 @@
 // message.
 
 internal import Control
-internal import Election
 internal import Linux
-internal import Paxos
 
 /// A local program's connection to the control socket: its buffers, and what its current call waits
 /// for.

@@ -3,7 +3,6 @@
 internal import Control
 internal import Election
 internal import Linux
-internal import Paxos
 
 /// Serves the Varlink calls of local programs on the control socket. Limits keep any program from
 /// delaying the event loop; "Bounds" in docs/wire-format.adoc lists them.

@@ -4,7 +4,6 @@ import Systemd
 internal import Control
 internal import ElectTypes
 internal import Election
-internal import Linux
 internal import Paxos
 
 // The daemon's part in `electctl lock`. To the replica a claim is only a label, so the daemon keeps

@@ -5,7 +5,6 @@ internal import Control
 internal import Election
 internal import JobRules
 internal import Linux
-internal import SystemPackage
 
 /// Runs while a prerequisite is missing, and answers `unsure` on the socket. When something
 /// changes, the process ends and the service manager starts it again: only a new process gets a new

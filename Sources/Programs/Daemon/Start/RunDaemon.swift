@@ -2,7 +2,6 @@
 
 internal import Config
 internal import Control
-internal import Election
 internal import Linux
 internal import SystemPackage
 internal import Systemd
