@@ -34,24 +34,29 @@ public enum Cause: UInt8, Hashable, Sendable, CaseIterable, CustomStringConverti
         self = cause
     }
 
-    public var description: String {
+    public var description: String { row.name }
+
+    /// The cause as a clause for people.
+    package var explanation: String { row.explanation }
+
+    private var row: (name: String, explanation: String) {
         switch self {
-        case .elected: "elected"
-        case .expired: "expired"
-        case .transfer: "transfer"
-        case .stop: "stop"
-        case .drain: "drain"
-        case .unhealthy: "unhealthy"
-        case .joined: "joined"
-        case .left: "left"
-        case .removed: "removed"
-        case .replaced: "replaced"
-        case .promoted: "promoted"
-        case .down: "down"
-        case .up: "up"
-        case .address: "address"
-        case .settings: "settings"
-        case .recovered: "recovered"
+        case .elected: ("elected", "the first leader")
+        case .expired: ("expired", "the lease of the previous leader expired")
+        case .transfer: ("transfer", "the previous leader was not ready, or had a lower priority")
+        case .stop: ("stop", "electd was stopped on the previous leader")
+        case .drain: ("drain", "a member was drained")
+        case .unhealthy: ("unhealthy", "the disk of the previous leader failed, or was too slow")
+        case .joined: ("joined", "a host joined")
+        case .left: ("left", "a host removed itself")
+        case .removed: ("removed", "a host was removed")
+        case .replaced: ("replaced", "a host replaced another one, or its own lost identity")
+        case .promoted: ("promoted", "an observer became a voter")
+        case .down: ("down", "a member has stopped, or has not been heard for long")
+        case .up: ("up", "a member is heard again")
+        case .address: ("address", "a member's address changed")
+        case .settings: ("settings", "a setting, a member's entry or a pause was changed")
+        case .recovered: ("recovered", "the cluster was recovered after its majority was lost")
         }
     }
 }
