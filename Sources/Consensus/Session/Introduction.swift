@@ -25,10 +25,10 @@ struct Introduction: Equatable {
     }
 
     let name: String
-    let versions: VersionRange
+    let versions: ClosedRange<UInt8>
     var keys: KeyFlags = []
 
-    init(name: String, versions: VersionRange) {
+    init(name: String, versions: ClosedRange<UInt8>) {
         precondition(
             HostName.isValid(name.utf8),
             "\(name.debugDescription) is not the name of a host"
@@ -40,18 +40,16 @@ struct Introduction: Equatable {
     /// Decodes an introduction. The padding after the name is ignored, so a later version can use
     /// it.
     init?(bytes: [UInt8]) {
-        guard bytes.count == Self.bytesCount,
-            let versions = VersionRange(oldest: bytes[0], newest: bytes[1]),
-            bytes[2] <= Self.nameBytesMax
+        guard bytes.count == Self.bytesCount, bytes[0] <= bytes[1], bytes[2] <= Self.nameBytesMax
         else { return nil }
         let name = bytes[3..<(3 + Int(bytes[2]))]
         guard HostName.isValid(name) else { return nil }
-        self.init(name: String(decoding: name, as: UTF8.self), versions: versions)
+        self.init(name: String(decoding: name, as: UTF8.self), versions: bytes[0]...bytes[1])
         if name.count < Self.nameBytesMax { keys = KeyFlags(rawValue: bytes[65]) }
     }
 
     var bytes: [UInt8] {
-        var bytes = [versions.oldest, versions.newest, UInt8(name.utf8.count)]
+        var bytes = [versions.lowerBound, versions.upperBound, UInt8(name.utf8.count)]
         bytes.append(contentsOf: name.utf8)
         bytes.append(contentsOf: repeatElement(0, count: Self.bytesCount - bytes.count))
         if name.utf8.count < Self.nameBytesMax { bytes[65] = keys.rawValue }

@@ -3,24 +3,13 @@
 import ElectTypes
 public import Paxos
 
-/// The protocol versions that a host supports.
-public struct VersionRange: Hashable, Sendable {
-    public let oldest: UInt8
-    public let newest: UInt8
-
-    public init?(oldest: UInt8, newest: UInt8) {
-        guard oldest <= newest else { return nil }
-        self.oldest = oldest
-        self.newest = newest
-    }
-}
-
 /// Who a peer is, according to its handshake.
 public struct PeerIdentity: Hashable, Sendable {
     public let key: PublicKey
     /// The name that the peer claims. The handshake authenticates only the key.
     public let name: String
-    public let versions: VersionRange
+    /// The protocol versions that the peer supports.
+    public let versions: ClosedRange<UInt8>
 }
 
 /// The addresses and sessions of one peer.

@@ -51,7 +51,7 @@ public struct Sessions: Sendable {
     public init(
         identity: StaticKey,
         name: String,
-        versions: VersionRange,
+        versions: ClosedRange<UInt8>,
         ring: KeyRing,
         keepsSeveralKeys: Bool = false,
         using random: inout some RandomNumberGenerator

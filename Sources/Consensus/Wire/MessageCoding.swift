@@ -24,7 +24,7 @@ public enum DecodedMessage: Hashable, Sendable {
 
 extension Envelope {
     /// Returns the message with its patch, unless the whole decree is shorter.
-    public func encoded(in version: UInt8 = WireVersion.supported.upperBound) -> [UInt8] {
+    public func encoded(in version: UInt8 = ProtocolVersion.supported.upperBound) -> [UInt8] {
         guard let patch = patch?.encoded, patch.count < message.body.decree?.bytes.count ?? 0,
             let kind = PatchedKind.allCases.first(where: { $0.plain == message.body.kind })
         else { return message.encoded(in: version) }
@@ -36,7 +36,7 @@ extension Message {
     /// The maximum length of a message, in bytes. The session layer splits it into datagrams.
     public static let lengthLimit = 65_536
 
-    public var encoded: [UInt8] { encoded(in: WireVersion.supported.upperBound) }
+    public var encoded: [UInt8] { encoded(in: ProtocolVersion.supported.upperBound) }
 
     /// Returns the message in a version that the peer understands.
     public func encoded(in version: UInt8) -> [UInt8] {
@@ -62,7 +62,7 @@ extension Message {
     ///   - digest: the function that names decrees.
     public static func decode<Hash: DigestFunction>(
         _ bytes: [UInt8],
-        spoken: ClosedRange<UInt8> = WireVersion.supported,
+        spoken: ClosedRange<UInt8> = ProtocolVersion.supported,
         bases: [PatchBase] = [],
         digest: Hash.Type
     ) throws(WireError) -> DecodedMessage {
@@ -126,7 +126,7 @@ extension Message.Body {
         switch self {
         case .hello(let hello): hello.versions
         case .join(let join): join.versions
-        default: WireVersion.supported
+        default: ProtocolVersion.supported
         }
     }
 
@@ -255,15 +255,6 @@ enum Tag {
     static let tableVersion: UInt8 = 85, changedSince: UInt8 = 86, tableEntry: UInt8 = 87
     static let topic: UInt8 = 90, listVersion: UInt8 = 91, item: UInt8 = 92
     static let recovering: UInt8 = 93
-}
-
-/// The versions of the protocol that this host understands.
-///
-/// A cluster is upgraded one host at a time. Each message carries the sender's range, and a host
-/// uses the version that the cluster has agreed on, or the nearest one that both sides understand
-/// (`ProtocolVersion.negotiatedVersion`).
-public enum WireVersion {
-    public static let supported = ProtocolVersion.supported
 }
 
 /// Why a message could not be decoded. The receiver counts the error and does not reply.

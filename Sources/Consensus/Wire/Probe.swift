@@ -115,7 +115,7 @@ extension Field {
 
 private func encodeMessage(_ kind: ProbeKind, _ fields: (inout FieldWriter) -> Void) -> [UInt8] {
     // Use the oldest version, which every peer understands.
-    var writer = FieldWriter(after: [WireVersion.supported.lowerBound], capacity: 64)
+    var writer = FieldWriter(after: [ProtocolVersion.supported.lowerBound], capacity: 64)
     writer.put(kind.rawValue, fields)
     return writer.bytes
 }

@@ -94,7 +94,7 @@ final class Node {
 
     private func send(_ envelope: Envelope) {
         if reporter.publisher.failedToWithdraw { return }
-        let spoken = network.sessions.session(with: envelope.to.key)?.peer.versions.range
+        let spoken = network.sessions.session(with: envelope.to.key)?.peer.versions
         let version = ProtocolVersion.negotiatedVersion(
             agreed: clusterSettings.protocolVersion,
             by: settings.versions,
@@ -211,7 +211,7 @@ final class Node {
 
     private func connected(_ peer: PeerIdentity, at now: Instant) {
         let node = NodeID(peer)
-        let warning = mistakes.checkVersions(peer.versions.range, of: node, ours: settings.versions)
+        let warning = mistakes.checkVersions(peer.versions, of: node, ours: settings.versions)
         if let warning { warn(warning) }
         step(.connected(node), at: now)
     }
@@ -366,8 +366,4 @@ extension NodeID {
 extension PublicKey {
     /// The first six bytes in hexadecimal, which are enough for a person to tell two keys apart.
     var fingerprint: String { bytes.prefix(6).map(\.hex).joined() }
-}
-
-extension VersionRange {
-    fileprivate var range: ClosedRange<UInt8> { oldest...newest }
 }

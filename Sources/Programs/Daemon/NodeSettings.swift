@@ -3,13 +3,13 @@
 internal import Config
 internal import Control
 internal import ElectTypes
-internal import Wire
+internal import Election
 
 /// The parts of the configuration that the node needs while it runs.
 struct NodeSettings {
     var join: [String]
     var restartGrace = Span.zero
-    var versions: ClosedRange<UInt8> = WireVersion.supported
+    var versions: ClosedRange<UInt8> = ProtocolVersion.supported
     /// How long a write of a leader may hang. Disks that need a second to wake up are common; disks
     /// that need ten are broken.
     var diskTimeout = Span.seconds(10)

@@ -11,7 +11,7 @@ import Paxos
 struct SessionPair {
     static let standing = SessionPair()
     static let clusterKey = certain(ClusterKey(bytes: [UInt8](repeating: 7, count: 32)))
-    static let versions = certain(VersionRange(oldest: 1, newest: 2))
+    static let versions: ClosedRange<UInt8> = 1...2
     static let now = Instant.zero + .seconds(1)
     static let stranger = SocketAddress(ipv4: (192, 0, 2, 66), port: 666)
     static let homes = [

@@ -38,7 +38,7 @@ struct NetworkTests {
         let sessions = Sessions(
             identity: StaticKey(using: &random),
             name: "db1",
-            versions: try #require(VersionRange(oldest: 1, newest: 1)),
+            versions: 1...1,
             ring: KeyRing(ClusterKey(using: &random)),
             using: &random
         )
@@ -371,7 +371,7 @@ struct DropNoticesTests {
     /// The counts before the first datagram of a host with another key, and after each.
     private func counts(afterStrangers count: Int) throws -> [DropCounts] {
         var random = SplitMix64(seed: 1)
-        let versions = try #require(VersionRange(oldest: 1, newest: 1))
+        let versions: ClosedRange<UInt8> = 1...1
         func sessions() -> Sessions {
             Sessions(
                 identity: StaticKey(using: &random),

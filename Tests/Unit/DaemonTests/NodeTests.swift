@@ -54,9 +54,7 @@ final class NodeUnderTest {
         let sessions = Sessions(
             identity: state.key,
             name: name,
-            versions: try #require(
-                VersionRange(oldest: versions.lowerBound, newest: versions.upperBound)
-            ),
+            versions: versions,
             ring: KeyRing(try #require(ClusterKey(bytes: [UInt8](repeating: 7, count: 32)))),
             using: &random
         )

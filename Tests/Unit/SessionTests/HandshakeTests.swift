@@ -238,6 +238,6 @@ struct IntroductionTests {
         for byte in [0, 10, 32, 45, 46, 47, 64, 95, 127, 200] as [UInt8] {
             #expect(isRefused { $0[3] = byte }, "byte \(byte)")
         }
-        #expect(VersionRange(oldest: 2, newest: 1) == nil)
+        #expect(isRefused { $0.swapAt(0, 1) })
     }
 }

@@ -75,12 +75,7 @@ struct SessionNetwork {
         )
         hosts.append(host)
     }
-    static let versions: VersionRange = {
-        guard let range = VersionRange(oldest: 1, newest: 2) else {
-            preconditionFailure("1 to 2 is not a range")
-        }
-        return range
-    }()
+    static let versions: ClosedRange<UInt8> = 1...2
 
     /// Gives each host the keys and addresses of all others, as a decree does.
     mutating func introduceAll() {

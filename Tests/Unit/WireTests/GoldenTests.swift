@@ -28,7 +28,7 @@ import Wire
     @Test("the messages of every release are read")
     func everyVersion() throws {
         #expect(try GoldenFile.versions() == GoldenFile.released("protocol"))
-        for version in WireVersion.supported {
+        for version in ProtocolVersion.supported {
             let files = try GoldenFile.all(of: version)
             var kinds: Set<UInt8> = []
             for file in files {
@@ -68,7 +68,7 @@ import Wire
 
 extension MessageSample {
     /// The golden file, in the directory of the newest version.
-    fileprivate var file: String { "\(WireVersion.supported.upperBound)/\(name).hex" }
+    fileprivate var file: String { "\(ProtocolVersion.supported.upperBound)/\(name).hex" }
 }
 
 extension Layout {

@@ -2,6 +2,8 @@
 
 /// Negotiates the protocol version, so that a cluster can be upgraded one host at a time.
 public enum ProtocolVersion {
+    /// The versions of the protocol that this host understands. Each message carries the sender's
+    /// range.
     public static let supported: ClosedRange<UInt8> = 1...1
 
     /// The version of messages to a peer: the one that the cluster has agreed on, or the nearest

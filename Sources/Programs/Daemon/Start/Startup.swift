@@ -11,7 +11,6 @@ internal import Paxos
 internal import Session
 internal import SystemPackage
 internal import Systemd
-internal import Wire
 
 /// Assembles a `Server` from the configuration, or waits for a missing prerequisite.
 struct Startup {
@@ -215,14 +214,10 @@ struct Startup {
         _ addressBook: AddressBook,
         _ random: inout SystemRandomNumberGenerator
     ) throws(SystemError) -> Network {
-        let spoken = WireVersion.supported
-        guard
-            let versions = VersionRange(oldest: spoken.lowerBound, newest: spoken.upperBound)
-        else { broken("no versions in \(spoken)") }
         let sessions = Sessions(
             identity: key,
             name: configuration.nodeName,
-            versions: versions,
+            versions: ProtocolVersion.supported,
             ring: ring,
             keepsSeveralKeys: true,
             using: &random

@@ -28,16 +28,12 @@ extension World {
     mutating func openSessions(_ host: Int) {
         let secret = Self.secret(of: hosts[host].stateOwner, incarnation: hosts[host].incarnation)
         guard let identity = StaticKey(bytes: secret),
-            let key = ClusterKey(bytes: [UInt8](repeating: 7, count: 32)),
-            let versions = VersionRange(
-                oldest: hosts[host].versions.lowerBound,
-                newest: hosts[host].versions.upperBound
-            )
+            let key = ClusterKey(bytes: [UInt8](repeating: 7, count: 32))
         else { broken("32 bytes are not a key") }
         let sessions = Sessions(
             identity: identity,
             name: hosts[host].node.name,
-            versions: versions,
+            versions: hosts[host].versions,
             ring: KeyRing(key),
             using: &keyDice
         )
