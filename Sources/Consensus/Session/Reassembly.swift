@@ -16,12 +16,17 @@ struct Reassembly: Sendable, Equatable {
         var heardAt: Instant
         var bytes: [UInt8]
         var missing: [Bool]
-        var missingCount: Int
+
+        init(for fragment: Fragment, at now: Instant) {
+            number = fragment.number
+            heardAt = now
+            bytes = Array(repeating: 0, count: fragment.messageBytes)
+            missing = Array(repeating: true, count: Fragment.count(messageBytes: bytes.count))
+        }
 
         mutating func insert(_ fragment: Fragment) {
             guard missing[fragment.index] else { return }
             missing[fragment.index] = false
-            missingCount -= 1
             let start = fragment.index * Fragment.chunkBytes
             bytes.replaceSubrange(start..<(start + fragment.chunk.count), with: fragment.chunk)
         }
@@ -40,7 +45,10 @@ struct Reassembly: Sendable, Equatable {
     }
 
     mutating func add(_ fragment: Fragment, at now: Instant, dropped: inout UInt64) -> Outcome {
-        dropped += removeFirst { now - $0.heardAt >= Self.timeout }
+        while let oldest = partials.first, now - oldest.heardAt >= Self.timeout {
+            partials.removeFirst()
+            dropped += 1
+        }
         var partial: Partial
         if let known = partials.firstIndex(where: { $0.number == fragment.number }) {
             guard partials[known].bytes.count == fragment.messageBytes else {
@@ -54,10 +62,10 @@ struct Reassembly: Sendable, Equatable {
                 bytes -= partials.removeFirst().bytes.count
                 dropped += 1
             }
-            partial = Self.begin(fragment, at: now)
+            partial = Partial(for: fragment, at: now)
         }
         partial.insert(fragment)
-        guard partial.missingCount > 0 else { return .complete(partial.bytes) }
+        guard partial.missing.contains(true) else { return .complete(partial.bytes) }
         partials.append(partial)
         return .waiting
     }
@@ -72,22 +80,5 @@ struct Reassembly: Sendable, Equatable {
             }
         }
         return Receipt(number: fragment.number, receivedBits: receivedBits)
-    }
-
-    private mutating func removeFirst(while isOld: (Partial) -> Bool) -> UInt64 {
-        let old = partials.prefix(while: isOld).count
-        partials.removeFirst(old)
-        return UInt64(old)
-    }
-
-    private static func begin(_ fragment: Fragment, at now: Instant) -> Partial {
-        let count = Fragment.count(messageBytes: fragment.messageBytes)
-        return Partial(
-            number: fragment.number,
-            heardAt: now,
-            bytes: [UInt8](repeating: 0, count: fragment.messageBytes),
-            missing: [Bool](repeating: true, count: count),
-            missingCount: count
-        )
     }
 }

@@ -193,7 +193,9 @@ extension Sessions {
         }
         outgoingHandshakes[known].endpoints = endpoints
         outgoingHandshakes[known].isSingleAttempt = true
-        restart(known, at: now, &random)
+        renewAttempt(known, at: now, &random)
+        outgoingHandshakes[known].retryDelay = limits.retryFirst
+        outgoingHandshakes[known].retryAt = now + limits.retryFirst
         return Self.message1(of: outgoingHandshakes[known])
     }
 
@@ -227,23 +229,12 @@ extension Sessions {
         }
         let rest = [UInt8](datagram[DatagramSize.message3...])
         guard !rest.isEmpty else { return isRepeated ? .duplicate : nil }
-        if let refused = receivePiggybackedDatagram(rest, from: source, at: now, &effects) {
-            return refused
-        }
+        guard rest.count >= DatagramSize.transportMin, rest[0] == datagramVersion,
+            let kind = DatagramKind(rawValue: rest[1]), !kind.isHandshake
+        else { return .malformed }
+        if let refused = receiveTransport(rest, from: source, at: now, &effects) { return refused }
         if isRepeated { askForHello(index, at: now, &effects) }
         return nil
-    }
-
-    private mutating func receivePiggybackedDatagram(
-        _ datagram: [UInt8],
-        from source: SocketAddress,
-        at now: Instant,
-        _ effects: inout SessionEffects
-    ) -> DropCause? {
-        guard datagram.count >= DatagramSize.transportMin, datagram[0] == datagramVersion,
-            let kind = DatagramKind(rawValue: datagram[1]), !kind.isHandshake
-        else { return .malformed }
-        return receiveTransport(datagram, from: source, at: now, &effects)
     }
 
     private mutating func finish(

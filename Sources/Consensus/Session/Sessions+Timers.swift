@@ -138,17 +138,7 @@ extension Sessions {
         }
     }
 
-    mutating func restart(
-        _ index: Int,
-        at now: Instant,
-        _ random: inout some RandomNumberGenerator
-    ) {
-        renewAttempt(index, at: now, &random)
-        outgoingHandshakes[index].retryDelay = limits.retryFirst
-        outgoingHandshakes[index].retryAt = now + limits.retryFirst
-    }
-
-    private mutating func renewAttempt(
+    mutating func renewAttempt(
         _ index: Int,
         at now: Instant,
         _ random: inout some RandomNumberGenerator
