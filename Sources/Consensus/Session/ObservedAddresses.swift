@@ -13,20 +13,9 @@ public struct ObservedAddresses<Node: Hashable & Sendable, Address: Hashable & S
         case found
     }
 
-    @usableFromInline struct Observation: Sendable {
-        @usableFromInline let node: Node
-        @usableFromInline let address: Address
-        /// Whether `elsewhere` was the last report about this member; nil before the first one.
-        @usableFromInline let isElsewhere: Bool?
-
-        @usableFromInline init(node: Node, address: Address, isElsewhere: Bool?) {
-            self.node = node
-            self.address = address
-            self.isElsewhere = isElsewhere
-        }
-    }
-
-    @usableFromInline var observations: [Observation] = []
+    /// `isElsewhere` says whether `elsewhere` was the last report about this member, and is nil
+    /// before the first one.
+    @usableFromInline var observations: [(node: Node, address: Address, isElsewhere: Bool?)] = []
 
     public init() {}
 
@@ -50,11 +39,7 @@ public struct ObservedAddresses<Node: Hashable & Sendable, Address: Hashable & S
         let reported = last.flatMap { observations[$0].isElsewhere }
         let isListed = known.joined().contains(address)
         let isUnclear = !isListed && known.contains(where: \.isEmpty)
-        let observation = Observation(
-            node: node,
-            address: address,
-            isElsewhere: isUnclear ? reported : !isListed
-        )
+        let observation = (node, address, isUnclear ? reported : !isListed)
         if let last { observations[last] = observation } else { observations.append(observation) }
         if isUnclear { return nil }
         return isListed ? (reported == false ? nil : .found) : .elsewhere
