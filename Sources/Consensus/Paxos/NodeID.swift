@@ -31,11 +31,7 @@ public struct PublicKey: Hashable, Comparable, Sendable {
     public var bytes: [UInt8] {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(Self.length)
-        for word in [words.0, words.1, words.2, words.3] {
-            for shift in stride(from: 56, through: 0, by: -8) {
-                bytes.append(UInt8(truncatingIfNeeded: word >> UInt64(shift)))
-            }
-        }
+        for word in [words.0, words.1, words.2, words.3] { bytes.append(bigEndian: word) }
         return bytes
     }
 

@@ -178,7 +178,7 @@ public struct RecordCopy: Hashable, Sendable {
     /// The total length of a copy according to its header; nil if the header is invalid.
     public static func length(head: [UInt8]) -> Int? {
         guard head.count >= headLength, head.starts(with: magic) else { return nil }
-        let length = Int(number(head[68..<72]))
+        let length = Int(UInt64(bigEndianBytes: head[68..<72]))
         let whole = headLength + length + checksumLength
         return whole <= areaLength ? whole : nil
     }
@@ -186,13 +186,13 @@ public struct RecordCopy: Hashable, Sendable {
     /// Reads a copy from its area of the file. Returns nil if it is truncated or damaged.
     public init?<Hash: RecordHash>(_ area: [UInt8], _ hash: Hash.Type) {
         guard let length = Self.length(head: area), area.count >= length,
-            let bytes = unsealed(area, length, hash),
+            let bytes = unsealed(Array(area[..<length]), hash),
             let key = PublicKey(bytes[12..<44]), let cluster = Digest(bytes[44..<60])
         else { return nil }
-        format = UInt32(truncatingIfNeeded: Self.number(bytes[8..<12]))
+        format = UInt32(truncatingIfNeeded: UInt64(bigEndianBytes: bytes[8..<12]))
         self.key = key
         self.cluster = cluster == .none ? nil : cluster
-        number = Self.number(bytes[60..<68])
+        number = UInt64(bigEndianBytes: bytes[60..<68])
         content = Array(bytes.dropFirst(Self.headLength))
     }
 
@@ -206,11 +206,11 @@ public struct RecordCopy: Hashable, Sendable {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(length)
         bytes += magic
-        bytes += bigEndianBytes(UInt64(format), width: 4)
+        bytes.append(bigEndian: UInt64(format), width: 4)
         bytes += record.node.key.bytes
         bytes += (record.cluster ?? .none).bytes
-        bytes += bigEndianBytes(record.id.number, width: 8)
-        bytes += bigEndianBytes(UInt64(content.count), width: 4)
+        bytes.append(bigEndian: record.id.number)
+        bytes.append(bigEndian: UInt64(content.count), width: 4)
         bytes += content
         return sealed(bytes, hash)
     }
@@ -227,14 +227,6 @@ public struct RecordCopy: Hashable, Sendable {
             )
         }
         return record
-    }
-
-    private static func number(_ bytes: ArraySlice<UInt8>) -> UInt64 {
-        bytes.reduce(0) { $0 << 8 | UInt64($1) }
-    }
-
-    private static func bigEndianBytes(_ value: UInt64, width: Int) -> [UInt8] {
-        (1...width).map { UInt8(truncatingIfNeeded: value >> UInt64(8 * (width - $0))) }
     }
 }
 
@@ -258,13 +250,9 @@ func sealed<Hash: Checksum>(_ bytes: [UInt8], _: Hash.Type) -> [UInt8] {
 }
 
 /// Returns the bytes before a correct checksum, or nil if it is wrong.
-func unsealed<Hash: Checksum>(_ bytes: [UInt8], _ hash: Hash.Type) -> [UInt8]? {
-    unsealed(bytes, bytes.count, hash)
-}
-
-func unsealed<Hash: Checksum>(_ bytes: [UInt8], _ length: Int, _: Hash.Type) -> [UInt8]? {
-    guard length >= checksumLength else { return nil }
-    let content = Array(bytes[..<(length - checksumLength)])
-    let checksum = bytes[content.count..<length]
+func unsealed<Hash: Checksum>(_ bytes: [UInt8], _: Hash.Type) -> [UInt8]? {
+    guard bytes.count >= checksumLength else { return nil }
+    let content = Array(bytes.dropLast(checksumLength))
+    let checksum = bytes.suffix(checksumLength)
     return checksum.elementsEqual(Hash.checksum(content)) ? content : nil
 }

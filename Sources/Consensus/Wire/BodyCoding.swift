@@ -177,10 +177,7 @@ extension [Heartbeat.TableEntry] {
         for entry in self {
             let number = entry.writeNumber
             invariant(number < Ballot.roundLimit, "a write number of \(number)")
-            let word = number | (entry.isHeard ? heardBit : 0)
-            for shift in stride(from: 56, through: 0, by: -8) {
-                bytes.append(UInt8(truncatingIfNeeded: word >> UInt64(shift)))
-            }
+            bytes.append(bigEndian: number | (entry.isHeard ? heardBit : 0))
         }
         return bytes
     }

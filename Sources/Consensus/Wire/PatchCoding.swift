@@ -37,22 +37,17 @@ private enum StepKind: UInt8 {
 extension DecreePatch {
     package var encoded: [UInt8] {
         var bytes: [UInt8] = []
-        func append(_ number: some BinaryInteger, width: Int) {
-            for index in (0..<width).reversed() {
-                bytes.append(UInt8(truncatingIfNeeded: number >> (8 * index)))
-            }
-        }
-        append(base, width: 8)
+        bytes.append(bigEndian: base)
         bytes += result.bytes
         for step in steps {
             switch step {
             case .copy(let range):
                 bytes.append(StepKind.copy.rawValue)
-                append(range.count, width: 2)
-                append(range.lowerBound, width: 2)
+                bytes.append(bigEndian: UInt64(range.count), width: 2)
+                bytes.append(bigEndian: UInt64(range.lowerBound), width: 2)
             case .insert(let new):
                 bytes.append(StepKind.insert.rawValue)
-                append(new.count, width: 2)
+                bytes.append(bigEndian: UInt64(new.count), width: 2)
                 bytes += new
             }
         }

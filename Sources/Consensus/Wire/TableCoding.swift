@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
+import Paxos
 
 // A changed entry of the leader's table:
 //
@@ -34,9 +35,7 @@ extension TableChanges.Change {
         if entry.isReady { flags |= EntryFlag.ready }
         if let hasJob = entry.hasJob { flags |= hasJob ? EntryFlag.hasUnits : EntryFlag.hasNoUnits }
         var bytes = [UInt8(index), flags]
-        for shift in stride(from: 56, through: 0, by: -8) {
-            bytes.append(UInt8(truncatingIfNeeded: entry.writeNumber >> UInt64(shift)))
-        }
+        bytes.append(bigEndian: entry.writeNumber)
         return bytes
     }
 }

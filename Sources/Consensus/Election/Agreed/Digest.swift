@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Paxos
+
 /// The first 16 bytes of a SHA-256.
 public struct Digest: Hashable, Comparable, Sendable, CustomStringConvertible {
     let high: UInt64
@@ -16,19 +18,15 @@ public struct Digest: Hashable, Comparable, Sendable, CustomStringConvertible {
 
     public init?(_ bytes: some Collection<UInt8>) {
         guard bytes.count >= Self.length else { return nil }
-        var rest = bytes.makeIterator()
-        var words: (UInt64, UInt64) = (0, 0)
-        for _ in 0..<8 { words.0 = words.0 << 8 | UInt64(rest.next() ?? 0) }
-        for _ in 0..<8 { words.1 = words.1 << 8 | UInt64(rest.next() ?? 0) }
-        (high, low) = words
+        high = UInt64(bigEndianBytes: bytes.prefix(8))
+        low = UInt64(bigEndianBytes: bytes.dropFirst(8).prefix(8))
     }
 
     public var bytes: [UInt8] {
-        [high, low].flatMap { word in
-            stride(from: 56, through: 0, by: -8).map {
-                UInt8(truncatingIfNeeded: word >> UInt64($0))
-            }
-        }
+        var bytes: [UInt8] = []
+        bytes.append(bigEndian: high)
+        bytes.append(bigEndian: low)
+        return bytes
     }
 
     public static func < (a: Digest, b: Digest) -> Bool { (a.high, a.low) < (b.high, b.low) }

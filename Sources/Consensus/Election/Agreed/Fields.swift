@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Paxos
+
 // All data on the wire, on disk and in a decree is a row of fields: a tag of one byte, a length of
 // two bytes, and the value. Tags never descend, and numbers are big-endian in their full width, so
 // a value has only one encoding. A reader skips unknown tags and reports that it did (R11, Accept).
@@ -35,18 +37,10 @@ public struct FieldWriter: Sendable {
         bytes.append(contentsOf: text.utf8)
     }
 
-    private mutating func append(_ word: UInt64, width: Int) {
-        var shift = UInt64(width * 8)
-        while shift > 0 {
-            shift -= 8
-            bytes.append(UInt8(truncatingIfNeeded: word >> shift))
-        }
-    }
-
     public mutating func put(_ tag: UInt8, word: UInt64, width: Int) {
         begin(tag, width)
         if width == 8 { return append([word]) }
-        append(word, width: width)
+        bytes.append(bigEndian: word, width: width)
     }
 
     @inlinable
