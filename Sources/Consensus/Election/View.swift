@@ -38,29 +38,6 @@ public struct View: Hashable, Sendable {
         /// The smoothed round-trip time to the member (RFC 6298).
         public var roundTrip: Span?
         public var versions: ClosedRange<UInt8>?
-
-        public init(id: NodeID, isReachable: Bool, heardAt: Instant?, roundTrip: Span?) {
-            self.id = id
-            self.isReachable = isReachable
-            self.heardAt = heardAt
-            self.roundTrip = roundTrip
-        }
-    }
-
-    public init(
-        decree: Decree?,
-        needed: Int,
-        reachable: Int,
-        members: [MemberReachability],
-        missing: [String],
-        activity: String
-    ) {
-        self.decree = decree
-        self.needed = needed
-        self.reachable = reachable
-        self.members = members
-        self.missing = missing
-        self.activity = activity
     }
 }
 
@@ -86,32 +63,31 @@ extension Replica {
                 !follows && liveness.ignoresCanvass(for: settings.lease, at: now)
             return liveness.isHeard(within: window, at: now) && !isUnanswered
         }
-        var view = View(
+        return View(
             decree: held,
             needed: held?.quorum.needed ?? 0,
             reachable: held?.quorum.voters.count(where: isReachable) ?? 0,
             members: (held?.state.members ?? []).map { member in
                 let peer = peer(member.id)
-                var seen = View.MemberReachability(
+                let answers = isReachable(member.id)
+                return View.MemberReachability(
                     id: member.id,
-                    isReachable: isReachable(member.id),
+                    isReachable: answers,
+                    isDeaf: !answers && peer?.liveness.isDeaf(for: window) ?? false,
+                    isOfOtherCluster: peer?.isOfOtherCluster ?? false,
                     heardAt: peer?.liveness.heardAt,
-                    roundTrip: peer?.roundTrip.smoothed
+                    roundTrip: peer?.roundTrip.smoothed,
+                    versions: supportedVersions(of: member.id)
                 )
-                seen.versions = member.id == me ? own.versions : peer?.versions
-                seen.isDeaf = !seen.isReachable && peer?.liveness.isDeaf(for: window) ?? false
-                seen.isOfOtherCluster = peer?.isOfOtherCluster ?? false
-                return seen
             },
+            membersUntil: membersUntil,
             missing: missingFounders,
-            activity: activity(at: now)
+            activity: activity(at: now),
+            pauseLeft: pauseEnd(at: now).map { $0 - now },
+            applicants: applicants(at: now),
+            refusal: isJoining ? joining.refusal.text : nil,
+            abstains: recovery.abstains
         )
-        view.membersUntil = membersUntil
-        view.pauseLeft = pauseEnd(at: now).map { $0 - now }
-        view.applicants = applicants(at: now)
-        view.abstains = recovery.abstains
-        view.refusal = isJoining ? joining.refusal.text : nil
-        return view
     }
 
     private func activity(at now: Instant) -> String {

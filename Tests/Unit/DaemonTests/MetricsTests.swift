@@ -2,7 +2,7 @@
 
 import Control
 @testable import Daemon
-import Election
+@testable import Election
 import Paxos
 import Linux
 import Testing

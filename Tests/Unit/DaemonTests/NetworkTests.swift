@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 @testable import Daemon
-import Election
+@testable import Election
 import Linux
 import Paxos
 import Session

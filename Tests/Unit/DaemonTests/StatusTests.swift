@@ -3,7 +3,7 @@
 import Control
 @testable import Daemon
 import ElectTypes
-import Election
+@testable import Election
 import FakeElectd
 import Linux
 import Paxos

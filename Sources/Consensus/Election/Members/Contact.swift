@@ -20,15 +20,9 @@ package struct Contact: Hashable, Sendable {
     package let addresses: [String]
     /// The entry of `addresses` that other members have observed, and that the member has not
     /// announced itself.
-    package let learned: String?
+    package var learned: String?
     /// Whether the handshake waits until there is something to send.
     package var isOnDemand = false
-
-    package init(node: NodeID?, addresses: [String], learned: String? = nil) {
-        self.node = node
-        self.addresses = addresses
-        self.learned = learned
-    }
 
     /// - Parameters:
     ///   - isLed: whether this host knows a leader or leads.
