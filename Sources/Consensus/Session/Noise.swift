@@ -170,7 +170,7 @@ enum HandshakeToken: Sendable, Equatable {
 ///             -> s, se, psk
 /// ```
 ///
-/// The daemon uses only `XXpsk3`. `XX` is here because most published test vectors use it.
+/// The daemon uses only `XXpsk3`. Tests also run `XX`, because most published test vectors use it.
 struct HandshakePattern: Sendable, Equatable {
     /// The name is mixed into the handshake hash, so a handshake between different patterns fails.
     let protocolName: String
@@ -179,11 +179,6 @@ struct HandshakePattern: Sendable, Equatable {
     static let xxPSK3 = HandshakePattern(
         protocolName: "Noise_XXpsk3_25519_ChaChaPoly_SHA256",
         messages: [[.e], [.e, .ee, .s, .es], [.s, .se, .psk]]
-    )
-
-    static let xx = HandshakePattern(
-        protocolName: "Noise_XX_25519_ChaChaPoly_SHA256",
-        messages: [[.e], [.e, .ee, .s, .es], [.s, .se]]
     )
 
     /// Whether the pattern uses a pre-shared key. If so, ephemeral keys are also mixed into the

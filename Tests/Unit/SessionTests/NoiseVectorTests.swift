@@ -174,3 +174,10 @@ struct NoiseVector: Sendable, CustomTestStringConvertible {
         }
     }
 }
+
+extension HandshakePattern {
+    fileprivate static let xx = HandshakePattern(
+        protocolName: "Noise_XX_25519_ChaChaPoly_SHA256",
+        messages: [[.e], [.e, .ee, .s, .es], [.s, .se]]
+    )
+}

@@ -66,20 +66,6 @@ extension Message.Body {
         default: nil
         }
     }
-
-    /// Clears `isForFutureVoter`, which release 0.1.0 ignores, so that the simulator can imitate
-    /// that release in a mixed cluster.
-    package mutating func dropFutureVoterTag() {
-        switch self {
-        case .prepare(var request):
-            request.isForFutureVoter = false
-            self = .prepare(request)
-        case .heartbeat(var heartbeat):
-            heartbeat.isForFutureVoter = false
-            self = .heartbeat(heartbeat)
-        default: break
-        }
-    }
 }
 
 /// The greeting that both hosts send first in a new session. Its run and write numbers reveal a
