@@ -29,31 +29,17 @@ public enum Input: Sendable {
 /// What a replica starts from: its configuration, and the state that the previous process left.
 public struct Recovered: Sendable {
     public var record: Record
-    /// This host's member entry, which goes into the first decree or into a request to join.
-    /// `clusterName` and `settings` matter only until there is a first decree.
-    public var member: MemberEntry
-    public var clusterName: String
-    public var settings: Settings
-    /// A random number that identifies this *run*, the lifetime of one electd process.
-    public var run: UInt64
+    public var own: OwnHost
     /// The end of the lease that the previous process published in shared memory (the lease page).
     /// It lets a leader restart without losing its lease. Nil unless it was published during this
     /// boot, under the record's decree.
     public var inherited: Instant?
-    /// If set, a host that has no decree yet joins only this cluster. With nil it joins any
-    /// cluster.
-    public var wantedCluster: ClusterID?
     /// The value of `Replica.outlived` that the previous process saved for the record's cluster.
     public var outlived: [NodeID] = []
     /// The value of `Replica.hasAskedToLeave` that the previous process saved.
     public var hasAskedToLeave = false
     /// What the `LeaderPolicy` of a previous process has saved since the host booted.
     public var savedPolicy = ""
-    public var versions = ProtocolVersion.supported
-    /// The simulator changes `abilities` and `clocks` to imitate older releases.
-    package var abilities = Abilities.all
-    package var clocks = ClockBound.slewed
-    package var limits = Limits()
 
     public init(
         record: Record,
@@ -64,10 +50,7 @@ public struct Recovered: Sendable {
         inherited: Instant? = nil
     ) {
         self.record = record
-        self.member = member
-        self.clusterName = clusterName
-        self.settings = settings
-        self.run = run
+        own = OwnHost(member: member, clusterName: clusterName, settings: settings, run: run)
         self.inherited = inherited
     }
 }

@@ -230,7 +230,8 @@ public struct Replica<Hash: DigestFunction, Policy: LeaderPolicy>: Hashable, Sen
 
     private mutating func start(_ recovered: Recovered, at now: Instant) {
         let record = recovered.record
-        own = OwnHost(recovered)
+        own = recovered.own
+        own.start(on: record)
         learner = Learner(decided: record.decided)
         if let decided = record.decided {
             commandLog.record(decided, after: nil)
@@ -358,38 +359,29 @@ enum Phase: Hashable, Sendable {
 }
 
 /// This host's identity and configuration, which are fixed for the lifetime of the process.
-struct OwnHost: Hashable, Sendable {
+public struct OwnHost: Hashable, Sendable {
     /// This host's member entry, which goes into the first decree or into a request to join.
-    private(set) var member = MemberEntry(id: .nobody)
-    private(set) var clusterName = ""
-    private(set) var settings = Settings()
-    private(set) var run: UInt64 = 0
-    private(set) var versions = ProtocolVersion.supported
-    private(set) var abilities = Abilities.all
-    private(set) var clocks = ClockBound.slewed
-    private(set) var limits = Limits()
-    private(set) var wantedCluster: ClusterID?
+    /// `clusterName` and `settings` matter only until there is a first decree.
+    var member = MemberEntry(id: .nobody)
+    var clusterName = ""
+    var settings = Settings()
+    /// A random number that identifies this *run*, the lifetime of one electd process.
+    var run: UInt64 = 0
+    /// If set, a host that has no decree yet joins only this cluster. With nil it joins any
+    /// cluster.
+    public var wantedCluster: ClusterID?
+    public var versions = ProtocolVersion.supported
+    /// The simulator changes `abilities` and `clocks` to imitate older releases.
+    package var abilities = Abilities.all
+    package var clocks = ClockBound.slewed
+    package var limits = Limits()
     /// The number of this process's first write of the record. A peer that reports this number or a
     /// higher one has heard from this host since it started.
-    private(set) var firstWrite: UInt64 = 0
+    var firstWrite: UInt64 = 0
 
-    init() {}
-
-    init(_ recovered: Recovered) {
-        member = recovered.member
-        invariant(
-            member.id == recovered.record.node,
-            "\(member.id) runs on the record of \(recovered.record.node)"
-        )
-        clusterName = recovered.clusterName
-        settings = recovered.settings
-        run = recovered.run
-        versions = recovered.versions
-        clocks = recovered.clocks
-        limits = recovered.limits
-        firstWrite = recovered.record.id.number
-        wantedCluster = recovered.wantedCluster
-        abilities = recovered.abilities
+    mutating func start(on record: Record) {
+        invariant(member.id == record.node, "\(member.id) runs on the record of \(record.node)")
+        firstWrite = record.id.number
         // The cluster has not agreed on a version yet.
         settings.protocolVersion = ProtocolVersion.negotiatedVersion(
             agreed: settings.protocolVersion,

@@ -46,7 +46,7 @@ extension Node {
         if let warning = reporter.history.warning { warn(warning) }
         if let work = reporter.history.begin(decided) { writer.submit(.history, work) }
         var recovered = recovered
-        recovered.versions = settings.versions
+        recovered.own.versions = settings.versions
         step(.started(recovered), at: .now())
         job.begin(recovered.record)
         if let decided { checkClusterName(of: decided) }

@@ -116,7 +116,7 @@ struct ReplicaHost<R: Replicating>: Participant {
             run: UInt64(number * 100 + runs),
             inherited: stands ? page.validUntil : nil
         )
-        recovered.clocks = clocks
+        recovered.own.clocks = clocks
         replica = R(seed: 0)
         step(.started(recovered), tick, &outcome)
         for (index, node) in ReplicaNodes.nodes.enumerated() where index != number {

@@ -99,8 +99,8 @@ final class Stage {
             run: host.run,
             inherited: inherited
         )
-        recovered.versions = host.versions
-        recovered.limits = limits
+        recovered.own.versions = host.versions
+        recovered.own.limits = limits
         if host.outlived.cluster == host.record.cluster {
             recovered.outlived = host.outlived.survivors
         }

@@ -136,7 +136,8 @@ import Testing
             settings: Settings(),
             run: 1
         )
-        replica.own = OwnHost(start)
+        replica.own = start.own
+        replica.own.start(on: start.record)
         for member in members {
             let hello = Hello(
                 run: 1,

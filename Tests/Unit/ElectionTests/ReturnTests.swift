@@ -253,7 +253,7 @@ import Placement
             settings: Settings(),
             run: 99
         )
-        recovered.wantedCluster = survivor.record.cluster
+        recovered.own.wantedCluster = survivor.record.cluster
         var replica = Replica<StoryDigest, JobPolicy>(seed: 1)
         _ = replica.step(.started(recovered), at: .zero)
         for host in [old, survivor] {

@@ -200,7 +200,7 @@ struct Startup {
             run: random.next(),
             inherited: inherited
         )
-        recovered.wantedCluster = node.state.wantedCluster
+        recovered.own.wantedCluster = node.state.wantedCluster
         recovered.outlived = node.state.outlived
         recovered.hasAskedToLeave = node.state.hasAskedToLeave
         recovered.savedPolicy = node.job.savedPolicy

@@ -221,8 +221,8 @@ extension World {
             run: run,
             inherited: inherited
         )
-        recovered.versions = hosts[host].versions
-        recovered.limits = plan.limits
+        recovered.own.versions = hosts[host].versions
+        recovered.own.limits = plan.limits
         if hosts[host].outlived.cluster == record.cluster {
             recovered.outlived = hosts[host].outlived.survivors
         }
@@ -230,9 +230,9 @@ extension World {
         if hosts[host].jobMemory.boot == hosts[host].boot {
             recovered.savedPolicy = hosts[host].jobMemory.text
         }
-        recovered.abilities = abilities(of: host)
+        recovered.own.abilities = abilities(of: host)
         if hosts[host].countsByDrift {
-            recovered.clocks = ClockBound(ppm: Int64(plan.settings.driftPPM))
+            recovered.own.clocks = ClockBound(ppm: Int64(plan.settings.driftPPM))
         }
         beginJobs(host, process, from: record)
         step(host, .started(recovered))
