@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """`electctl lock` and `unlock`. `make lock-turns` adds random faults."""
 
+import concurrent.futures
 import contextlib
 import functools
 import json
@@ -285,6 +286,19 @@ def claims_are_not_labels(host):
     assert holders(host) == [("reboot", "n1", None)]
     does(host, "set", "n1", *(f"label=l{number}=x" for number in range(15)))
     assert "at most 16" in does(host, "lock", "another", status=5)
+
+
+@pytest.mark.case
+def simultaneous_replacements_of_labels_do_not_mix(hosts):
+    """of two callers that replace all labels of a holder, the later one wins, and the lock stays"""
+    leader, *followers = hosts
+    does(leader, "lock", "reboot")
+    for turn in range(5):
+        wishes = [{f"{host.name}-{turn}": "x"} for host in followers]
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            list(pool.map(lambda host, labels: call(host, "SetMember", name=leader.name, labels=labels), followers, wishes))
+        assert next(member["labels"] for member in status(leader)["members"] if member["name"] == leader.name) in wishes
+    assert holders(leader) == [("reboot", leader.name, None)]
 
 
 @pytest.mark.case

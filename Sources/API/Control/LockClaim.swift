@@ -11,7 +11,7 @@ package import ElectTypes
 /// The last part of the key is random and never used again, so a late release cannot remove a newer
 /// claim.
 package struct LockClaim: Hashable, Sendable, Decodable, JSONWritable {
-    package static let prefix = "electd.lock."
+    package static let prefix = LockLabel.prefix
     /// What a label's key of 63 bytes leaves for the name.
     package static let nameLimit = 38
 

@@ -190,9 +190,8 @@ struct ChangeTests {
             #"{"method":"io.electd.SetMember","parameters":{"name":"db2","priority":0,"#
                 + #""labels":{"url":"x"}}}"# + "\0"
         )
-        // The keys are added, so that the leader keeps the member's locks.
         let labels = [Label(key: "url", value: "x")]
-        let member = MemberChange(priority: 0, labels: labels, labelKeys: ["url"])
+        let member = MemberChange(priority: 0, labels: labels)
         #expect(server.commands.last == .set(name: "db2", member))
         server.control?.answered(server.lastID, .done(slot: 421))
         try caller.send(

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 public import Paxos
 
 /// A change that an operator asks the leader for. It states an intention, which the leader applies
@@ -63,8 +64,9 @@ public struct MemberChange: Hashable, Sendable {
     /// Setting the addresses also removes the member's learned address.
     public var addresses: [String]?
     public var labels: [Label]?
-    /// The keys of the labels to replace or remove; if empty, all labels are replaced. `labels`
-    /// still holds the complete list, because a leader of release 0.1.0 ignores this field.
+    /// The keys of the labels to replace or remove; if empty, all labels are replaced except the
+    /// claims to locks. `labels` still holds the complete list, because a leader of release 0.1.0
+    /// ignores this field.
     public var labelKeys: [String]
 
     /// The maximum count of `labelKeys`, which lets one command remove every label and add a full
@@ -86,10 +88,17 @@ public struct MemberChange: Hashable, Sendable {
     }
 
     func labels(after old: [Label]) -> [Label] {
-        guard let labels, !labelKeys.isEmpty else { return labels ?? old }
-        let kept = old.filter { !labelKeys.contains($0.key) }
-        return (kept + labels.filter { labelKeys.contains($0.key) }).sorted { $0.key < $1.key }
+        guard let labels else { return old }
+        let keys = labelKeys.isEmpty ? (labels + old.filter { !$0.isClaim }).map(\.key) : labelKeys
+        let kept = old.filter { !keys.contains($0.key) }
+        return (kept + labels.filter { keys.contains($0.key) }).sorted { $0.key < $1.key }
     }
+}
+
+extension Label {
+    /// Whether the label is a claim to a lock. It goes only if a command names it, because the lock
+    /// would otherwise be freed while its work runs.
+    var isClaim: Bool { key.hasPrefix(LockLabel.prefix) }
 }
 
 /// The result of a command (R26, commands).

@@ -35,7 +35,7 @@ extension ControlServer {
         case .change(let request):
             let status = host.status(at: now)
             guard allows(connection, unless: request.change.objection(in: status)) else { return }
-            let command = request.change.command(here: host.name, among: status.members)
+            let command = request.change.command(here: host.name)
             begin(
                 command,
                 force: request.force,
@@ -120,13 +120,12 @@ extension ControlServer {
 extension Change {
     /// Converts the request to the replica's command. `here` is this host's name, which drain and
     /// undrain use by default.
-    func command(here: String, among members: [Member]) -> Command {
+    func command(here: String) -> Command {
         switch self {
         case .addMember(let name, let role): .admit(name: name, role: role.electionRole)
         case .removeMember(let name): .remove(name: name)
         case .replaceMember(let name, let other): .replace(name: name, by: other)
-        case .setMember(let name, let settings):
-            .set(name: name, settings.change(of: members.first { $0.name == name }))
+        case .setMember(let name, let settings): .set(name: name, settings.change)
         case .drain(let name): .drain(name: name ?? here)
         case .undrain(let name): .undrain(name: name ?? here)
         case .pause(let milliseconds): .pause(milliseconds: milliseconds)
@@ -137,13 +136,13 @@ extension Change {
 }
 
 extension MemberSettings {
-    fileprivate func change(of member: Member?) -> MemberChange {
+    fileprivate var change: MemberChange {
         MemberChange(
             role: role?.electionRole,
             priority: priority,
             addresses: addresses,
             labels: labels?.pairs.map { Election.Label(key: $0.key, value: $0.value) },
-            labelKeys: changedKeys(of: member)
+            labelKeys: labelKeys ?? []
         )
     }
 }

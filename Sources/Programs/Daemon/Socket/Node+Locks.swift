@@ -6,7 +6,7 @@ internal import ElectTypes
 internal import Election
 internal import Paxos
 
-// The daemon's part in `electctl lock`. To the replica a claim is only a label, so the daemon keeps
+// The daemon's part in `electctl lock`. The cluster stores a claim as a label, so the daemon keeps
 // claims apart from the labels of users, and releases those that a reboot has left behind.
 
 /// The progress of releasing the locks of an earlier boot.
@@ -65,15 +65,6 @@ extension MemberEntry {
 }
 
 extension MemberSettings {
-    /// The keys that this change replaces or removes. A change of all labels names each of them,
-    /// because the leader would otherwise erase the member's claims too.
-    func changedKeys(of member: Member?) -> [String] {
-        guard labelKeys == nil, let labels else { return labelKeys ?? [] }
-        let keys = Set((labels.pairs + (member?.labels.pairs ?? [])).map(\.key)).sorted()
-        // To the leader an empty list means all labels, so name one that does not exist.
-        return keys.isEmpty ? [LockClaim.prefix] : keys
-    }
-
     /// Refuses to give an ephemeral member a lock, or to make a holder ephemeral. The cluster forgets
     /// such a member after a time, which would free the lock while its work may still be running.
     func objectionToEphemeralHolder(_ name: String, in status: Status) -> String? {
