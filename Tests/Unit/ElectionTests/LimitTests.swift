@@ -77,4 +77,26 @@ struct LimitTests {
         .replaceMember(in: &state) { _ in false }
         #expect(state.members[0].id == member.id && state.members[0].labels == old)
     }
+
+    @Test(
+        "a returning host keeps its locks, however many labels it brings",
+        arguments: [1, 15, 16]
+    )
+    func claimsAreKept(newLabels: Int) {
+        var state = decided.state
+        let claim = Label(key: "electd.lock.reboot.0123456789ab", value: "since=1")
+        state.members[0].labels = (10..<25).map { Label(key: "a\($0)", value: "x") } + [claim]
+        var member = MemberEntry(id: node("n1", 11))
+        member.labels = (10..<10 + newLabels).map { Label(key: "b\($0)", value: "x") }
+        Joiner(
+            member: member,
+            versions: 1...1,
+            since: .zero,
+            askedAt: .zero,
+            oldIdentity: ThreeVoters.n1
+        )
+        .replaceMember(in: &state) { _ in true }
+        #expect(state.members[0].labels.contains(claim))
+        #expect(state.members[0].labels.count == MemberEntry.labelLimit)
+    }
 }

@@ -27,7 +27,7 @@ struct Joiner: Hashable, Sendable {
 
     /// Replaces the old identity with this one, which inherits its role and priority. The labels
     /// are merged: new values win, and old labels are dropped as far as the limits require. If even
-    /// the new labels alone do not fit, the old ones are kept instead.
+    /// the new labels and the claims to locks do not fit, the old labels are kept instead.
     func replaceMember(in state: inout ClusterState, where fits: (ClusterState) -> Bool) {
         guard let index = state.members.firstIndex(where: { $0.id == oldIdentity }) else { return }
         let old = state.members[index].labels
@@ -40,8 +40,10 @@ struct Joiner: Hashable, Sendable {
         state.initiator = .member(member.id.name)
         // The label for ephemeral members is not inherited, because the new host may be permanent.
         let keys = member.labels.map(\.key) + [ForgetAfter.label]
-        var labels = member.labels + old.filter { !keys.contains($0.key) }
-        while labels.count >= member.labels.count {
+        let inherited = old.filter { !keys.contains($0.key) }
+        let required = member.labels + inherited.filter(\.isClaim)
+        var labels = required + inherited.filter { !$0.isClaim }
+        while labels.count >= required.count {
             state.members[index].labels = labels
             if labels.count <= MemberEntry.labelLimit, fits(state) { return }
             guard labels.popLast() != nil else { break }
