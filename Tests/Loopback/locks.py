@@ -174,15 +174,17 @@ def a_signal_during_the_claim_ends_the_caller(hosts):
 
 
 @pytest.mark.case
-def the_child_of_a_killed_script_keeps_the_lock(host):
+@pytest.mark.parametrize(("action", "code"), [("-", 128 + signal.SIGTERM), ("'exit 1'", 1), ("'exit 0'", 0)])
+def the_child_of_a_killed_script_keeps_the_lock(host, action, code):
     """a signal ends only the shell, so its child keeps the lock and gets the next signal; a daemon keeps no lock"""
-    with started(host, "lock", "deploy", "--", "sh", "-c", "sh -c 'echo begun; exec cat'; true") as holder:
+    script = f"trap {action} TERM; exec 3<&0; sh -c 'echo begun; exec cat' <&3 & wait"
+    with started(host, "lock", "deploy", "--", "sh", "-c", script) as holder:
         hears(holder, b"begun")
         holder.terminate()
         hears(holder, b"keeping the lock until process")
         assert holders(host) == [("deploy", "n1", holder.pid)]
         holder.terminate()
-        assert holder.wait(PATIENCE) == 128 + signal.SIGTERM
+        assert holder.wait(PATIENCE) == code
     assert holders(host) == []
     with started(host, "lock", "deploy", "--", "sh", "-c", "exec 3<&0; cat <&3 &") as holder:
         assert holder.wait(PATIENCE) == 0

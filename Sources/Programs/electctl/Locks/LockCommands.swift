@@ -56,7 +56,7 @@ struct LockCommand: ParsableCommand {
             standardError("electctl: \(error.message)")
             if status == 0 { status = error.status.rawValue }
         }
-        if status == 128 + SIGINT, claimant.signals.hasSeenInterrupt { die(of: SIGINT) }
+        if status == 128 + SIGINT, claimant.signals.forwarded.contains(SIGINT) { die(of: SIGINT) }
         Glibc.exit(status)
     }
 }

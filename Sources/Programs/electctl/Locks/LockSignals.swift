@@ -11,8 +11,8 @@ import SystemPackage
 final class LockSignals {
     private let source: SignalSource
     private var received: Int32?
-    /// Whether the user has pressed Ctrl-C while the command ran.
-    private(set) var hasSeenInterrupt = false
+    /// The signals that have arrived while the command ran.
+    private(set) var forwarded: Set<Int32> = []
 
     private static let ending = [SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGALRM]
     /// The exit statuses of a command that a signal has ended.
@@ -48,10 +48,13 @@ final class LockSignals {
     /// Runs the command in this process group, forwards signals to it, and returns its exit status.
     func run(_ command: [[CChar]]) throws(SystemError) -> Int32 {
         // A shell that has executed electctl may have left it children, such as the tee of a pipe.
-        let inherited = descendants
+        let inherited = reapChildren() ? descendants : nil
         try Children.adoptOrphans()
         let status = try waitForCommand(command)
-        if Self.statusesOfSignals.contains(status) { try waitForOrphans(except: inherited) }
+        // A command that handles the signal can exit with any status.
+        if Self.statusesOfSignals.contains(status) || !forwarded.isEmpty || interruption != nil {
+            try waitForOrphans(except: inherited)
+        }
         return status
     }
 
@@ -63,7 +66,7 @@ final class LockSignals {
             waitForInput(at: [descriptor])
             while let signal = try source.next() {
                 guard signal != SIGCHLD else { continue }
-                if signal == SIGINT { hasSeenInterrupt = true }
+                forwarded.insert(signal)
                 let hasArrived =
                     group.wasSentToGroup(signal)
                     && ProcessStatus.group(of: process) == CurrentProcess.group
@@ -79,23 +82,30 @@ final class LockSignals {
 
     /// A signal ends a shell script, but not the program that the script was waiting for, so that
     /// program must keep the lock. Further signals go to all processes that are left.
-    private func waitForOrphans(except inherited: Set<Int32>) throws(SystemError) {
+    ///
+    /// - Parameter inherited: nil if there were no children before. Then this also waits for the
+    ///   processes that /proc hides.
+    private func waitForOrphans(except inherited: Set<Int32>?) throws(SystemError) {
+        var orphans: Set<Int32> { descendants.subtracting(inherited ?? []) }
         var noticeAt = Instant.now() + progressDelay
-        while true {
-            while (try? Children.next()) != nil {}
-            guard let first = descendants.subtracting(inherited).min() else { return }
+        while reapChildren(), inherited == nil || !orphans.isEmpty {
             if noticeAt <= .now() {
-                standardError("electctl: keeping the lock until process \(first) has ended too")
+                let awaited = orphans.min().map { "process \($0)" } ?? "the command's last process"
+                standardError("electctl: keeping the lock until \(awaited) has ended too")
                 noticeAt = .never
             }
             sleep(for: progressDelay)
             while let signal = try source.next() {
                 guard signal != SIGCHLD else { continue }
-                for orphan in descendants.subtracting(inherited) {
-                    Signals.send(signal, to: orphan)
-                }
+                for orphan in orphans { Signals.send(signal, to: orphan) }
             }
         }
+    }
+
+    /// Reaps the children that have ended, and returns whether any child is left.
+    private func reapChildren() -> Bool {
+        do { while try Children.next() != nil {} } catch { return false }
+        return true
     }
 
     private var descendants: Set<Int32> {
