@@ -127,6 +127,20 @@ def the_status_is_that_of_the_command(host):
 
 
 @pytest.mark.case
+def the_command_keeps_the_callers_selection(host, tmp_path):
+    """an option selects the cluster of the lock, but does not narrow the checks that the command makes"""
+    (tmp_path / "electd@web").symlink_to(host.socket.parent)
+    socket = tmp_path / "electd@web" / host.socket.name
+    command = [f"{PROGRAMS}/electctl", "lock", "patch", "--socket", socket, "--", "/usr/bin/env"]
+    for environment in ({}, {"ELECTD_SOCKET": "other.sock"}):
+        lines = subprocess.check_output(command, env=environment, text=True, timeout=PATIENCE).splitlines()
+        variables = dict(line.split("=", 1) for line in lines)
+        del variables["ELECTD_LOCK_TOKEN"]
+        assert variables == environment
+        assert holders(host) == []
+
+
+@pytest.mark.case
 def mistakes_take_no_lock(host):
     """an invalid name, a missing `--` or an empty command is a usage error"""
     for words in (["a b"], ["x" * 39], [""], ["a..b"], ["a", "true"], ["a", "--"], ["--", "true"]):

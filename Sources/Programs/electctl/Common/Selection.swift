@@ -48,6 +48,7 @@ struct Selection {
         let instance = instance ?? .default
         let isByName = wantsAll || (!choices.isEmpty && choices.allSatisfy(\.isName))
         let inherited = Electd.socket
+        _ = Self.callerVariables
         Instance.current = instance
         let socket =
             isByName || Instance(owning: inherited) != instance ? instance.socket : inherited
@@ -61,6 +62,24 @@ struct Selection {
             "this host has no instance \(instance)\(known.isEmpty ? "" : ", only \(known)"): correct "
                 + "the name, or run 'electctl join'"
         )
+    }
+
+    /// Runs `body` with the variables that the caller has set. In a program that is started there,
+    /// `ok-to-stop` covers the whole host, and not only the cluster that an option has selected.
+    static func withCallerVariables<Value>(_ body: () throws(SystemError) -> Value)
+        throws(SystemError) -> Value
+    {
+        let selected = variables
+        for (name, value) in callerVariables { ProcessEnvironment[name] = value }
+        defer { for (name, value) in selected { ProcessEnvironment[name] = value } }
+        return try body()
+    }
+
+    /// This is read at its first use, which `apply` makes before it changes the variables.
+    private static let callerVariables = variables
+
+    private static var variables: [(name: String, value: String?)] {
+        ["ELECTD_INSTANCE", "ELECTD_SOCKET"].map { ($0, ProcessEnvironment[$0]) }
     }
 
     private mutating func readOptions(_ words: ArraySlice<String>) throws(Failure) {

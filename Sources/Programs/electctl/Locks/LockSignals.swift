@@ -61,7 +61,7 @@ final class LockSignals {
     private func waitForCommand(_ command: [[CChar]]) throws(SystemError) -> Int32 {
         var group = GroupSignals()
         defer { group.close() }
-        let process = try Launch(bytes: command).start()
+        let process = try Selection.withCallerVariables(Launch(bytes: command).start)
         while true {
             waitForInput(at: [descriptor])
             while let signal = try source.next() {
