@@ -285,6 +285,25 @@ def only_a_reboot_frees_the_lock_of_a_killed_electctl(hosts):
 
 
 @pytest.mark.case
+def a_restarted_container_frees_no_lock_outside(hosts):
+    """a daemon that gets a new boot ID with each start does not take that for the end of a command"""
+    _, host, _ = hosts
+
+    def restart_container():
+        host.kill()
+        shutil.rmtree(host.runtime)
+        host.inside = ["env", f"ELECTD_BOOT_ID={uuid.uuid4()}"]
+        host.start()
+        eventually("the host has the newest decree", lambda: host.electctl("unlock", "another")[0] == 0)
+
+    restart_container()
+    with holding(host) as holder:
+        restart_container()
+        does(host, "lock", "deploy", "--timeout", "500ms", status=124)
+        assert result(holder)[0] == 0
+
+
+@pytest.mark.case
 def claims_are_not_labels(host):
     """no query shows a claim as a label, and no change of labels removes one"""
     does(host, "set", "n1", "label=zone=a")

@@ -68,11 +68,12 @@ extension LockClaim {
     /// The process that holds a lock for its command.
     package struct Process {
         let pid: Int32
-        let bootID: String
+        /// Nil if a new boot ID of the daemon would not show that this process has ended.
+        let bootID: String?
         /// The identity of its member, as in `MemberDetail`.
         let identity: String
 
-        package init(pid: Int32, bootID: String, identity: String) {
+        package init(pid: Int32, bootID: String?, identity: String) {
             self.pid = pid
             self.bootID = bootID
             self.identity = identity
@@ -83,7 +84,8 @@ extension LockClaim {
     package static func label(for name: String, since: UInt32, by process: Process?) -> Labels.Pair
     {
         let random = String(UInt64.random(in: 1 << 44..<1 << 48), radix: 16)
-        let owner = process.map { " pid=\($0.pid) boot=\($0.bootID) identity=\($0.identity)" }
+        let boot = process?.bootID.map { " boot=\($0)" } ?? ""
+        let owner = process.map { " pid=\($0.pid)\(boot) identity=\($0.identity)" }
         return Labels.Pair(key: "\(prefix)\(name).\(random)", value: "since=\(since)\(owner ?? "")")
     }
 

@@ -180,9 +180,11 @@ struct LockClaimant {
         guard isForCommand else { return nil }
         var electd = try Electd(socket: socket.path)
         let own = try electd.members().members.first { $0.member.name == status.selfName }
+        // A daemon in a container may have a boot ID of its own, which changes with each restart.
+        let isSameBoot = BootClock.bootID(status.answer.bootID) == (try? BootClock.bootID())
         return LockClaim.Process(
             pid: CurrentProcess.id,
-            bootID: status.answer.bootID,
+            bootID: isSameBoot ? status.answer.bootID : nil,
             identity: own?.identity ?? ""
         )
     }
