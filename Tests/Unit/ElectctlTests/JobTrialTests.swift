@@ -56,6 +56,19 @@ struct JobTrialTests {
         #expect(verdict((.none, 0, 5)) == "no")
     }
 
+    @Test("a job that has lost a unit fails, unless each host has a unit of its own")
+    func lostUnit() {
+        let late = Instant.zero + .seconds(10)
+        var before = status(.running)
+        before.answer.leader = "db1"
+        var after = status(.running)
+        after.missingUnits = [MissingUnit(unit: "app.service", hosts: ["db2"])]
+        var trial = JobTrial(on: "db2", before: before)
+        #expect(trial.judge(after, at: late) == .no("db2 lacks app.service"))
+        after.missingUnits.append(MissingUnit(unit: "other.service", hosts: ["db1"]))
+        #expect(trial.judge(after, at: late) == .yes("the job has run there for 10s"))
+    }
+
     @Test("the host must keep the leadership, and be ready if its predecessor was")
     func host() {
         let late = Instant.zero + .seconds(10)

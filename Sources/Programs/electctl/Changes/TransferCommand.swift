@@ -80,10 +80,8 @@ struct TransferCommand: ParsableCommand {
         do {
             let reply = try electd.transfer(to: to, timeout: timeoutOption.limit(at: path))
             // The transfer has succeeded even if the status cannot be read.
-            let lost = (try? electd.status())?.missingUnits.filter {
-                $0.hosts.contains(reply.to) && !$0.hosts.contains(reply.from)
-            }
-            return (reply, lost?.map(\.unit) ?? [])
+            let lost = (try? electd.status())?.units(of: reply.from, missingOn: reply.to)
+            return (reply, lost ?? [])
         } catch {
             throw Failure(changing: error)
         }

@@ -7,6 +7,7 @@ import JobRules
 /// Judges for `transfer --verify` whether the job works on a new leader.
 struct JobTrial {
     private let host: String
+    private let formerLeader: String
     /// Whether the former leader had a job. If so, a leader without one has lost it.
     private let expectsJob: Bool
     /// Whether the former leader was ready. A check that fails everywhere says nothing about a patch.
@@ -21,6 +22,7 @@ struct JobTrial {
     /// - Parameter before: The status before the transfer.
     init(on host: String, before: Status) {
         self.host = host
+        formerLeader = before.answer.leader ?? host
         expectsJob = before.job.map { !$0.isEmpty && $0.kind != .unknown } ?? false
         expectsReady = !before.unready.contains { $0 == before.answer.leader }
     }
@@ -33,7 +35,11 @@ struct JobTrial {
         guard leader == host else {
             return .no("the leadership has moved on to \(leader); 'electctl history' says why")
         }
-        if job.kind == .off || (job.isEmpty && !expectsJob) { return .yes("no job should run") }
+        if job.kind == .off { return .yes("no job should run") }
+        if let units = status.lostUnits(from: formerLeader, to: host) {
+            return .no("\(host) lacks \(units)")
+        }
+        if job.isEmpty, !expectsJob { return .yes("no job should run") }
         let since = Instant(nanoseconds: job.since)
         switch job.kind {
         case .failed, .stopped: return .no(job.summary(at: nil))

@@ -167,16 +167,21 @@ struct MaintenanceCheck {
         among voters: [Member]
     ) -> String? {
         if !reachesQuorum(standby, among: voters) { return "reaches too few of the other voters" }
-        // If each host has a unit of its own, the difference is presumably intended.
-        let missing = units(of: leader, missingOn: standby)
-        if missing.isEmpty || !units(of: standby, missingOn: leader).isEmpty { return nil }
-        return "lacks \(missing.joined(separator: ", "))"
+        return status.lostUnits(from: leader.name, to: standby.name).map { "lacks \($0)" }
+    }
+}
+
+extension Status {
+    /// The units that the job loses in this move; nil if there are none. If each host has a unit of
+    /// its own, the difference is presumably intended, and no loss.
+    func lostUnits(from leader: String, to successor: String) -> String? {
+        let missing = units(of: leader, missingOn: successor)
+        if missing.isEmpty || !units(of: successor, missingOn: leader).isEmpty { return nil }
+        return missing.joined(separator: ", ")
     }
 
-    private func units(of member: Member, missingOn other: Member) -> [String] {
-        status.missingUnits
-            .filter { $0.hosts.contains(other.name) && !$0.hosts.contains(member.name) }
-            .map(\.unit)
+    func units(of host: String, missingOn other: String) -> [String] {
+        missingUnits.filter { $0.hosts.contains(other) && !$0.hosts.contains(host) }.map(\.unit)
     }
 }
 
