@@ -49,11 +49,26 @@ struct JobTrialTests {
 
     @Test("having no job is a success only if none should run")
     func noJob() {
-        #expect(verdict(before: .none, (.none, 0, 0)) == "yes")
+        #expect(verdict(before: .none, (.none, 0, 60), (.none, 0, 64)) == "wait")
+        #expect(verdict(before: .none, (.none, 0, 60), (.none, 0, 65)) == "yes")
+        #expect(verdict(before: .none, (.none, 0, 0), (.failed, 3, 3)) == "no")
         #expect(verdict((.off, 0, 0)) == "yes")
         #expect(verdict(before: .none, (.starting, 0, 1)) == "wait")
         #expect(verdict((.none, 0, 4)) == "wait")
         #expect(verdict((.none, 0, 5)) == "no")
+    }
+
+    @Test("without a job, a host that is not ready has proved nothing")
+    func unreadyWithoutJob() {
+        let ready = status(.none)
+        var unready = ready
+        unready.unready = ["db2"]
+        let reason = "db2 is not ready"
+        for (before, expected) in [(ready, Verdict.no(reason)), (unready, .unknown(reason))] {
+            var trial = JobTrial(on: "db2", before: before)
+            _ = trial.judge(ready, at: .zero)
+            #expect(trial.judge(unready, at: .zero + .seconds(5)) == expected)
+        }
     }
 
     @Test("a job that has lost a unit fails, unless each host has a unit of its own")

@@ -13,6 +13,7 @@ struct JobTrial {
     /// Whether the former leader was ready. A check that fails everywhere says nothing about a patch.
     private let expectsReady: Bool
     private var runningSince: Instant?
+    private var idleSince: Instant?
 
     /// How long a new leader may wait for a program to take the job.
     private static let programStart = Span.seconds(5)
@@ -39,7 +40,7 @@ struct JobTrial {
         if let units = status.lostUnits(from: formerLeader, to: host) {
             return .no("\(host) lacks \(units)")
         }
-        if job.isEmpty, !expectsJob { return .yes("no job should run") }
+        if job.isEmpty, !expectsJob { return judgeWithoutJob(status, at: now) }
         let since = Instant(nanoseconds: job.since)
         switch job.kind {
         case .failed, .stopped: return .no(job.summary(at: nil))
@@ -56,6 +57,16 @@ struct JobTrial {
         case .none, .absent, .running, .off:
             return now - since < Self.programStart ? .unknown(job.text) : .no("no job has started")
         }
+    }
+
+    /// A program that only reports its readiness is no job to electd, and neither is one that has
+    /// just died on all hosts. So the host must go on leading for a while, and then be ready.
+    private mutating func judgeWithoutJob(_ status: Status, at now: Instant) -> Verdict {
+        let since = idleSince ?? now
+        idleSince = since
+        if now - since < Self.programStart { return .unknown("no job has started") }
+        guard status.unready.contains(host) else { return .yes("no job should run") }
+        return expectsReady ? .no("\(host) is not ready") : .unknown("\(host) is not ready")
     }
 }
 
