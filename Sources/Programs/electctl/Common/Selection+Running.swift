@@ -3,6 +3,7 @@
 import ArgumentParser
 import Config
 import Control
+import ElectClient
 import ElectTypes
 
 extension Selection {
@@ -28,7 +29,10 @@ extension Selection {
         let local = Instance.local
         let names = local.compactMap(\.name)
         if names.isEmpty { return try command.run() }
-        if wantsAll || scope.isHost { return try run(&command, inEachOf: local, scope) }
+        if let check = command as? any AwaitedCheck, let goal = check.goal {
+            return try wait(for: check, until: goal, inEachOf: local, scope)
+        }
+        if wantsAll || scope.isHost { return try run(inEachOf: local, scope) { try command.run() } }
         // This comes last, where a person looks for the result.
         defer {
             let options = "--instance \(names[0])\(scope.isRepeatable ? " or --all" : "")"
@@ -39,18 +43,42 @@ extension Selection {
         try command.run()
     }
 
-    /// Runs the command for every cluster, even after a failure, and exits with the first failure.
-    private func run(
-        _ command: inout any ParsableCommand,
+    /// Waits until all clusters say yes in one round, and only then reports their answers.
+    private func wait(
+        for check: any AwaitedCheck,
+        until goal: String,
         inEachOf instances: [Instance],
         _ scope: Scope
     ) throws {
+        var runs = instances.map { _ in RunWait() }
+        var answers: [Verdict] = []
+        do throws(Failure) {
+            _ = try waitUntil(goal, timeout: check.waiting.timeout) { _ throws(ClientError) in
+                answers = []
+                for (index, instance) in instances.enumerated() {
+                    Instance.current = instance
+                    let answer = try check.ask(&runs[index])
+                    guard case .yes = answer else { return .no("in \(instance), \(answer.reason)") }
+                    answers.append(answer)
+                }
+                return .yes("")
+            }
+        } catch {
+            return try run(inEachOf: [Instance.current], scope) { throw error }
+        }
+        try run(inEachOf: instances, scope) { try check.conclude(answers.removeFirst()) }
+    }
+
+    /// Runs the command for every cluster, even after a failure, and exits with the first failure.
+    private func run(inEachOf instances: [Instance], _ scope: Scope, _ command: () throws -> Void)
+        throws
+    {
         var status: Control.ExitCode?
         var failed: [String] = []
         for instance in instances {
             Instance.current = instance
             report("\(instance == instances.first ? "" : "\n")== \(instance) ==")
-            do { try command.run() } catch let failure as Failure {
+            do { try command() } catch let failure as Failure {
                 if !failure.message.isEmpty {
                     standardError("electctl: \(instance): \(failure.message)")
                 }

@@ -7,8 +7,34 @@ import ElectClient
 import ElectTypes
 import Linux
 
+/// A command that waits for a yes which can become a no again. On a host with several clusters, all
+/// of them must therefore say yes in the same round.
+protocol AwaitedCheck: ParsableCommand {
+    /// What the command waits for; nil if it asks only once.
+    var goal: String? { get }
+    var waiting: WaitOption { get }
+
+    func ask(_ runs: inout RunWait) throws(ClientError) -> Verdict
+    func conclude(_ verdict: Verdict) throws(Failure)
+}
+
+extension AwaitedCheck {
+    func check() throws(Failure) {
+        var runs = RunWait()
+        let verdict: Verdict
+        if let goal {
+            verdict = try waitUntil(goal, timeout: waiting.timeout) { _ throws(ClientError) in
+                try ask(&runs)
+            }
+        } else {
+            do { verdict = try ask(&runs) } catch { throw Failure(error) }
+        }
+        try conclude(verdict)
+    }
+}
+
 /// `electctl ok-to-stop` guards maintenance: it fails if stopping this host would cause an outage.
-struct OkToStopCommand: ParsableCommand {
+struct OkToStopCommand: AwaitedCheck {
     static let configuration = CommandConfiguration(
         commandName: "ok-to-stop",
         abstract: "Check whether this host may be stopped now: exit 0 yes, 3 no, 4 unknown.",
@@ -28,8 +54,12 @@ struct OkToStopCommand: ParsableCommand {
         if waiting.timeout != nil, !wait { throw ValidationError("--timeout needs --wait") }
     }
 
-    func run() throws {
-        switch try verdict() {
+    var goal: String? { wait ? "this host may be stopped" : nil }
+
+    func run() throws { try check() }
+
+    func conclude(_ verdict: Verdict) throws(Failure) {
+        switch verdict {
         case .yes(let reason):
             report("this host may be stopped: \(reason)")
         case .no(let reason):
@@ -41,17 +71,7 @@ struct OkToStopCommand: ParsableCommand {
         }
     }
 
-    private func verdict() throws(Failure) -> Verdict {
-        var runs = RunWait()
-        if wait {
-            return try waitUntil("this host may be stopped", timeout: waiting.timeout) {
-                _ throws(ClientError) in try ask(&runs)
-            }
-        }
-        do { return try ask(&runs) } catch { throw Failure(error) }
-    }
-
-    private func ask(_ runs: inout RunWait) throws(ClientError) -> Verdict {
+    func ask(_ runs: inout RunWait) throws(ClientError) -> Verdict {
         let survey = try MaintenanceCheck(socket: socket.path)
         if let run = runs.obstacle(in: survey.status), survey.status.answer.role == .leader {
             return .no(run)
@@ -67,7 +87,7 @@ struct OkToStopCommand: ParsableCommand {
 }
 
 /// `electctl wait-ready` holds a rolling restart back until this host can be relied on again.
-struct WaitReadyCommand: ParsableCommand {
+struct WaitReadyCommand: AwaitedCheck {
     static let configuration = CommandConfiguration(
         commandName: "wait-ready",
         abstract: "Wait until this host is up and passes its health checks, and any job runs.",
@@ -78,11 +98,15 @@ struct WaitReadyCommand: ParsableCommand {
     @OptionGroup var waiting: WaitOption
     @Flag(name: .shortAndLong, help: "Do not print the answer.") var quiet = false
 
-    func run() throws {
-        let goal = "this host is ready and the job runs"
-        let verdict = try waitUntil(goal, timeout: waiting.timeout) { _ throws(ClientError) in
-            try MaintenanceCheck(socket: socket.path).isBack()
-        }
+    var goal: String? { "this host is ready and the job runs" }
+
+    func run() throws { try check() }
+
+    func ask(_: inout RunWait) throws(ClientError) -> Verdict {
+        try MaintenanceCheck(socket: socket.path).isBack()
+    }
+
+    func conclude(_ verdict: Verdict) {
         if !quiet { standardOutput(verdict.reason) }
     }
 }
