@@ -327,7 +327,8 @@ def files_send_nothing_to_the_terminal():
         file = host.runtime / "status.json"
         status = json.loads(file.read_text())
         title = "\x1b]0;title\x07"
-        status.update(dict.fromkeys(("cluster", "since", "epoch_since", "text"), title))
+        status.update(dict.fromkeys(("cluster", "since", "epoch_since", "text", "ready_command"), title))
+        status["ready_at_boottime_ns"] = 1
         status.update(dict.fromkeys(("without_new_key", "unready_reasons"), [title]))
         status["members"][0]["labels"] = status["leader_labels"] = {"a": title}
         for name in ("n1", title):

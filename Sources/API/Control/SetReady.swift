@@ -55,7 +55,9 @@ extension SetReady {
         guard name == Self.runName, let words = reason?.split(separator: " ", maxSplits: 1),
             words.count == 2, let id = UInt32(words[0])
         else { return nil }
-        return ScheduledRun(name: String(words[1]).printable, id: UInt64(id))
+        // Any user of the socket may send this name, and it appears in the advice for root.
+        let isPlain = words[1].utf8.allSatisfy { HostName.isPart($0) || "_@+".utf8.contains($0) }
+        return ScheduledRun(name: isPlain ? String(words[1]) : "a program", id: UInt64(id))
     }
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import Control
 internal import Election
 
 /// The commands that have no outcome yet, so that the journal can say what was done or refused.
@@ -26,6 +27,6 @@ struct OpenCommands {
         change.labels = change.labelKeys.map { key in
             change.labels?.first { $0.key == key } ?? Label(key: key, value: "")
         }
-        return "\(Command.set(name: name, change))"
+        return "\(Command.set(name: name, change))".printable
     }
 }

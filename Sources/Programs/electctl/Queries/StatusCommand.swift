@@ -190,7 +190,7 @@ extension Status {
 
     /// The line about a wait that keeps this host from taking over a job that runs.
     private func wait(at now: UInt64) -> [String] {
-        if let readyAt, let readyCommand {
+        if let readyAt, let readyCommand = readyCommand?.printable {
             let left = brief(max(readyAt, now), minus: now)
             return [
                 "Wait     \(left) more; if the cause is repaired, '\(readyCommand)' ends the wait"
