@@ -145,6 +145,7 @@ def mistakes_take_no_lock(host):
     """an invalid name, a missing `--` or an empty command is a usage error"""
     for words in (["a b"], ["x" * 39], [""], ["a..b"], ["a", "true"], ["a", "--"], ["--", "true"]):
         assert finish(host, "lock", *words)[0] == 2, words
+    assert "put '--' before the command" in finish(host, "lock", "a", "echo", "hi")[1]
     does(host, "lock", "a", "--no-wait", "--timeout", "1s", status=2)
     assert holders(host) == []
     longest = "db_1.a-b".ljust(38, "x")

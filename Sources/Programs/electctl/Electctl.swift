@@ -92,6 +92,9 @@ extension Electctl {
     }
 
     static func hint(for words: [String], after message: String) -> String {
+        if words.first == "lock", message.firstRange(of: "nexpected argument") != nil {
+            return " (put '--' before the command, as in 'electctl lock deploy -- make')"
+        }
         guard let verb = words.first, let option = likelyOptions[verb],
             let start = message.firstRange(of: "nexpected argument '")?.upperBound,
             let end = message[start...].firstIndex(of: "'")
