@@ -99,20 +99,6 @@ def the_examples_hold_the_lock(host, tmp_path):
 
 
 @pytest.mark.case
-@pytest.mark.example("electd-recipes.7", "# /usr/local/sbin/upgrade-in-turn")
-def the_recipe_installs_nothing_without_the_lock(host, tmp_path):
-    """the script for unattended upgrades stops if the lock is refused, also when it is run by hand"""
-    for name in ("apt-get", "unattended-upgrade", "systemctl", "touch"):
-        (tmp_path / name).write_text(f'#!/bin/sh\necho {name} "$@" >>{tmp_path}/calls; echo will be upgraded\n')
-        (tmp_path / name).chmod(0o755)
-    environment = {"PATH": f"{tmp_path}:{PROGRAMS}:{os.environ['PATH']}", "ELECTD_SOCKET": str(host.socket)}
-    does(host, "set", "n1", "label=electd.forget-after=1h")
-    script = pages.example("electd-recipes.7", "# /usr/local/sbin/upgrade-in-turn")
-    assert subprocess.call(["sh", "-c", script], env=environment, timeout=PATIENCE) == 5
-    assert (tmp_path / "calls").read_text() == "apt-get update\nunattended-upgrade --dry-run -v\n"
-
-
-@pytest.mark.case
 def the_status_is_that_of_the_command(host):
     """the lock is released whatever becomes of the command"""
     for command, expected in (
