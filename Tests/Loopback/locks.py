@@ -151,6 +151,8 @@ def signals_reach_the_command(host):
             hears(waiter, f"waiting for the lock deploy: process {holder.pid} on n1 has held".encode())
             waiter.terminate()
             assert result(waiter) == (-signal.SIGTERM, b"")
+        said = does(host, "lock", "deploy", "--timeout", "4s", status=124)
+        assert advised(said) == ["unlock deploy --force"] and "waiting for" in said.splitlines()[0], said
         assert holders(host) == [("deploy", "n1", holder.pid)]
         assert result(holder)[0] == 9
     with holding(host) as holder:

@@ -36,7 +36,7 @@ struct LockClaimant {
 
     private enum Attempt {
         case taken(token: UInt64)
-        case held(by: String)
+        case held(by: String, remedy: String)
         case collided
     }
 
@@ -92,6 +92,7 @@ struct LockClaimant {
         var isCurrent = false
         while signals.interruption == nil {
             let obstacle: String
+            var remedy = ""
             do throws(ClientError) {
                 if !isCurrent {
                     let left = max((deadline ?? .never) - .now(), Self.retryInterval)
@@ -101,7 +102,9 @@ struct LockClaimant {
                 isCurrent = status.answer.role != .unsure
                 switch try attempt(after: status) {
                 case .taken(let token): return token
-                case .held(let holder): obstacle = holder
+                case .held(let holder, let advice):
+                    obstacle = holder
+                    remedy = "; \(advice)"
                 // Never give up after a collision, or all callers could leave a free lock behind.
                 case .collided:
                     backoff = Self.backoffs.delay(after: backoff)
@@ -113,10 +116,14 @@ struct LockClaimant {
                 isCurrent = false
                 obstacle = error.explanation
             }
-            guard let deadline else { throw Failure(.no, obstacle) }
+            guard let deadline else { throw Failure(.no, obstacle + remedy) }
             if deadline <= .now() {
-                throw Failure(.timedOut, "timed out waiting for the lock \(name): \(obstacle)")
+                throw Failure(
+                    .timedOut,
+                    "timed out waiting for the lock \(name): \(obstacle)\(remedy)"
+                )
             }
+            // Waiting for a turn is normal, so this notice does not advise breaking the lock.
             if noticeAt <= .now() {
                 standardError("electctl: waiting for the lock \(name): \(obstacle)")
                 noticeAt = .never
@@ -135,7 +142,9 @@ struct LockClaimant {
     private mutating func attempt(after before: Status) throws(ClientError) -> Attempt {
         // Two callers that waited with late claims of their own would wait for each other forever.
         if before.locks.contains(where: { keys.contains($0.key) }) { return try withdraw() }
-        if let rival = rivals(in: before).first { return .held(by: before.advice(about: rival)) }
+        if let rival = rivals(in: before).first {
+            return .held(by: before.holder(of: rival), remedy: rival.remedy)
+        }
         // A host that locks again needs a new claim, because an `unlock` of its old one may still be
         // under way. The claim keeps its age, so that a forgotten lock is still noticed.
         let older = before.claims(to: name)

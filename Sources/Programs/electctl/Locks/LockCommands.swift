@@ -95,7 +95,8 @@ struct UnlockCommand: ParsableCommand {
         if !freed.isEmpty {
             standardOutput("the lock \(name) is released")
         } else if let rival = claims.first {
-            standardOutput("this host does not hold the lock: \(status.advice(about: rival))")
+            let holder = status.holder(of: rival)
+            standardOutput("this host does not hold the lock: \(holder); \(rival.remedy)")
         } else {
             standardOutput("the lock \(name) is not held")
         }

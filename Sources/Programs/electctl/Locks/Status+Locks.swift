@@ -50,18 +50,18 @@ extension Status {
         let owner = claim.pid.map { "process \($0) on \(claim.host)" } ?? claim.host
         let age = claim.age(at: WallClock.seconds).roundedText
         let isDown = members.contains { $0.name == claim.host && !$0.up }
-        return
-            "\(owner) has held \(claim.name) for \(age)\(isDown ? ", and \(claim.host) is down" : "")"
-            .printable
+        let caveat = isDown ? ", and electd on \(claim.host) is down" : ""
+        return "\(owner) has held \(claim.name) for \(age)\(caveat)".printable
     }
+}
 
-    /// The holder, and the command that frees the lock.
-    func advice(about claim: LockClaim) -> String {
-        let forced = "'electctl unlock \(claim.name) --force'"
-        let command =
-            claim.pid == nil
-            ? "'electctl unlock \(claim.name)' on \(claim.host), or \(forced) on any host" : forced
-        return "\(holder(of: claim)); if its work has ended, run \(command)".printable
+extension LockClaim {
+    /// Says which command frees the lock.
+    var remedy: String {
+        let forced = "'electctl unlock \(name) --force'"
+        let own =
+            pid == nil ? "'electctl unlock \(name)' on \(host), or \(forced) on any host" : nil
+        return "if its work has ended, run \(own ?? forced)".printable
     }
 }
 
