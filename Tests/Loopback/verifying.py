@@ -98,7 +98,7 @@ def the_timeout_transfers_back():
     with Checked("") as cluster:
         leader, standby = prepare(cluster)
         said = does(standby, "transfer", "--verify", "--timeout", "6s", standby.name, status=TIMED_OUT)
-        assert f"transferred back to {leader.name}" in said
+        assert f"transferred back to {leader.name}" in said and f"'electctl drain {standby.name}'" in said
         eventually("the job returns", lambda: starts(leader) == 2)
 
 

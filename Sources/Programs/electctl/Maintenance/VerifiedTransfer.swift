@@ -92,7 +92,11 @@ struct VerifiedTransfer {
         }
         let result = "the job was transferred back to \(leader)"
         let old = priority(of: reply.to)
-        guard preemptAfter != nil, old > priority(of: leader) else { return result }
+        guard preemptAfter != nil, old > priority(of: leader) else {
+            return
+                "\(result); \(reply.to) can still be elected, so run 'electctl drain \(reply.to)' "
+                + "until you have repaired it"
+        }
         // Otherwise `PreemptAfter=` would return the job to the host on which it has just failed.
         var settings = MemberSettings()
         settings.priority = UInt16(clamping: priority(of: leader))
