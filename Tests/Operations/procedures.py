@@ -66,14 +66,14 @@ def doctor(machine):
 def patch(site):
     db1, db2, db3 = site.members
     for machine in (db2, db3, db1):
-        run(machine, "electctl lock patch")
+        run(machine, "electctl lock upgrade")
         run(machine, STOP)
         machine.reboot()
         run(machine, START)
         if machine is db2:
             run(machine, VERIFY)
-        run(db3 if machine is db1 else db1, "electctl lock patch", "--no-wait", exits=NO)
-        run(machine, "electctl unlock patch")
+        run(db3 if machine is db1 else db1, "electctl lock upgrade", "--no-wait", exits=NO)
+        run(machine, "electctl unlock upgrade")
         assert status(site.server())["quorum"]["reachable"] == 3
 
 

@@ -138,8 +138,9 @@ def hosts_upgrade_in_turn(site):
     publish(site, "4")
     for machine in site.machines:
         shell(machine, "apt-get update")
+    shell(broken, "apt-get install --yes site && systemctl start --no-block upgrade-verify")
     down, _ = upgrade(site, until=lambda: is_finished(site, "4"))
-    assert down == {frozenset([name]) for name in names}
+    assert down == {frozenset([name]) for name in names if name != broken.name}
 
 
 class UpgradeSite(Site):
