@@ -197,10 +197,10 @@ def each_change_of_leader():
 
 
 @pytest.mark.case
-@pytest.mark.example("electd.7", "electctl members --watch")
+@pytest.mark.example("electd.7", "electctl wait-leader --quiet")
 def each_change_of_members():
     """a loop over members --watch prints the list at once, and again when a member changes"""
-    script = text("electd.7", "electctl members --watch")
+    script = text("electd.7", "electctl wait-leader --quiet")
     process = world.begin(hosts[2].words("timeout", "60", "sh", "-c", script), stdout=subprocess.PIPE)
     try:
         assert any(line.endswith("these are up: db1 db2 db3\n") for line in process.stdout)

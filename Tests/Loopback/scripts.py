@@ -2,6 +2,8 @@
 """Scripts ask who leads and follow the answer. Root/script_users.py adds partitions and an ordinary user."""
 
 import json
+import os
+import pathlib
 import re
 import shutil
 import signal
@@ -10,6 +12,7 @@ import time
 
 import pytest
 
+from harness import pages
 from harness.electctl import alone, does, hand_over, hears, result, started
 from harness.hosts import EXPIRING_LEASE, LONG_LEASE, Cluster, free_ports
 from harness.lease_page import boottime
@@ -20,6 +23,10 @@ from harness.waiting import PATIENCE, eventually
 
 def published(host):
     return json.loads((host.runtime / "status.json").read_text())
+
+
+def is_electctl(pid):
+    return pid and pathlib.Path(f"/proc/{pid}/comm").read_text() == "electctl\n"
 
 
 @pytest.mark.case
@@ -60,7 +67,7 @@ def watch_ends_with_its_reader():
 
 
 @pytest.mark.case
-@pytest.mark.example("electctl.1", "while electctl wait-leader --self")
+@pytest.mark.example("electctl.1", "#!/bin/bash")
 def loop_stops_once_when_renewals_stop():
     """the manual's loop does not start again on the rest of a lease, and --watch prints an empty line at its end"""
     with Cluster(PROGRAMS, election="Lease=4s\nHeartbeat=100ms") as cluster:
@@ -81,6 +88,30 @@ def loop_stops_once_when_renewals_stop():
             leader.send(signal.SIGSTOP)
             loop.ends_with("stop")
             assert watch.ends_with("") >= leader.page().valid_until
+
+
+@pytest.mark.case
+@pytest.mark.parametrize(("send", "number"), [(os.killpg, signal.SIGINT), (os.kill, signal.SIGTERM)])
+def interrupted_loop_stops_its_work(send, number):
+    """work that outlived the manual's loop would go on under the next leader"""
+    with alone(election=LONG_LEASE) as host, script(host, work_loop()) as loop:
+        loop.ends_with("start")
+        children = pathlib.Path(f"/proc/{loop.process.pid}/task/{loop.process.pid}/children")
+        eventually("the loop waits in --lost", lambda: is_electctl(children.read_text().strip()))
+        send(loop.process.pid, number)
+        loop.process.wait(PATIENCE)
+        loop.ends_with("stop")
+
+
+@pytest.mark.case
+def member_loop_waits_for_the_daemon():
+    """the manual's loop over members --watch may start before electd, as it does at boot"""
+    text = pages.example("electd.7", "electctl wait-leader --quiet")
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster, script(cluster.hosts[0], f"exec 2>&1\n{text}") as loop:
+        eventually("electctl finds no daemon", lambda: loop.lines)
+        assert loop.process.poll() is None
+        cluster.start()
+        eventually("the list", lambda: any(line.endswith("these are up: n1 n2 n3") for line in loop.lines))
 
 
 @pytest.mark.case

@@ -3,6 +3,7 @@
 
 import contextlib
 import os
+import shlex
 import signal
 import subprocess
 import threading
@@ -55,5 +56,6 @@ def script(host: Host, text: str, inside: Sequence[str] = ()) -> Iterator[Output
 
 def work_loop() -> str:
     """The manual's loop with --self and --lost, which prints `start` and `stop`."""
-    loop = example("electctl.1", "while electctl wait-leader --self")
-    return loop.replace("start-the-work", "echo start").replace("stop-the-work", "echo stop")
+    loop = example("electctl.1", "#!/bin/bash")
+    work = "start-the-work() { echo start; }\nstop-the-work() { echo stop; }\n"
+    return f"exec bash -c {shlex.quote(work + loop)}"
