@@ -42,16 +42,16 @@ files() { # PART
         into /usr/lib/systemd/system-generators systemd/electd-generator
         into /usr/lib/systemd/catalog systemd/electd.catalog
         into /usr/share/polkit-1/rules.d systemd/electd.rules
-        into /usr/share/doc/electd html/UPGRADING.md
-        into /usr/share/doc/electd/docs html/docs/*
-        into /usr/share/doc/electd/man html/man/*
+        into /usr/share/doc/electd UPGRADING.md
+        into /usr/share/doc/electd/docs docs/*
+        into /usr/share/doc/electd/man man/*.html
         into /usr/share/doc/electd/examples systemd/examples/*
         echo systemd/electd.sysusers /usr/lib/sysusers.d/electd.conf
         echo systemd/electd.tmpfiles /usr/lib/tmpfiles.d/electd.conf
         echo completion/bash /usr/share/bash-completion/completions/electctl
         echo completion/fish /usr/share/fish/vendor_completions.d/electctl.fish
         echo completion/zsh "${ZSHDIR:-$zsh}/_electctl"
-        pages man/elect[cd]* | grep -v electd-http
+        pages man/elect[cd]*.[1-8] | grep -v electd-http
         ;;
     electd-http)
         into /usr/sbin electd-http

@@ -21,7 +21,7 @@ for program in electd electctl electsim; do
 done
 [ ! -x HTTP/.build/release/electd-http ] || strip -o "$stage/electd-http" HTTP/.build/release/electd-http
 
-cp -R LICENSE README.md CHANGELOG.md Packaging/install.sh Packaging/services.sh Packaging/systemd \
+cp -R LICENSE CHANGELOG.md Packaging/install.sh Packaging/services.sh Packaging/systemd \
     Packaging/dev Packaging/monitoring HTTP/electd-http.service "$stage"
 Packaging/templates.sh "$stage/systemd"
 cp Sources/API/Control/io.electd.varlink "$stage/dev"
@@ -29,8 +29,8 @@ sed -i "s/@VERSION@/$(Packaging/version.sh)/" "$stage/dev/electd.pc"
 Packaging/notices.sh >"$stage/NOTICE"
 Packaging/manual.sh man "$stage/man"
 # The guides link to the manual, so both are installed as web pages too.
-Packaging/manual.sh html "$stage/html"
-for text in UPGRADING.md docs/README.md; do sed 's/\.adoc\([#)]\)/.html\1/g' $text >"$stage/html/$text"; done
+Packaging/manual.sh html "$stage"
+for text in README.md UPGRADING.md docs/README.md; do sed 's/\.adoc\([#)]\)/.html\1/g' $text >"$stage/$text"; done
 
 mkdir "$stage/completion"
 for shell in bash zsh fish; do "$stage/electctl" completion $shell >"$stage/completion/$shell"; done
