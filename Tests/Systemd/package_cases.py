@@ -146,6 +146,12 @@ def upgraded_from_the_fifth_release():
     upgraded_from("3569cfdd")
 
 
+@pytest.mark.case
+def upgraded_from_the_sixth_release():
+    """the job keeps running during an upgrade from the sixth release, and follows the leader after that"""
+    upgraded_from("a3401571")
+
+
 def upgraded_from(commit):
     with earlier_release(commit) as leader:
         for machine in fleet.machines:
