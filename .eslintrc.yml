@@ -2,7 +2,7 @@
 root: true
 extends: eslint:recommended
 env: { es6: true, node: true }
-globals: { AbortController: readonly, AggregateError: readonly }
+globals: { AbortController: readonly, AggregateError: readonly, Atomics: readonly, SharedArrayBuffer: readonly }
 parserOptions: { ecmaVersion: 2020 }
 rules:
   eqeqeq: error
@@ -11,3 +11,6 @@ rules:
 overrides:
   - files: "*.mjs"
     parserOptions: { sourceType: module }
+  # The console can block the event loop, so the library has log.js.
+  - files: Clients/Node/*.js
+    rules: { no-console: error }

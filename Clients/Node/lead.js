@@ -2,9 +2,11 @@
 "use strict";
 
 const { performance } = require("node:perf_hooks");
+const { format } = require("node:util");
 const { isCancellation } = require("./cancellation.js");
 const { exit } = require("./exit.js");
 const { Link, isPermanent, sleep, socketPath } = require("./link.js");
+const { log } = require("./log.js");
 
 // The time for electd to confirm a renewal before the work counts as overrun. It matters after the
 // event loop was blocked, when all deadlines have passed although the lease is fine.
@@ -85,14 +87,14 @@ class Supervisor {
       try {
         await this.lead();
       } catch (error) {
-        if (this.hasStartedWork) console.error("electd: the work of '%s' has failed:", this.program, error);
-        else console.error(`electd: cannot start the work of '${this.program}': ${Object(error).message}`);
+        if (this.hasStartedWork) log(format("the work of '%s' has failed:", this.program, error));
+        else log(`cannot start the work of '${this.program}': ${Object(error).message}`);
       }
       if (this.signal.aborted) return;
       const isRelapse = performance.now() - failedAt < FAILURE_MEMORY_MS;
       backoff = isRelapse ? Math.min(2 * backoff, LONGEST_BACKOFF_MS) : FIRST_BACKOFF_MS;
       failedAt = performance.now();
-      console.warn(`electd: '${this.program}' is giving way to other hosts for ${backoff / 1000} s`);
+      log(`'${this.program}' is giving way to other hosts for ${backoff / 1000} s`);
       await sleep(backoff, this.signal);
     }
   }
@@ -102,7 +104,7 @@ class Supervisor {
     let hasLoggedWait = false;
     try {
       while (!this.signal.aborted) {
-        if (!hasLoggedWait) console.warn(`electd: '${this.program}' is waiting until this host leads`);
+        if (!hasLoggedWait) log(`'${this.program}' is waiting until this host leads`);
         hasLoggedWait = true;
         const hold = new Link(this.path, "KeepHold");
         hold.on("reply", () => hold.call());
@@ -112,7 +114,7 @@ class Supervisor {
           hasLoggedWait = false;
           const outcome = await this.supervise(hold, grant);
           if (!outcome) continue;
-          console.warn(`electd: the work of '${this.program}' ${RETURNED}`);
+          log(`the work of '${this.program}' ${RETURNED}`);
           return outcome.value;
         } finally {
           hold.close();
@@ -143,14 +145,14 @@ class Supervisor {
       if (controller.signal.aborted) return;
       controller.abort();
       stopping = new Link(this.path, "SetReady", { name: "Hold=stopping", ready: true });
-      console.warn(`electd: asking the work of '${program}' to stop, because ${reason}`);
+      log(`asking the work of '${program}' to stop, because ${reason}`);
     };
     const stopForCaller = () => stop("the call was cancelled");
     const stopInDoubt = () => stop("the leadership is no longer certain");
     /** @type {Deadlines} */
     const deadlines = new Deadlines(first, stopInDoubt, (reason) => {
       if (onOverrun) onOverrun(first.epoch);
-      else exit(`electd: the work of '${program}' ${reason}`, deadlines.exitMargin / 2);
+      else exit(`the work of '${program}' ${reason}`, deadlines.exitMargin / 2);
     });
     // A caller that aborts decides how long to wait.
     const giveUp = () => signal.aborted || deadlines.overrun(STUCK);
@@ -173,7 +175,8 @@ class Supervisor {
     signal.addEventListener("abort", stopForCaller);
     try {
       this.hasStartedWork = true;
-      console.warn(`electd: starting the work of '${program}' under epoch ${first.epoch}`);
+      // The grant was checked a moment ago, so nothing may block or wait before the work starts.
+      log(`starting the work of '${program}' under epoch ${first.epoch}`);
       const value = await work(first.epoch, controller.signal);
       return controller.signal.aborted ? undefined : { value };
     } catch (error) {
@@ -205,13 +208,13 @@ function reportReadiness(path, program) {
     isWaiting = false;
     if (counts || hasWarned) return;
     hasWarned = true;
-    console.warn(
-      `electd: electd.conf does not list the program '${program}', so no other host takes over ` +
+    log(
+      `electd.conf does not list the program '${program}', so no other host takes over ` +
         `if it fails; add Program=${program} to [Ready] on each host`,
     );
   });
   link.on("down", (error) => {
-    if (!isWaiting && !isPermanent(error)) console.warn(`electd: waiting for electd at ${path}: ${error.message}`);
+    if (!isWaiting && !isPermanent(error)) log(`waiting for electd at ${path}: ${error.message}`);
     isWaiting = true;
   });
   return link;

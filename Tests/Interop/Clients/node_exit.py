@@ -6,15 +6,21 @@ import subprocess
 
 import pytest
 
+from harness.clients.trial import stopped_terminal
 from harness.paths import ROOT
 from harness.waiting import PATIENCE
 
+NO_SHELL = ["unshare", "--mount", "sh", "-ec", 'mount --bind /dev/null /bin/sh; exec "$@"', "sh"]
+
+
+def run_node(script, inside=(), stderr=subprocess.PIPE):
+    options = {"cwd": ROOT / "Clients/Node", "stderr": stderr, "text": True, "timeout": PATIENCE}
+    return subprocess.run([*inside, "node", "-e", script], **options)
+
 
 def status_of_exit(milliseconds, inside=()):
-    script = f"require('./exit.js').exit('overrun', {milliseconds})"
-    options = {"cwd": ROOT / "Clients/Node", "capture_output": True, "text": True, "timeout": PATIENCE}
-    done = subprocess.run([*inside, "node", "-e", script], **options)
-    assert done.stderr == "overrun\n"
+    done = run_node(f"require('./exit.js').exit('overrun', {milliseconds})", inside)
+    assert done.stderr == "electd: overrun\n"
     return done.returncode
 
 
@@ -28,5 +34,34 @@ def an_exit_that_completes_has_status_75():
 @pytest.mark.usefixtures("own_namespaces")
 def without_a_shell_node_kills_itself():
     """because nothing could end an exit that blocks"""
-    no_shell = ["unshare", "--mount", "sh", "-ec", 'mount --bind /dev/null /bin/sh; exec "$@"', "sh"]
-    assert status_of_exit(milliseconds=2000, inside=no_shell) == -signal.SIGKILL
+    assert status_of_exit(milliseconds=2000, inside=NO_SHELL) == -signal.SIGKILL
+
+
+@pytest.mark.case
+@pytest.mark.usefixtures("own_namespaces")
+@pytest.mark.parametrize("inside", [(), NO_SHELL], ids=["shell", "no_shell"])
+def a_blocked_log_does_not_prevent_the_exit(inside):
+    """although the message of the overrun cannot be written"""
+    with stopped_terminal() as terminal:
+        assert run_node("require('./exit.js').exit('overrun', 100)", inside, terminal).returncode == -signal.SIGKILL
+
+
+MANY_MESSAGES = """
+for (let number = 0; number < 10; number++) require("./lead.js").lead(`app${number}`, () => {}, { socket: "missing" });
+"""
+
+
+@pytest.mark.case
+def a_blocked_log_does_not_stop_the_program():
+    """libuv's pool still has free threads, and the program's own exit ends the process, and with it the hold"""
+    script = MANY_MESSAGES + 'require("fs").stat(".", () => process.exit(3));'
+    with stopped_terminal() as terminal:
+        assert run_node(script, stderr=terminal).returncode == -signal.SIGKILL
+
+
+@pytest.mark.case
+def an_exit_loses_no_message():
+    """although they are written in the background"""
+    done = run_node(MANY_MESSAGES + "process.exit(3);")
+    assert done.returncode == 3
+    assert done.stderr.count("is waiting until this host leads\n") == 10

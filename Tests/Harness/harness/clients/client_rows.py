@@ -197,15 +197,15 @@ def ending(name, build, situations=situations.ENDINGS, **traits):
 
 WITH_WORKERS = {"situations": situations.WORKERS, "is_server": True, "outlasts_an_overrun": True}
 ENDINGS = [
-    ending("run", under_run, program="run", outlasts_an_overrun=True),
-    ending("threads", lambda _: python(LEAD)),
+    ending("run", under_run, situations.WITH_BLOCKED_LOG, program="run", outlasts_an_overrun=True),
+    ending("threads", lambda _: python(LEAD), situations.WITH_BLOCKED_LOG),
     ending("eventlet", lambda _: python(EVENTLET, LEAD), situations.SIGNALS),
     ending("uvicorn", in_uvicorn, is_server=True),
     ending("gunicorn", in_gunicorn("--preload"), **WITH_WORKERS),
     ending("gunicorn-gevent", in_gunicorn("--worker-class=gevent"), **WITH_WORKERS),
-    ending("Swift", in_swift),
-    ending("Go", in_go),
-    ending("Node", in_node, overrun_statuses=situations.NODE_OVERRUN),
+    ending("Swift", in_swift, situations.WITH_BLOCKED_LOG),
+    ending("Go", in_go, situations.WITH_BLOCKED_LOG),
+    ending("Node", in_node, situations.WITH_BLOCKED_LOG, overrun_statuses=situations.NODE_OVERRUN),
 ]
 
 RELEASES = ["d1de0b7", "d4ef23d", "176cabd3", "d61960b2", "3569cfdd"]

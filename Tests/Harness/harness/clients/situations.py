@@ -12,7 +12,7 @@ import time
 
 import electd
 
-from harness.clients.trial import LEASE
+from harness.clients.trial import LEASE, stopped_terminal
 
 # Node is killed unless it has exited within 125 ms, which a busy machine can prevent.
 NODE_OVERRUN = (75, -signal.SIGKILL)
@@ -201,6 +201,23 @@ def step_in_a_thread(trial):
     expect_a_clean_up(trial)
 
 
+def blocked_log(trial):
+    """A program that cannot write any message must still start its work, and stop it in order."""
+    leader = trial.leader
+    host = trial.cluster.others(leader)[0]
+    trial.kill_program(host)
+    # Otherwise the transfer could begin before the new program has loaded, and its start would count as a gap.
+    trial.wait("a host that is not ready", lambda: host.name in electd.status(socket=leader.socket).get("unready", []))
+    with stopped_terminal() as terminal:
+        trial.start_program(host, stderr=terminal)
+        trial.wait("a transfer to the blocked program", lambda: leader.electctl("transfer", host.name)[0] == 0)
+        trial.settle()
+        assert trial.leader is host, f"the job has moved to {trial.leader.name}"
+        transfer(trial)
+        expect_a_clean_up(trial)
+        trial.kill_program(host)
+
+
 def work_ignores(trial, fault):
     row = trial.row
     ending = contextlib.nullcontext() if row.outlasts_an_overrun else trial.program_exits(*row.overrun_statuses)
@@ -258,6 +275,8 @@ ENDINGS = {
     # Meanwhile it refuses heartbeats, and a refusal does not tell the new leader that the host is ready again.
     "ignores a cut": (lambda trial: work_ignores(trial, cut), LEASE / 2 + SLACK),
 }
+# A web server would block in its own messages, so only plain programs get this column.
+WITH_BLOCKED_LOG = {"no daemon yet": ALL["no daemon yet"], "blocked log": (blocked_log, SLACK), **ENDINGS}
 SIGNALS = {name: ENDINGS[name] for name in ("no daemon yet", "SIGTERM", "Ctrl-C")}
 WORKERS = {"no daemon yet": ALL["no daemon yet"], "killed worker": (killed_worker, SLACK), **ENDINGS}
 # The job stays away for the back-off of 2 s, and for electd's own delay after a failure.

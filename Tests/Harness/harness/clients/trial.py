@@ -13,6 +13,7 @@ import itertools
 import os
 import signal
 import subprocess
+import termios
 import threading
 import typing
 
@@ -34,6 +35,18 @@ class Line(typing.NamedTuple):
     epoch: int
     state: str
     process: int
+
+
+@contextlib.contextmanager
+def stopped_terminal():
+    """Yields a descriptor on which every write blocks, as after Ctrl-S."""
+    keyboard, terminal = os.openpty()
+    try:
+        termios.tcflow(terminal, termios.TCOOFF)
+        yield terminal
+    finally:
+        os.close(terminal)
+        os.close(keyboard)
 
 
 class Trial:
@@ -77,7 +90,7 @@ class Trial:
         listing = subprocess.run(["ps", "--format=state=", "--sid", sessions], capture_output=True, text=True)
         return set(listing.stdout.split()) == {"S"}
 
-    def start_program(self, host):
+    def start_program(self, host, stderr=None):
         names = {
             "ELECTD_SOCKET": str(host.socket),
             "HOST": host.name,
@@ -94,7 +107,7 @@ class Trial:
                 cwd=host.directory,
                 env={**os.environ, **names},
                 stdout=output,
-                stderr=output,
+                stderr=stderr or output,
                 start_new_session=True,
             )
 
