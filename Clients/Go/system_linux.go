@@ -3,8 +3,9 @@
 package electd
 
 import (
-	"os/user"
+	"os"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 	"unsafe"
@@ -25,8 +26,12 @@ func groupOf(path string) string {
 		return "electd"
 	}
 	number := strconv.FormatUint(uint64(file.Gid), 10)
-	if group, err := user.LookupGroupId(number); err == nil {
-		return group.Name
+	// The package os/user needs cgo, and would make static programs link dynamically.
+	groups, _ := os.ReadFile("/etc/group")
+	for _, line := range strings.Split(string(groups), "\n") {
+		if fields := strings.Split(line, ":"); len(fields) > 2 && fields[2] == number {
+			return fields[0]
+		}
 	}
 	return number
 }

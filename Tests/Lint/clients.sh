@@ -26,6 +26,9 @@ unformatted=$(gofmt -d Clients Tests)
 for module in Clients/Go Tests/Harness/Programs; do
     (cd $module && go vet ./... && "$staticcheck" ./...) || status=1
 done
+# Programs use this tag to get a static binary, which one dependency with C code would prevent.
+with_cgo=$(cd Clients/Go && CGO_ENABLED=1 go list -tags netgo -deps -f '{{if .CgoFiles}}{{.ImportPath}}{{end}}')
+[ -z "$with_cgo" ] || { echo "clients: the Go package must not need cgo, but depends on: $with_cgo"; status=1; }
 eslint --format unix --ext .js,.mjs Clients Tests || status=1
 tsc --noEmit --strict --skipLibCheck --allowJs --checkJs --target es2021 --lib es2021 --module commonjs \
     --typeRoots "$types" --types node Clients/Node/*.js || status=1
