@@ -87,7 +87,7 @@ def every_client_keeps_the_contract():
 @pytest.mark.case
 @pytest.mark.example("Clients/Python", "from apscheduler")
 @pytest.mark.example("Clients/Go", "func work", "func main")
-@pytest.mark.example("Clients/Node", "import { once }", "import { createServer }")
+@pytest.mark.example("Clients/Node", "import { spawn }", "import { once }", "import { createServer }")
 def real_programs_keep_the_contract():
     """nor does work with a helper thread, a scheduler, a process pool, a child or a blocked native call"""
     run_tables(workload_rows.ROWS)

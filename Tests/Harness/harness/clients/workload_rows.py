@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The rows for work that is more than a plain loop. The servers and schedulers are those of the READMEs."""
 
+import os
 import re
 import signal
 
@@ -14,6 +15,7 @@ GO_SERVER = installing.example("Go", "Leading")
 GO_CRON = installing.example("Go", "cron.New")
 NODE_SERVER = installing.example("Node", "leading")
 NODE_TIMER = installing.example("Node", "clearInterval")
+NODE_CHILD = installing.example("Node", "spawn(")
 IN_THE_BACKGROUND = """
 import electd, signal, workloads
 with electd.leading(workloads.with_a_helper, program="app"):
@@ -76,6 +78,15 @@ def node_scheduler(path):
     return node_with(path, f'{imports}{example}await lead("app", work);')
 
 
+def node_child(path):
+    """The published work, with the job as the command that it runs."""
+    command = node_with(path, node_main(NODE_CHILD))
+    child = path / "send-reports"
+    child.write_text(f'#!/bin/sh\nELECTD_EPOCH=$1 exec {PYTHON} -B "{TEST_PROGRAMS}/job.py"\n')
+    child.chmod(0o755)
+    return ["env", f"PATH={path}:{os.environ['PATH']}", *command]
+
+
 def node_native_call(path):
     return node_with(path, node_main(f'import {{ withANativeCall as work }} from "{NODE_JOBS}";'))
 
@@ -98,6 +109,7 @@ ROWS = [
     ending("Node-scheduler", node_scheduler, SCHEDULER),
     ending("Python-pool", python_workload("in_a_pool"), CHILDREN),
     ending("Python-child", python_workload("in_a_child"), CHILDREN),
+    ending("Node-child", node_child, CHILDREN),
     ending("Python-native", python_workload("with_a_native_call"), BLOCKED),
     ending("Node-native", node_native_call, BLOCKED, overrun_statuses=(-signal.SIGKILL,)),
 ]
