@@ -218,6 +218,13 @@ def git(*words):
     return done.stdout
 
 
+def released_module(release, path):
+    """Unpacks the Python module of a release, and returns the directory for `PYTHONPATH`."""
+    path.mkdir()
+    subprocess.run(["tar", "-xC", path], input=git("archive", f"{release}:Clients/Python"), check=True)
+    return path
+
+
 def earlier():
     """The documented loops of earlier releases. Releases with the same loop share a row."""
 
@@ -225,12 +232,7 @@ def earlier():
         return Row(name, build, program=None, situations=situations.RELEASED)
 
     def with_its_module(release, loop):
-        def build(path):
-            path.mkdir()
-            subprocess.run(["tar", "-xC", path], input=git("archive", f"{release}:Clients/Python"), check=True)
-            return python(THREAD, loop, module=path)
-
-        return row(f"module-{release}", build)
+        return row(f"module-{release}", lambda path: python(THREAD, loop, module=released_module(release, path)))
 
     def with_todays_module(release, loop):
         return row(f"Python-{release}", lambda _: python(THREAD, loop))
@@ -255,7 +257,10 @@ def earlier():
 
 
 def calls_of_lead(release):
-    """The first programs in the READMEs of a release that had `lead`. That of Swift has not changed since."""
+    """The first programs in the READMEs of a release that had `lead`. That of Swift has not changed since.
+
+    They run with today's libraries, and that of Python also with its own module.
+    """
 
     def readme(language):
         return git("show", f"{release}:Clients/{language}/README.md").decode()
@@ -263,6 +268,7 @@ def calls_of_lead(release):
     script = with_work(installing.example("Python", "electd.lead(", readme("Python")), PYTHON_WORK, THREAD_WORK)
     node_parts = [installing.example("Node", part, readme("Node")) for part in ("working under", "shutdown.signal")]
     builds = {
+        "module": lambda path: python(script, module=released_module(release, path)),
         "Python": lambda _: python(script),
         "Go": lambda path: in_go(path, installing.example("Go", "package main", readme("Go"))),
         "Node": lambda path: in_node(path, *node_parts),
