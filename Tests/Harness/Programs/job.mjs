@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 const { JOB_LOG, JOB_ORDERS, JOB_STOP, HOST } = process.env;
 const TICK = 50;
 
-function take(order) {
+export function take(order) {
   const isGiven = existsSync(`${JOB_ORDERS}/${order}`);
   if (isGiven) unlinkSync(`${JOB_ORDERS}/${order}`);
   return isGiven;

@@ -21,7 +21,15 @@ def with_a_helper(epoch, stop):
 
 
 def send_reports(epoch):
+    if job.take("step"):
+        job.keep_noting(epoch, "steps", 2)
     job.keep_noting(epoch, "works", 1)
+
+
+def fail_on_order(stop):
+    while not stop.wait(job.TICK):
+        if job.take("raise"):
+            raise RuntimeError("the job has failed")
 
 
 def in_a_pool(epoch, stop):

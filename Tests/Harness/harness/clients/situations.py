@@ -193,6 +193,16 @@ def work_fails_everywhere(trial):
         expect_an_answer(trial)
 
 
+def work_fails_during_a_step(trial):
+    """The process survives the failure, so only the work's own clean-up can end its scheduler or child."""
+    with takeover(trial):
+        trial.order("step")
+        trial.wait_for_job("steps")
+        trial.order("raise")
+    expect_a_message(trial, "the job has failed")
+    time.sleep(1.5)  # a scheduler that has survived would write now
+
+
 def step_in_a_thread(trial):
     with takeover(trial):
         trial.order("step")
@@ -281,4 +291,5 @@ SIGNALS = {name: ENDINGS[name] for name in ("no daemon yet", "SIGTERM", "Ctrl-C"
 WORKERS = {"no daemon yet": ALL["no daemon yet"], "killed worker": (killed_worker, SLACK), **ENDINGS}
 # The job stays away for the back-off of 2 s, and for electd's own delay after a failure.
 BACKGROUND = {"fails everywhere": (work_fails_everywhere, LEASE)}
+CLEAN_UP = {"fails in a step": (work_fails_during_a_step, SLACK)}
 RELEASED = {"daemon first": (daemon_first, SLACK), "transfer": ALL["transfer"]}

@@ -5,7 +5,8 @@ The job appends a line `time host epoch state process` to `$JOB_LOG` twenty time
 `stops` for the `$JOB_STOP` seconds that the job needs to end, and at last `ended`.
 
 A file in `$JOB_ORDERS` is an order, which the job removes and obeys: `fail`, `return`, `step` for one second in the
-state `steps`, or `ignore` to stay in the state `ignores` forever.
+state `steps`, or `ignore` to stay in the state `ignores` forever. The order `raise` is for the work that has
+started a scheduler or a child, and makes it fail while they are running.
 """
 
 import contextlib

@@ -12,15 +12,23 @@ from harness.paths import TEST_PROGRAMS
 GO_JOBS = [TEST_PROGRAMS / "job.go", TEST_PROGRAMS / "workloads.go"]
 NODE_JOBS = TEST_PROGRAMS / "workloads.mjs"
 GO_SERVER = installing.example("Go", "Leading")
-GO_CRON = installing.example("Go", "cron.New")
+GO_CRON = installing.example("Go", "cron.New").replace("time.Minute", "time.Second")
 NODE_SERVER = installing.example("Node", "leading")
-NODE_TIMER = installing.example("Node", "clearInterval")
+NODE_TIMER = installing.example("Node", "clearInterval").replace("60_000", "200")
 NODE_CHILD = installing.example("Node", "spawn(")
+PYTHON_SCHEDULER = installing.example("Python", "BackgroundScheduler").replace("seconds=60", "seconds=0.2")
 IN_THE_BACKGROUND = """
-import electd, signal, workloads
-with electd.leading(workloads.with_a_helper, program="app"):
+import electd, signal
+with electd.leading(work, program="app"):
     signal.pause()
 """
+
+
+def with_a_failure(example, wait, statement):
+    """Inserts a statement that can fail, just before the line that begins with `wait`."""
+    text, count = re.subn(rf"(?m)^(\s+)(?={re.escape(wait)})", rf"\1{statement}\n\1", example)
+    assert count == 1, f"the listing has no line {wait}"
+    return text
 
 
 def python_script(work):
@@ -39,8 +47,16 @@ def python_workload(name):
 
 
 def python_scheduler():
-    example = installing.example("Python", "BackgroundScheduler").replace("seconds=60", "seconds=0.2")
-    return python_script(f"from workloads import send_reports\n{example}")
+    return python_script(f"from workloads import send_reports\n{PYTHON_SCHEDULER}")
+
+
+def python_helper(_):
+    return python("from workloads import with_a_helper as work", IN_THE_BACKGROUND)
+
+
+def failing_python_scheduler(_):
+    work = with_a_failure(PYTHON_SCHEDULER, "stop.wait()", "fail_on_order(stop)")
+    return python("from workloads import fail_on_order, send_reports", work, IN_THE_BACKGROUND)
 
 
 def go_with(path, text, *imports):
@@ -50,15 +66,19 @@ def go_with(path, text, *imports):
     return installing.go_program(path, source, *GO_JOBS)
 
 
-def go_server(path):
+def go_server(path, work="var work = WithAHelper", imports=()):
     example = GO_SERVER.replace('"tcp", ":8080"', '"unix", "http"')
-    return go_with(path, f"var work = WithAHelper\n{example}", "net", "net/http")
+    return go_with(path, f"{work}\n{example}", "net", "net/http", *imports)
 
 
 def go_scheduler(path):
     main = re.search(r"(?s)func main.*", GO_MAIN)[0]
-    example = GO_CRON.replace("time.Minute", "time.Second")
-    return go_with(path, f"var sendReports = SendReports\n{example}{main}", "time", installing.GO_SCHEDULER)
+    return go_with(path, f"var sendReports = SendReports\n{GO_CRON}{main}", "time", installing.GO_SCHEDULER)
+
+
+def failing_go_scheduler(path):
+    work = with_a_failure(GO_CRON, "<-ctx.Done()", "if err := FailOnOrder(ctx); err != nil { return err }")
+    return go_server(path, f"var sendReports = SendReports\n{work}", ["time", installing.GO_SCHEDULER])
 
 
 def node_with(path, text):
@@ -67,24 +87,39 @@ def node_with(path, text):
     return installing.node_program(path, source)
 
 
-def node_server(path):
+def node_server(path, work=f'import {{ withAHelper as work }} from "{NODE_JOBS}";'):
     example = NODE_SERVER.replace("8080", '"http"')
-    return node_with(path, f'import {{ withAHelper as work }} from "{NODE_JOBS}";\n{example}')
+    return node_with(path, f"{work}\n{example}")
+
+
+def failing_node_server(path, example, wait):
+    work = with_a_failure(example, wait, "await failOnOrder(signal);")
+    return node_server(path, f'import {{ failOnOrder, sendReports }} from "{NODE_JOBS}";\n{work}')
 
 
 def node_scheduler(path):
-    example = NODE_TIMER.replace("60_000", "200")
     imports = f'import {{ lead }} from "electd";\nimport {{ sendReports }} from "{NODE_JOBS}";\n'
-    return node_with(path, f'{imports}{example}await lead("app", work);')
+    return node_with(path, f'{imports}{NODE_TIMER}await lead("app", work);')
 
 
-def node_child(path):
-    """The published work, with the job as the command that it runs."""
-    command = node_with(path, node_main(NODE_CHILD))
+def failing_node_scheduler(path):
+    return failing_node_server(path, NODE_TIMER, "if (!signal.aborted) await")
+
+
+def with_send_reports(path, command):
+    """Provides the job as the command that the published work runs."""
     child = path / "send-reports"
     child.write_text(f'#!/bin/sh\nELECTD_EPOCH=$1 exec {PYTHON} -B "{TEST_PROGRAMS}/job.py"\n')
     child.chmod(0o755)
     return ["env", f"PATH={path}:{os.environ['PATH']}", *command]
+
+
+def node_child(path):
+    return with_send_reports(path, node_with(path, node_main(NODE_CHILD)))
+
+
+def failing_node_child(path):
+    return with_send_reports(path, failing_node_server(path, NODE_CHILD, "const status = await"))
 
 
 def node_native_call(path):
@@ -92,16 +127,17 @@ def node_native_call(path):
 
 
 def columns(*names):
-    known = {**situations.ENDINGS, **situations.RELEASED, **situations.BACKGROUND}
+    known = {**situations.ENDINGS, **situations.RELEASED, **situations.BACKGROUND, **situations.CLEAN_UP}
     return {name: known[name] for name in ("daemon first", *names)}
 
 
 SERVER = columns("fails everywhere", "returns", "SIGTERM")
 SCHEDULER = columns("transfer")
+FAILING = columns("fails in a step")
 CHILDREN = columns("transfer", "SIGTERM")
 BLOCKED = columns("ignores a transfer")
 ROWS = [
-    ending("Python-helper", lambda _: python(IN_THE_BACKGROUND), columns("fails everywhere")),
+    ending("Python-helper", python_helper, columns("fails everywhere")),
     ending("Go-helper", go_server, SERVER, is_server=True),
     ending("Node-helper", node_server, SERVER, is_server=True),
     ending("Python-scheduler", python_scheduler(), SCHEDULER),
@@ -110,6 +146,10 @@ ROWS = [
     ending("Python-pool", python_workload("in_a_pool"), CHILDREN),
     ending("Python-child", python_workload("in_a_child"), CHILDREN),
     ending("Node-child", node_child, CHILDREN),
+    ending("Python-scheduler-fails", failing_python_scheduler, FAILING),
+    ending("Go-scheduler-fails", failing_go_scheduler, FAILING, is_server=True),
+    ending("Node-scheduler-fails", failing_node_scheduler, FAILING, is_server=True),
+    ending("Node-child-fails", failing_node_child, FAILING, is_server=True),
     ending("Python-native", python_workload("with_a_native_call"), BLOCKED),
     ending("Node-native", node_native_call, BLOCKED, overrun_statuses=(-signal.SIGKILL,)),
 ]
