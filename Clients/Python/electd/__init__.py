@@ -9,7 +9,8 @@
 
 Work keeps the epoch under which it began, and sends it along with each write. The store rejects an epoch
 lower than one that it has seen: see FENCING in electd(7). Times are nanoseconds on CLOCK_BOOTTIME.
-`electd.aio` has the same calls for asyncio; gevent and eventlet need only their monkey patching.
+`electd.aio` has the calls for asyncio, where `leading` takes the place of `lead`; gevent and eventlet
+need only their monkey patching.
 """
 
 from __future__ import annotations
