@@ -71,16 +71,19 @@ struct JobTrialTests {
         }
     }
 
-    @Test("a job that has lost a unit fails, unless each host has a unit of its own")
-    func lostUnit() {
+    @Test(
+        "a job that has lost a unit fails, unless each host has a unit of its own",
+        arguments: ["db1", "db2"]
+    )
+    func lostUnit(formerLeader: String) {
         let late = Instant.zero + .seconds(10)
         var before = status(.running)
-        before.answer.leader = "db1"
+        before.answer.leader = formerLeader
         var after = status(.running)
         after.missingUnits = [MissingUnit(unit: "app.service", hosts: ["db2"])]
         var trial = JobTrial(on: "db2", before: before)
         #expect(trial.judge(after, at: late) == .no("db2 lacks app.service"))
-        after.missingUnits.append(MissingUnit(unit: "other.service", hosts: ["db1"]))
+        after.missingUnits.append(MissingUnit(unit: "other.service", hosts: ["db1", "db3"]))
         #expect(trial.judge(after, at: late) == .yes("the job has run there for 10s"))
     }
 

@@ -7,7 +7,8 @@ import JobRules
 /// Judges for `transfer --verify` whether the job works on a new leader.
 struct JobTrial {
     private let host: String
-    private let formerLeader: String
+    /// The hosts whose units the new leader must have: its predecessor, or all if it led already.
+    private let references: [String]
     /// Whether the former leader had a job. If so, a leader without one has lost it.
     private let expectsJob: Bool
     /// Whether the former leader was ready. A check that fails everywhere says nothing about a patch.
@@ -23,7 +24,8 @@ struct JobTrial {
     /// - Parameter before: The status before the transfer.
     init(on host: String, before: Status) {
         self.host = host
-        formerLeader = before.answer.leader ?? host
+        let former = before.answer.leader ?? host
+        references = former == host ? before.members.map(\.name) : [former]
         expectsJob = before.job.map { !$0.isEmpty && $0.kind != .unknown } ?? false
         expectsReady = !before.unready.contains { $0 == before.answer.leader }
     }
@@ -37,7 +39,7 @@ struct JobTrial {
             return .no("the leadership has moved on to \(leader); 'electctl history' says why")
         }
         if job.kind == .off { return .yes("no job should run") }
-        if let units = status.lostUnits(from: formerLeader, to: host) {
+        if let units = references.compactMap({ status.lostUnits(from: $0, to: host) }).first {
             return .no("\(host) lacks \(units)")
         }
         if job.isEmpty, !expectsJob { return judgeWithoutJob(status, at: now) }
