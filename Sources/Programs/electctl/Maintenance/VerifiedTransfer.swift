@@ -95,7 +95,7 @@ struct VerifiedTransfer {
         guard preemptAfter != nil, old > priority(of: leader) else {
             return
                 "\(result); \(reply.to) can still be elected, so run 'electctl drain \(reply.to)' "
-                + "until you have repaired it"
+                + "now, and 'electctl undrain \(reply.to)' after the repair"
         }
         // Otherwise `PreemptAfter=` would return the job to the host on which it has just failed.
         var settings = MemberSettings()
