@@ -317,10 +317,14 @@ def simultaneous_replacements_of_labels_do_not_mix(hosts):
     """of two callers that replace all labels of a holder, the later one wins, and the lock stays"""
     leader, *followers = hosts
     does(leader, "lock", "reboot")
+
+    def replace_labels(host, labels):
+        call(host, "SetMember", name=leader.name, labels=labels)
+
     for turn in range(5):
         wishes = [{f"{host.name}-{turn}": "x"} for host in followers]
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            list(pool.map(lambda host, labels: call(host, "SetMember", name=leader.name, labels=labels), followers, wishes))
+            list(pool.map(replace_labels, followers, wishes))
         assert next(member["labels"] for member in status(leader)["members"] if member["name"] == leader.name) in wishes
     assert holders(leader) == [("reboot", leader.name, None)]
 
