@@ -6,7 +6,7 @@ const { format } = require("node:util");
 const { isCancellation } = require("./cancellation.js");
 const { exit } = require("./exit.js");
 const { Link, isPermanent, sleep, socketPath } = require("./link.js");
-const { log } = require("./log.js");
+const { activeCalls, log } = require("./log.js");
 
 // The time for electd to confirm a renewal before the work counts as overrun. It matters after the
 // event loop was blocked, when all deadlines have passed although the lease is fine.
@@ -102,6 +102,7 @@ class Supervisor {
   async lead() {
     const presence = reportReadiness(this.path, this.program);
     let hasLoggedWait = false;
+    activeCalls.add(this);
     try {
       while (!this.signal.aborted) {
         if (!hasLoggedWait) log(`'${this.program}' is waiting until this host leads`);
@@ -123,6 +124,7 @@ class Supervisor {
       return undefined;
     } finally {
       presence.close();
+      activeCalls.delete(this);
     }
   }
 

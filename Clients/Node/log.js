@@ -15,6 +15,11 @@ const write = promisify(fs.write);
 /** @type {Buffer[]} */
 const backlog = [];
 let isWriting = false;
+/**
+ * The calls of `lead` that are under way.
+ * @type {Set<object>}
+ */
+const activeCalls = new Set();
 
 /**
  * Writes a line to standard error in the background. `console` would block the event loop, and with it
@@ -45,9 +50,9 @@ async function writeBacklog() {
   isWriting = false;
 }
 
-/** An exit waits for a blocked write, and electd would meanwhile count the job as running. */
+/** An exit waits for a blocked write, and electd would meanwhile count on a program that is still in `lead`. */
 function flush() {
-  if (isMainThread) killLater(LONGEST_FLUSH_MS);
+  if (isMainThread && activeCalls.size > 0) killLater(LONGEST_FLUSH_MS);
   try {
     fs.writeSync(descriptor(), Buffer.concat(backlog.splice(0)));
   } catch {
@@ -60,4 +65,4 @@ function descriptor() {
   return process.stderr.fd ?? 2;
 }
 
-module.exports = { log };
+module.exports = { activeCalls, log };

@@ -65,3 +65,18 @@ def an_exit_loses_no_message():
     done = run_node(MANY_MESSAGES + "process.exit(3);")
     assert done.returncode == 3
     assert done.stderr.count("is waiting until this host leads\n") == 10
+
+
+@pytest.mark.case
+def a_slow_exit_after_lead_is_not_killed():
+    """the last message is still being written, but electd no longer counts on the program"""
+    script = """
+    const cancel = new AbortController();
+    require("./lead.js").lead("app", () => {}, { socket: "missing", signal: cancel.signal }).then(() => {
+      require("./log.js").log("last");
+      process.on("exit", () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2000));
+      process.exit(0);
+    });
+    cancel.abort();
+    """
+    assert run_node(script).returncode == 0
