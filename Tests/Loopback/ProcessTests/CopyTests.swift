@@ -15,7 +15,8 @@ extension ProcessTests {
             "a copied disk is detected once both copies are heard: both end, and the host returns"
         )
         func copiedDisk() throws {
-            let cluster = try Cluster(["n1", "n2", "n3", "n4"], founders: 3, lease: .expiring)
+            // The leader must stay although a daemon stalls, which is worth the long wait below.
+            let cluster = try Cluster(["n1", "n2", "n3", "n4"], founders: 3, lease: .long)
             let first = try cluster.startAll()
             let original = try #require(
                 cluster.hosts.prefix(3).first { $0.name != first.leader }
@@ -47,7 +48,7 @@ extension ProcessTests {
             #expect(logs.contains { $0.contains(sentence) }, "\(logs)")
             #expect(try leader.leader().epoch == first.epoch)
             // The other hosts count neither until one has been silent for two leases.
-            usleep(Cluster.Lease.expiring.microseconds * 5 / 2)
+            usleep(Cluster.Lease.long.microseconds * 5 / 2)
             // The service manager starts the original again. The copy has a new identity by then.
             try original.start()
             #expect(try original.waitForLeader().leader == leader.name)
