@@ -46,9 +46,6 @@ public struct Worker: ~Copyable, Sendable {
 
     public var descriptor: FileDescriptor { shared.done.descriptor }
 
-    /// Whether the thread still runs. It should, as long as this value exists.
-    public var isAlive: Bool { shared.state.withLock { state in !state.hasEnded } }
-
     /// The start of the current work; nil if none runs. It shows the loop that the disk hangs.
     public var busySince: Instant? { shared.state.withLock { state in state.busySince } }
 
@@ -72,7 +69,6 @@ public struct Worker: ~Copyable, Sendable {
             var done: [Completion] = []
             var busySince: Instant?
             var isStopping = false
-            var hasEnded = false
         }
 
         let state = Mutex(State())
@@ -85,7 +81,6 @@ public struct Worker: ~Copyable, Sendable {
         }
 
         func run() {
-            defer { state.withLock { state in state.hasEnded = true } }
             while true {
                 work.clear()
                 while let (id, work) = next() {

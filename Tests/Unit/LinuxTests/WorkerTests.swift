@@ -47,8 +47,6 @@ struct WorkerTests {
         worker.submit(id: 2) {}
         try waitUntilReadable(gate.began.descriptor)
         #expect(worker.completions() == [])
-        let isAlive = worker.isAlive
-        #expect(isAlive)
         let busySince = worker.busySince
         let since = try #require(busySince)
         #expect(since >= before)

@@ -59,9 +59,6 @@ struct RecordWriter: ~Copyable {
 
     var descriptor: FileDescriptor { worker.descriptor }
 
-    /// Whether the worker thread still runs. If it does not, systemd's watchdog is no longer fed.
-    var isAlive: Bool { worker.isAlive }
-
     var busySince: Instant? { worker.busySince }
 
     var isBusy: Bool { recordInProgress != nil }

@@ -77,7 +77,7 @@ final class Server {
             let now = Instant.now()
             for warning in node.network.refreshInterfaces(at: now) { node.warn(warning) }
             checkFiles(at: now)
-            manager.finishTurn(canStore: node.writer.isAlive, at: now)
+            manager.finishTurn(at: now)
             if let exit = node.lifetime.exit {
                 node.close()
                 control.closeAll()

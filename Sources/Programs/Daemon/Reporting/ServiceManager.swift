@@ -7,9 +7,8 @@ internal import Systemd
 /// Reports readiness, state and liveness to the service manager.
 ///
 /// The watchdog gets its message after a whole turn of the event loop, if the timer has fired since
-/// the last message and the worker thread runs. It does not depend on a quorum; otherwise a host
-/// that is cut off would restart forever. It does not depend on a sync either, because heartbeats
-/// do not wait for the disk.
+/// the last message. It does not depend on a quorum; otherwise a host that is cut off would restart
+/// forever. It does not depend on a sync either, because heartbeats do not wait for the disk.
 final class ServiceManager {
     private let notifier = Notifier()
     private var timerHasFired = true
@@ -22,7 +21,7 @@ final class ServiceManager {
 
     func ready(_ status: Status, at now: Instant) {
         update(status)
-        finishTurn(canStore: true, at: now)
+        finishTurn(at: now)
     }
 
     func update(_ status: Status) {
@@ -32,8 +31,8 @@ final class ServiceManager {
 
     func recordTimerExpiry() { timerHasFired = true }
 
-    func finishTurn(canStore: Bool, at now: Instant) {
-        if notifier.sendDueNotifications(at: now, isHealthy: timerHasFired && canStore) {
+    func finishTurn(at now: Instant) {
+        if notifier.sendDueNotifications(at: now, isHealthy: timerHasFired) {
             timerHasFired = false
         }
     }

@@ -65,7 +65,7 @@ final class PrerequisiteWait {
                 pollAt = .now() + Self.interval
                 manager.recordTimerExpiry()
             }
-            manager.finishTurn(canStore: true, at: .now())
+            manager.finishTurn(at: .now())
         }
         try? files.write(status(at: .now()).last(because: .stopped), in: runtime)
         manager.stopping(within: .zero)
