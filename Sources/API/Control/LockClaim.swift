@@ -11,7 +11,6 @@ package import ElectTypes
 /// The last part of the key is random and never used again, so a late release cannot remove a newer
 /// claim.
 package struct LockClaim: Hashable, Sendable, Decodable, JSONWritable {
-    package static let prefix = LockLabel.prefix
     /// What a label's key of 63 bytes leaves for the name.
     package static let nameLimit = 38
 
@@ -27,8 +26,8 @@ package struct LockClaim: Hashable, Sendable, Decodable, JSONWritable {
 
     /// Returns nil if the label is not a claim.
     package init?(key: String, value: String, on host: String) {
-        guard key.hasPrefix(Self.prefix) else { return nil }
-        let parts = key.dropFirst(Self.prefix.count).split(separator: ".")
+        guard key.hasPrefix(LockLabel.prefix) else { return nil }
+        let parts = key.dropFirst(LockLabel.prefix.count).split(separator: ".")
         name = parts.dropLast().joined(separator: ".")
         guard Self.isName(name) else { return nil }
         self.host = host
@@ -86,7 +85,8 @@ extension LockClaim {
         let random = String(UInt64.random(in: 1 << 44..<1 << 48), radix: 16)
         let boot = process?.bootID.map { " boot=\($0)" } ?? ""
         let owner = process.map { " pid=\($0.pid)\(boot) identity=\($0.identity)" }
-        return Labels.Pair(key: "\(prefix)\(name).\(random)", value: "since=\(since)\(owner ?? "")")
+        let key = "\(LockLabel.prefix)\(name).\(random)"
+        return Labels.Pair(key: key, value: "since=\(since)\(owner ?? "")")
     }
 
     /// Whether a reboot has certainly ended the command that made the claim with this value. A claim

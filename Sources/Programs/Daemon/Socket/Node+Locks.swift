@@ -71,7 +71,7 @@ extension MemberSettings {
         let added = labels?.pairs.filter { labelKeys?.contains($0.key) ?? true } ?? []
         let member = status.members.first { $0.name == name }
         if member?.labels[ForgetAfter.label] != nil,
-            added.contains(where: { $0.key.hasPrefix(LockClaim.prefix) })
+            added.contains(where: { $0.key.hasPrefix(LockLabel.prefix) })
         {
             return
                 "\(name) is an ephemeral member, and would lose a lock when the cluster forgets it; "

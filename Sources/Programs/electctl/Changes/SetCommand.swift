@@ -149,10 +149,10 @@ private func changed(_ labels: Labels, by texts: [String]) throws(Failure) -> La
             continue
         }
         let (key, value) = try assignment(text)
-        guard !key.hasPrefix(LockClaim.prefix) else {
+        guard !key.hasPrefix(LockLabel.prefix) else {
             throw Failure(
                 .usage,
-                "labels that begin with \(LockClaim.prefix) store locks: use 'electctl lock' or "
+                "labels that begin with \(LockLabel.prefix) store locks: use 'electctl lock' or "
                     + "'electctl unlock'"
             )
         }

@@ -32,7 +32,7 @@ extension Electd {
     ) throws(ClientError) {
         var settings = MemberSettings()
         settings.labels = Labels(labels)
-        settings.labelKeys = keys.isEmpty ? [LockClaim.prefix] : keys
+        settings.labelKeys = keys.isEmpty ? [LockLabel.prefix] : keys
         var electd = try Electd(socket: socket)
         electd.replyGrace = electd.timeout
         _ = try electd.make(.setMember(name: host, settings), timeout: timeout)
