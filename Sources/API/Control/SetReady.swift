@@ -57,7 +57,7 @@ extension SetReady {
         else { return nil }
         // Any user of the socket may send this name, and it appears in the advice for root.
         let isPlain = words[1].utf8.allSatisfy { HostName.isPart($0) || "_@+".utf8.contains($0) }
-        return ScheduledRun(name: isPlain ? String(words[1]) : "a program", id: UInt64(id))
+        return ScheduledRun(name: isPlain ? String(words[1]) : nil, id: UInt64(id))
     }
 }
 

@@ -9,8 +9,8 @@ package struct ScheduledRun: Hashable, Sendable, Decodable, CustomStringConverti
     /// process ID of `electctl run`.
     package let id: UInt64
 
-    package init(name: String, id: UInt64) {
-        self.name = name.shortened(toBytes: JobState.textLimit)
+    package init(name: String?, id: UInt64) {
+        self.name = name?.shortened(toBytes: JobState.textLimit) ?? "a program"
         self.id = id
     }
 

@@ -45,10 +45,7 @@ extension ControlServer {
         }
         if call == .oneOffHold {
             let id = UInt64(clamping: process(of: connection.token))
-            host.jobControl.markOneOff(
-                connection.token,
-                as: ScheduledRun(name: "a program", id: id)
-            )
+            host.jobControl.markOneOff(connection.token, as: ScheduledRun(name: nil, id: id))
         }
         if let run = call.run { host.jobControl.markOneOff(connection.token, as: run) }
         if call == .stoppingHold { host.jobControl.markStopping(connection.token) }
