@@ -18,6 +18,16 @@ public struct Status: Hashable, Sendable, Decodable {
             self.reachable = reachable
             self.voters = voters
         }
+
+        /// Refuses counts that no cluster can have, because calculating with them could overflow.
+        public init(from decoder: any Decoder) throws {
+            let object = try decoder.container(keyedBy: CodingKeys.self)
+            needed = Int(try object.decode(UInt16.self, forKey: .needed))
+            reachable = Int(try object.decode(UInt16.self, forKey: .reachable))
+            voters = Int(try object.decode(UInt16.self, forKey: .voters))
+        }
+
+        private enum CodingKeys: String, CodingKey { case needed, reachable, voters }
     }
 
     /// The version of this object. It grows when a key is removed or changes its meaning.

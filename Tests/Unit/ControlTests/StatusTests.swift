@@ -168,3 +168,16 @@ func shell(_ script: String) throws -> String {
     #expect(unsafe pclose(stream) == 0)
     return String(decoding: bytes, as: UTF8.self)
 }
+
+@Suite("Counts of a status")
+struct StatusCountTests {
+    @Test("an impossible size of the quorum is an error", arguments: [Int.min, -1, Int.max])
+    func impossibleQuorum(needed: Int) throws {
+        var status = Samples.status
+        #expect(try JSONDecoder().decode(Status.self, from: Data(status.json)) == status)
+        status.quorum.needed = needed
+        #expect(throws: DecodingError.self) {
+            try JSONDecoder().decode(Status.self, from: Data(status.json))
+        }
+    }
+}
