@@ -31,5 +31,5 @@ extension Electctl {
 
     /// The parser's help lacks these two options, because `Selection` removes them beforehand.
     static let selectionHelp =
-        "If the host has several clusters, --instance NAME selects one, and --all each."
+        "With several clusters, --instance NAME selects one; most commands accept --all."
 }

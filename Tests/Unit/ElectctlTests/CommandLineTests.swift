@@ -29,7 +29,7 @@ struct OverviewTests {
 
     @Test("it explains how to select a cluster", arguments: ["--help", "help set", "job -h"])
     func selection(arguments: String) throws {
-        #expect(try electctl(arguments).contains("--instance NAME selects one, and --all each"))
+        #expect(try electctl(arguments).contains("--instance NAME selects one; most commands"))
     }
 
     @Test("it names each command once, and the everyday ones first")
