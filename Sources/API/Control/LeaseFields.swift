@@ -181,24 +181,25 @@ extension LeaseFields {
     }
 }
 
-/// The `CLOCK_BOOTTIME` of one time namespace.
-package struct LeaseClock: Sendable {
-    let namespace: UInt64
-    let shift: Int64?
+/// The `CLOCK_BOOTTIME` of one time namespace. Every check of the lease page compares two of these,
+/// so the functions are inlinable.
+@usableFromInline package struct LeaseClock: Sendable {
+    @usableFromInline let namespace: UInt64
+    @usableFromInline let shift: Int64?
 
-    package init(namespace: UInt64, shift: Int64?) {
+    @inlinable package init(namespace: UInt64, shift: Int64?) {
         self.namespace = namespace
         self.shift = shift
     }
 
     /// Reads the last three words of a page.
-    package init(words namespace: UInt64, _ shift: UInt64, _ owner: UInt64) {
+    @inlinable package init(words namespace: UInt64, _ shift: UInt64, _ owner: UInt64) {
         self.init(namespace: namespace, shift: owner == namespace ? Int64(bitPattern: shift) : nil)
     }
 
     /// Whether both clocks show the same time. Offsets are compared if they are known, because a
     /// container may have its own time namespace with the same offset as the host.
-    package func agrees(with other: LeaseClock) -> Bool {
+    @inlinable package func agrees(with other: LeaseClock) -> Bool {
         guard let shift, let otherShift = other.shift else { return namespace == other.namespace }
         return shift == otherShift
     }

@@ -114,6 +114,7 @@ public struct LeasePageReader: ~Copyable {
         return lease(in: seen, guard: nanoseconds)
     }
 
+    @inline(__always)
     private mutating func lease(in seen: LeaseSnapshot, guard nanoseconds: Int64) -> Lease? {
         let now = Instant.now()
         let isForeign = !seen.clock.agrees(with: clock)
@@ -244,6 +245,7 @@ private struct LeaseSnapshot {
         clock = fields.clock
     }
 
+    @inline(__always)
     init(_ page: borrowing SharedMapping) {
         answer = page.load32(at: LeasePageLayout.answerOffset, .relaxed)
         bootID = (

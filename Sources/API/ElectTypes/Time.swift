@@ -16,7 +16,7 @@ public struct Instant: Hashable, Comparable, Sendable {
 
     public init(nanoseconds: Int64) { self.nanoseconds = nanoseconds }
 
-    package init(_ published: UInt64) { nanoseconds = Int64(clamping: published) }
+    @inlinable package init(_ published: UInt64) { nanoseconds = Int64(clamping: published) }
 
     public static func < (a: Instant, b: Instant) -> Bool { a.nanoseconds < b.nanoseconds }
 
