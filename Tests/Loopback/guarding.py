@@ -2,6 +2,7 @@
 """The guard beside a real daemon, without systemd. It has acted when it has closed the gate."""
 
 import contextlib
+import os
 import pathlib
 import re
 import signal
@@ -70,6 +71,9 @@ def no_exit_shortly_before_the_kill():
     """a guard that gets SIGTERM shortly before the end of the lease stays until it has acted"""
     with guarded("1500ms") as (host, guard, gate):
         host.send(signal.SIGSTOP)
-        time.sleep(0.1)
+        os.waitpid(host.process.pid, os.WUNTRACED)
         guard.terminate()
-        assert guard.wait(PATIENCE) == 0 and not gate.exists(), guard.returncode
+        assert guard.wait(PATIENCE) == 0
+        resumed, _ = os.waitpid(host.process.pid, os.WCONTINUED | os.WNOHANG)
+        assert not resumed, "something has resumed the daemon, so the guard was right to exit"
+        assert not gate.exists()
