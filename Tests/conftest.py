@@ -3,6 +3,7 @@
 
 import contextlib
 import ctypes
+import functools
 import inspect
 import os
 import pathlib
@@ -22,6 +23,12 @@ CLONE_NEWNS, CLONE_NEWUSER, CLONE_NEWNET = 0x20000, 0x10000000, 0x40000000
 def pytest_configure():
     # Like Ctrl-C, SIGTERM unwinds the case and its fixtures, which remove their daemons, mounts and machines.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
+    # A forked child must simply die of SIGTERM, or `Pool.terminate` can wait forever: Python does not run a handler for
+    # a signal that arrives just before it blocks. The signal is held back until the child has dropped the handler.
+    block = functools.partial(signal.pthread_sigmask, signal.SIG_BLOCK, [signal.SIGTERM])
+    unblock = functools.partial(signal.pthread_sigmask, signal.SIG_UNBLOCK, [signal.SIGTERM])
+    os.register_at_fork(after_in_child=lambda: signal.signal(signal.SIGTERM, signal.SIG_DFL))
+    os.register_at_fork(before=block, after_in_parent=unblock, after_in_child=unblock)
 
 
 @pytest.hookimpl(tryfirst=True)
