@@ -148,6 +148,31 @@ def a_child_keeps_nothing(host):
         eventually("the end of the readiness", lambda: "Program=app" in str(electd.status()))
 
 
+TERMINATING_WORK = """
+import multiprocessing, os, signal, time
+os.register_at_fork(after_in_child=lambda: time.sleep(0.1))  # as on a busy machine, and before the hooks of electd
+import electd
+
+def work(epoch, stop):
+    for blocked in (set(), {signal.SIGTERM}):
+        signal.pthread_sigmask(signal.SIG_SETMASK, blocked)
+        child = multiprocessing.get_context("fork").Process(target=time.sleep, args=[5 * (not blocked)])
+        child.start()
+        child.terminate()
+        child.join()
+        print(child.exitcode, signal.pthread_sigmask(signal.SIG_BLOCK, []) == blocked)
+
+electd.lead(work, program="app")
+"""
+
+
+@pytest.mark.case
+def a_new_child_can_be_terminated():
+    """even before it has dropped the handler of `lead`; if the work itself blocks SIGTERM, it stays blocked"""
+    done = subprocess.run([sys.executable, "-Bc", TERMINATING_WORK], stdout=subprocess.PIPE, timeout=PATIENCE)
+    assert done.stdout == b"-15 True\n0 True\n"
+
+
 @pytest.mark.case
 def a_sibling_gives_way_after_a_failure(caplog):
     """it takes the work only when other hosts have had their chance"""

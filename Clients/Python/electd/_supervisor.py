@@ -390,5 +390,20 @@ def _restore_sigterm() -> None:
         signal.signal(signal.SIGTERM, signal.SIG_DFL)
 
 
+_forking = threading.local()
+
+
+def _defer_sigterm() -> None:
+    """A new child would lose a SIGTERM that arrives while it still has the handler, so the signal must wait."""
+    if isinstance(signal.getsignal(signal.SIGTERM), _SigtermHandler):
+        _forking.has_blocked = signal.SIGTERM not in signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+
+
+def _admit_sigterm() -> None:
+    if vars(_forking).pop("has_blocked", False):
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGTERM])
+
+
 # Otherwise the children of the work, such as those of a multiprocessing pool, could not be terminated.
 os.register_at_fork(after_in_child=_restore_sigterm)
+os.register_at_fork(before=_defer_sigterm, after_in_parent=_admit_sigterm, after_in_child=_admit_sigterm)
