@@ -106,16 +106,22 @@ def failing_node_scheduler(path):
     return failing_node_server(path, NODE_TIMER, "if (!signal.aborted) await")
 
 
-def with_send_reports(path, command):
+def with_send_reports(path, command, script="exec {job}"):
     """Provides the job as the command that the published work runs."""
     child = path / "send-reports"
-    child.write_text(f'#!/bin/sh\nELECTD_EPOCH=$1 exec {PYTHON} -B "{TEST_PROGRAMS}/job.py"\n')
+    job = f'{PYTHON} -B "{TEST_PROGRAMS}/job.py"'
+    child.write_text(f"#!/bin/sh\nexport ELECTD_EPOCH=$1\n{script.format(job=job)}\n")
     child.chmod(0o755)
     return ["env", f"PATH={path}:{os.environ['PATH']}", *command]
 
 
 def node_child(path):
     return with_send_reports(path, node_with(path, node_main(NODE_CHILD)))
+
+
+def node_grandchild(path):
+    """The script ends at SIGTERM, while the job that it has started is still stopping."""
+    return with_send_reports(path, node_with(path, node_main(NODE_CHILD)), "trap 'kill $!' TERM; {job} & wait")
 
 
 def failing_node_child(path):
@@ -146,6 +152,7 @@ ROWS = [
     ending("Python-pool", python_workload("in_a_pool"), CHILDREN),
     ending("Python-child", python_workload("in_a_child"), CHILDREN),
     ending("Node-child", node_child, CHILDREN),
+    ending("Node-grandchild", node_grandchild, columns("transfer")),
     ending("Python-scheduler-fails", failing_python_scheduler, FAILING),
     ending("Go-scheduler-fails", failing_go_scheduler, FAILING, is_server=True),
     ending("Node-scheduler-fails", failing_node_scheduler, FAILING, is_server=True),
