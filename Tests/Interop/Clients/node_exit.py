@@ -6,6 +6,7 @@ import subprocess
 
 import pytest
 
+from harness.clients.installing import example
 from harness.clients.trial import stopped_terminal
 from harness.paths import ROOT
 from harness.waiting import PATIENCE
@@ -80,3 +81,13 @@ def a_slow_exit_after_lead_is_not_killed():
     cancel.abort();
     """
     assert run_node(script).returncode == 0
+
+
+@pytest.mark.case
+def a_missing_command_kills_nobody():
+    """in the published clean-up: `kill` on a child that could not start would signal the whole process group"""
+    work = example("Node", "spawn(").replace("try {", 'try { throw new Error("early");')
+    script = work + "await work(1, new AbortController().signal).catch((error) => console.error(error.message));"
+    command = ["node", "--input-type=module", "-e", script]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE, start_new_session=True)
+    assert (done.returncode, done.stderr) == (0, "early\n")
