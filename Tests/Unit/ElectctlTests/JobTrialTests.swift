@@ -87,6 +87,30 @@ struct JobTrialTests {
         #expect(trial.judge(after, at: late) == .yes("the job has run there for 10s"))
     }
 
+    @Test("a member whose units are not compared is no reference", arguments: ["db2", "db3"])
+    func uncomparedMember(formerLeader: String) throws {
+        var before = status(.running)
+        before.answer.leader = formerLeader
+        let third = try #require(before.members.firstIndex { $0.name == "db3" })
+        let changes: [(inout Member) -> Void] = [
+            { $0.up = false }, { $0.priority = 0 }, { $0.role = .witness },
+        ]
+        for change in changes {
+            var after = status(.running)
+            after.members[third].up = true
+            after.members[third].priority = 100
+            after.members[third].role = .voter
+            change(&after.members[third])
+            after.missingUnits = [
+                MissingUnit(unit: "own-db1.service", hosts: ["db2"]),
+                MissingUnit(unit: "own-db2.service", hosts: ["db1"]),
+            ]
+            var trial = JobTrial(on: "db2", before: before)
+            let verdict = trial.judge(after, at: .zero + .seconds(10))
+            #expect(verdict == .yes("the job has run there for 10s"))
+        }
+    }
+
     @Test("the host must keep the leadership, and be ready if its predecessor was")
     func host() {
         let late = Instant.zero + .seconds(10)

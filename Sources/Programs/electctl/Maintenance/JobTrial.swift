@@ -39,9 +39,7 @@ struct JobTrial {
             return .no("the leadership has moved on to \(leader); 'electctl history' says why")
         }
         if job.kind == .off { return .yes("no job should run") }
-        if let units = references.compactMap({ status.lostUnits(from: $0, to: host) }).first {
-            return .no("\(host) lacks \(units)")
-        }
+        if let units = lostUnits(in: status) { return .no("\(host) lacks \(units)") }
         if job.isEmpty, !expectsJob { return judgeWithoutJob(status, at: now) }
         let since = Instant(nanoseconds: job.since)
         switch job.kind {
@@ -59,6 +57,15 @@ struct JobTrial {
         case .none, .absent, .running, .off:
             return now - since < Self.programStart ? .unknown(job.text) : .no("no job has started")
         }
+    }
+
+    /// The daemon compares only the units of running candidates, so any other member would seem to
+    /// have every unit.
+    private func lostUnits(in status: Status) -> String? {
+        let compared = status.members.filter {
+            references.contains($0.name) && $0.up && $0.role == .voter && $0.priority > 0
+        }
+        return compared.compactMap { status.lostUnits(from: $0.name, to: host) }.first
     }
 
     /// A program that only reports its readiness is no job to electd, and neither is one that has
