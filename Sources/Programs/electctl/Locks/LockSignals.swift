@@ -51,9 +51,9 @@ final class LockSignals {
         let inherited = reapChildren() ? descendants : nil
         try Children.adoptOrphans()
         let status = try waitForCommand(command)
-        // A command that handles a request to stop can exit with any status.
-        let wasAskedToStop = !forwarded.isSubset(of: [SIGUSR1, SIGUSR2]) || interruption != nil
-        if wasAskedToStop || Self.statusesOfSignals.contains(status) {
+        // A command that handles the signal can exit with any status. Even a mere request for
+        // progress counts, because it interrupts the `wait` of a shell script.
+        if Self.statusesOfSignals.contains(status) || !forwarded.isEmpty || interruption != nil {
             try waitForOrphans(except: inherited)
         }
         return status
