@@ -148,7 +148,7 @@ def daemon_chooses_no_option():
         switch.mkdir()
         (switch / "pid").write_text(f"{host.process.pid}\n")
         (switch / "report").write_text("running --version\n")
-        mock.write_text(f'#!/bin/sh\necho "$*" >>{calls}\n[ "$4" != electd-switch.service ] || echo active\n')
+        mock.write_text(f'#!/bin/sh\necho "$*" >>{calls}\ncase "$*" in *electd-switch.service) echo active ;; esac\n')
         mock.chmod(0o755)
         host.electctl("doctor", inside=["env", f"PATH={host.directory}:{os.environ['PATH']}"])
         assert " -- --version" in calls.read_text(), f"systemctl was called with: {calls.read_text()}"
