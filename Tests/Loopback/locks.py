@@ -179,10 +179,11 @@ def a_signal_during_the_claim_ends_the_caller(hosts):
 @pytest.mark.case
 @pytest.mark.parametrize(
     ("name", "action", "code"),
-    [("TERM", "-", 128 + signal.SIGTERM), ("TERM", "'exit 1'", 1), ("TERM", "'exit 0'", 0), ("USR1", ":", 0)],
+    [("TERM", "-", 128 + signal.SIGTERM), ("TERM", "'exit 1'", 1), ("TERM", "'exit 0'", 0), ("USR1", "'exit 0'", 0)],
 )
 def the_child_of_a_killed_script_keeps_the_lock(host, name, action, code):
     """a signal ends only the shell, so its child keeps the lock and gets the next signal; a daemon keeps no lock"""
+    # Each action must end the shell, because the signal may arrive before the `wait` that it would interrupt.
     script = f"trap {action} {name}; exec 3<&0; sh -c 'echo begun; exec cat' <&3 & wait; true"
     with started(host, "lock", "deploy", "--", "sh", "-c", script) as holder:
         hears(holder, b"begun")
