@@ -433,7 +433,6 @@ def autoscaling_group_with_a_hook():
     "service-discovery",
     "# /usr/local/bin/upstreams",
     "# /etc/systemd/system/upstreams.service",
-    "# /etc/systemd/system/upstreams.path",
     "electctl set h2 ",
 )
 def nginx_upstreams():
@@ -443,7 +442,11 @@ def nginx_upstreams():
     def servers():
         return set(h1.run("sh", "-c", "for i in 1 2 3 4 5 6; do curl -sm 1 127.0.0.1:8000; done").stdout.split())
 
-    with removed_afterwards("upstreams.path nginx", [h1]):
+    # The script gets each list two seconds late, so that the members change while it is at work.
+    slow = '#!/bin/sh\n[ "$2" != --ready ] || trap "sleep 2" EXIT\n/usr/bin/electctl "$@"\n'
+    h1.write("/opt/slow/electctl", slow, mode=0o755)
+    h1.write("/etc/systemd/system/upstreams.service.d/slow.conf", "[Service]\nEnvironment=PATH=/opt/slow:/sbin:/bin\n")
+    with removed_afterwards("upstreams nginx", [h1]):
         follow("An nginx", [h1])
         eventually("the list is written", (h1.root / "etc/nginx/conf.d/web.conf").exists)
         h1.write("/etc/nginx/conf.d/test.conf", "server { listen 8000; location / { proxy_pass http://web; } }")
@@ -453,16 +456,22 @@ def nginx_upstreams():
         eventually("both servers answer", lambda: servers() == {"h2", "h3"})
         everywhere("electctl set h3 label=web=10.0.0.3:99999", [h1])
         eventually("nginx rejects the list", lambda: "invalid port" in h1.journal("-u", "upstreams"))
-        eventually("the old list is back", lambda: h1.run("nginx", "-t").returncode == 0)
+        h1.run("nginx", "-t", check=True)
         assert servers() == {"h2", "h3"}, "a wrong label has broken nginx"
+        h1.write("/etc/nginx/conf.d/typo.conf", "typo;")
         everywhere(f"electctl set h3 label=web={h3.address}:8080", [h1])
+        eventually("the reload fails", lambda: "typo" in h1.journal("-u", "nginx"))
+        reloads = h1.journal("-u", "nginx").count("Reloaded")
+        h1.file("/etc/nginx/conf.d/typo.conf").unlink()
+        eventually("the reload is repeated", lambda: h1.journal("-u", "nginx").count("Reloaded") > reloads)
+        time.sleep(1)
         # Their web servers continue, so only the list decides.
         everywhere("systemctl stop electd", [h3])
         eventually("only h2 answers", lambda: servers() == {"h2"})
         everywhere("systemctl stop electd", [h2])
         eventually("the list is old", lambda: h1.run("electctl", "members", "--up").returncode == 4)
         everywhere("systemctl restart upstreams", [h1])
-        time.sleep(2)
+        time.sleep(4)
         assert servers() == {"h2"}, "nginx has lost its list"
         fleet.ready()
         eventually("both servers answer again", lambda: servers() == {"h2", "h3"})
