@@ -12,7 +12,7 @@ from harness.systemd import effects, following
 from harness.systemd.daemon import led_since
 from harness.systemd.fleet import everywhere, fleet, page
 from harness.systemd.services import add, is_on, write
-from harness.systemd.units import INSTALL, UNITS, cut_off, doctor_says, findings, installed, prints, transferred
+from harness.systemd.units import INSTALL, cut_off, doctor_says, findings, installed, prints, transferred
 from harness.waiting import eventually
 
 pytestmark = [pytest.mark.services(lab="services"), pytest.mark.timeout(1800)]
@@ -186,15 +186,13 @@ def named_services():
             prints(machine, "redis-cli role", f"slave\n{leader.address}\n6379\nconnected")
             prints(machine, "ls /run/redis", "current")
 
-    try:
+    with following.removed_afterwards(f"{packaged} {own}"):
         units = f"{packaged} {own} srv-data.mount timed.service"
         survive(units, "postgresql-common redis-server nginx cron uuid-runtime", probes, replicas_follow)
         replicas_follow()
         leader = fleet.agreed()
         doctor_says(leader, "unit-mount: if srv-data.mount")
         print(findings(leader), end="")
-    finally:
-        everywhere(f"rm -r {UNITS}/electd-leader.target.d; systemctl disable --now {packaged} {own}")
 
 
 @pytest.mark.case
