@@ -138,6 +138,8 @@ model-small: release-electsim ## search the TLA+ model in small worlds, and chec
 	@Tests/Formal/Model/check.sh mutations quick
 	@Tests/Formal/Model/check.sh traces
 
+exhaustive: explore placements model-small ## the searches of small worlds, which take too long for .ci/run
+
 model: model-small ## take each rule out of the model in turn, then search those worlds with all rules (hours)
 	@EVERY=1 SEEDS=200 Tests/Formal/Model/check.sh traces
 	@Tests/Formal/Model/check.sh mutations
@@ -205,7 +207,7 @@ bus-recordings: root deb $(VENV)/ready ## record again the traffic of systemd 25
 old-release: needs ## the packages of earlier releases into dist/old/, to test upgrades
 	Packaging/old-release.sh
 
-test-all: lint test test-long explore placements simulate proof model-small test-clients test-outside test-packages old-release ## every suite of CI in full; needs root (hours)
+test-all: lint test test-long simulate proof exhaustive test-clients test-outside test-packages old-release ## every suite of CI in full; needs root (hours)
 	ALL=1 $(MAKE) test-host test-services test-operations
 	$(MAKE) chaos fuzz
 

@@ -41,6 +41,13 @@ jobs:
       - uses: actions/checkout@v7
       - run: sudo .ci/on-debian .ci/run
 
+  exhaustive:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v7
+      - run: sudo .ci/on-debian make exhaustive
+
   packages:
     strategy:
       fail-fast: false
@@ -76,7 +83,7 @@ jobs:
           retention-days: 7
 
   release:
-    needs: [ubuntu, ci, packages]
+    needs: [ubuntu, ci, exhaustive, packages]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
