@@ -465,8 +465,15 @@ def nginx_upstreams():
         h1.file("/etc/nginx/conf.d/typo.conf").unlink()
         eventually("the reload is repeated", lambda: h1.journal("-u", "nginx").count("Reloaded") > reloads)
         time.sleep(1)
+        # As on a full disk, the new list cannot be written.
+        draft = h1.file("/etc/nginx/conf.d/web.conf.new")
+        draft.symlink_to("/dev/full")
         # Their web servers continue, so only the list decides.
         everywhere("systemctl stop electd", [h3])
+        eventually("the write fails", lambda: "I/O error" in h1.journal("-u", "upstreams"))
+        time.sleep(1)
+        h1.run("nginx", "-t", check=True)
+        draft.unlink()
         eventually("only h2 answers", lambda: servers() == {"h2"})
         everywhere("systemctl stop electd", [h2])
         eventually("the list is old", lambda: h1.run("electctl", "members", "--up").returncode == 4)
