@@ -34,7 +34,7 @@ struct NetworkTests {
             throw .noAddress(host: host)
         }
     ) throws -> Network {
-        var random = SystemRandomNumberGenerator()
+        var random = SplitMix64.unseeded()
         let sessions = Sessions(
             identity: StaticKey(using: &random),
             name: "db1",

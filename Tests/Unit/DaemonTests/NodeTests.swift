@@ -49,7 +49,7 @@ final class NodeUnderTest {
             timeNamespace: try BootClock.timeNamespace(),
             name: name
         )
-        var random = SystemRandomNumberGenerator()
+        var random = SplitMix64.unseeded()
         let record = state.record
         let sessions = Sessions(
             identity: state.key,
