@@ -6,14 +6,18 @@ import json
 import pytest
 
 from harness.electctl import does
-from harness.hosts import LONG_LEASE, Cluster, free_ports
+from harness.hosts import Cluster, free_ports
 from harness.membership import Readers, count, found, join, wait_for
 from harness.paths import PROGRAMS
 from harness.waiting import eventually
 
+# With the heartbeat of `LONG_LEASE`, a debug build needs a tenth of a core to lead seven voters. On a busy machine it
+# gets less, and the acknowledgements then wait in its socket until the lease has expired.
+ELECTION = "Lease=10s\nHeartbeat=400ms"
+
 
 def blank_hosts(size):
-    return Cluster(PROGRAMS, [f"127.0.0.1:{port}" for port in free_ports(size)], election=LONG_LEASE)
+    return Cluster(PROGRAMS, [f"127.0.0.1:{port}" for port in free_ports(size)], election=ELECTION)
 
 
 @pytest.mark.case
