@@ -7,6 +7,7 @@ the tree, and switched on one at a time. A mutant that survives shows a gap in t
 """
 
 import argparse
+import re
 import subprocess
 import sys
 import time
@@ -84,9 +85,6 @@ class Trial:
         built = time.monotonic()
         self.workshop.limit = 1800
         found = self.workshop.test(bench)
-        if bench == "seeds":
-            for profile in sorted({profile_of(mutant) for mutant in mutants}):
-                found += self.workshop.seeds(PROPERTY_SEEDS, profile)
         if bench == "shell":
             for catcher in sorted({mutant.catcher for mutant in mutants}):
                 found += [f"{catcher}: {line}" for line in self.workshop.test_only(bench, catcher)]
@@ -128,11 +126,21 @@ class Trial:
 
     def _test(self, bench: str, mutant: Mutant) -> list[str]:
         if bench == "seeds":
-            return self.workshop.seeds(PROPERTY_SEEDS, profile_of(mutant), mutant.catcher)
+            return self._search(mutant)
         return self.workshop.test(bench, mutant.catcher)
 
+    def _search(self, mutant: Mutant) -> list[str]:
+        """Searches for a seed that breaks the mutant's property, and checks that it passes without the mutant."""
+        profile = profile_of(mutant)
+        found = self.workshop.seeds(1, PROPERTY_SEEDS, profile, mutant.catcher)
+        self.workshop.choose(None)
+        for seed in map(int, re.findall(r"^seed (\d+):", "\n".join(found), re.M)):
+            if broken := self.workshop.seeds(seed, seed, profile):
+                raise SystemExit(f"mutants: the copy fails before it is broken: {broken[0]}")
+        return found
+
     def _play(self) -> str:
-        broken = self.workshop.seeds(self.seeds)
+        broken = self.workshop.seeds(1, self.seeds)
         return f"; {broken[0][:150]}" if broken else f"; seeds 1 to {self.seeds} pass"
 
 

@@ -60,6 +60,8 @@ ISSUE = r"^✘ Test (.*) recorded an issue (?:with .* )?at (\S+):\d+"
 TIMED_OUT = 124
 # The exit status of a test program in which no test matches the filter.
 NO_TESTS = 69
+# How long a search through seeds may take, in seconds. 2,000 seeds of `jobs` need half an hour of processor time.
+SEEDS_LIMIT = 2 * 3600
 
 
 class Workshop:
@@ -71,7 +73,7 @@ class Workshop:
         self.tree = self.home / "tree"
         self.choice = self.home / "choice"
         self.numbers = {mutant: number for number, mutant in enumerate(mutants, 1)}
-        # How long the tests or seeds of a bench may take, in seconds.
+        # How long the tests of a bench may take, in seconds.
         self.limit = 600.0
 
     def refresh(self) -> None:
@@ -199,13 +201,13 @@ class Workshop:
             lines = [f"the tests exit with {status} without a reason"]
         return lines
 
-    def seeds(self, last: int, profile: str = "swarm", wanted: str = "") -> list[str]:
-        """Runs seeds 1 to `last`. Returns the first failure that is found, or the first of `wanted`."""
+    def seeds(self, first: int, last: int, profile: str = "swarm", wanted: str = "") -> list[str]:
+        """Runs seeds `first` to `last`. Returns the first failure that is found, or the first of `wanted`."""
         jobs = os.cpu_count() or 1
         program = str(self.home / "seeds/release/seeds")
         running = [
             subprocess.Popen(
-                [program, str(1 + job), str(last), str(jobs), profile, wanted], env=self._quiet(),
+                [program, str(first + job), str(last), str(jobs), profile, wanted], env=self._quiet(),
                 stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, errors="replace",
             )
             for job in range(jobs)
@@ -220,7 +222,7 @@ class Workshop:
 
     def _failures(self, process: subprocess.Popen[str]) -> list[str]:
         try:
-            said, trapped = process.communicate(timeout=self.limit)
+            said, trapped = process.communicate(timeout=SEEDS_LIMIT)
         except subprocess.TimeoutExpired:
             return ["a seed does not end"]
         lines = said.splitlines() + re.findall(TRAP, trapped)
