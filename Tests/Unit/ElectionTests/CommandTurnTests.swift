@@ -33,6 +33,17 @@ import Testing
         #expect(position == "13" && !stage.tells("refused"))
     }
 
+    @Test("a leader in a crash loop hands over, although it is ready for a moment at each start")
+    func crashLoop() {
+        writeLabels(0..<3)
+        for value in UInt64(3)..<13 {
+            stage.run("unready n1")
+            writeLabels(value..<value + 1, every: "30ms")
+            stage.run("ready n1", "advance 1ms")
+        }
+        #expect(stage.leader == "n2")
+    }
+
     @Test("a command does not abort the hand-over while the job is stopping")
     func stoppingJob() {
         stage.run("held n1", "unready n1", "advance 200ms")

@@ -12,6 +12,8 @@ struct Maintenance: Hashable, Sendable {
     private(set) var due = Instant.never
     /// Set after a command's decree, while automatic changes have their turn before the next command.
     private(set) var turnEndsAt: Instant?
+    /// Whether that turn has begun to wait for the members to confirm the newest decree.
+    private(set) var isTurnWaiting = false
     /// When a member was first found to be up or down while the decree says otherwise.
     private var livenessChangedAt: Instant?
     /// When a learned address was last written into a decree.
@@ -52,9 +54,15 @@ struct Maintenance: Hashable, Sendable {
 
     mutating func beginTurn(until end: Instant) { turnEndsAt = end }
 
+    mutating func waitInTurn(until end: Instant) {
+        isTurnWaiting = true
+        due = end
+    }
+
     /// Ends the turn with a check.
     mutating func takeTurn(at now: Instant) {
         turnEndsAt = nil
+        isTurnWaiting = false
         due = now
     }
 

@@ -39,7 +39,7 @@ extension Replica {
             return nextCommandDecree(at: now) ?? nextMaintenance(after: decided, at: now)
         }
         if now < turnEnd, awaitsConfirmations(of: decided, at: now) {
-            maintenance.scheduleCheck(at: turnEnd)
+            maintenance.waitInTurn(until: turnEnd)
             return nil
         }
         maintenance.takeTurn(at: now)
@@ -56,6 +56,9 @@ extension Replica {
             return host.isReportFresh && !host.isUpToDate
         }
         guard !lagging.isEmpty else { return false }
+        // Keep waiting even if the change is not due right now. A program in a crash loop is ready
+        // for a moment at each start, and would let the next command outdate the confirmations.
+        if maintenance.isTurnWaiting { return true }
         var trial = self
         for index in lagging { trial.peers[index].recordDurableSlot(decided.slot, at: now) }
         trial.maintenance.takeTurn(at: now)
