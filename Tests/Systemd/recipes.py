@@ -482,3 +482,13 @@ def nginx_upstreams():
         assert servers() == {"h2"}, "nginx has lost its list"
         fleet.ready()
         eventually("both servers answer again", lambda: servers() == {"h2", "h3"})
+        # nginx has read its list, but systemd ignores `try-reload-or-restart` until the start is complete.
+        delay = "/etc/systemd/system/nginx.service.d/slow.conf"
+        h1.write(delay, f"[Service]\nExecStartPost=sh -c 'while [ -e {delay} ]; do sleep 0.1; done'\n")
+        everywhere("systemctl daemon-reload; systemctl restart --no-block nginx", [h1])
+        eventually("nginx is starting", lambda: "start-post" in h1.run("systemctl", "status", "nginx").stdout)
+        everywhere("systemctl stop electd", [h3])
+        eventually("the list changes", lambda: h3.address not in h1.file("/etc/nginx/conf.d/web.conf").read_text())
+        time.sleep(1)
+        h1.file(delay).unlink()
+        eventually("nginx gets the change that came during its start", lambda: servers() == {"h2"})
