@@ -136,7 +136,7 @@ class Trial:
         self.workshop.choose(None)
         for seed in map(int, re.findall(r"^seed (\d+):", "\n".join(found), re.M)):
             if broken := self.workshop.seeds(seed, seed, profile):
-                raise SystemExit(f"mutants: the copy fails before it is broken: {broken[0]}")
+                raise SystemExit(f"mutants: the copy fails before it is broken: profile {profile}, {broken[0]}")
         return found
 
     def _play(self) -> str:

@@ -60,8 +60,8 @@ ISSUE = r"^✘ Test (.*) recorded an issue (?:with .* )?at (\S+):\d+"
 TIMED_OUT = 124
 # The exit status of a test program in which no test matches the filter.
 NO_TESTS = 69
-# How long a search through seeds may take, in seconds. 2,000 seeds of `jobs` need half an hour of processor time.
-SEEDS_LIMIT = 2 * 3600
+# The time limit for each seed of a search. On average, a seed of `jobs` needs a second of processor time.
+SECONDS_PER_SEED = 4
 
 
 class Workshop:
@@ -212,17 +212,18 @@ class Workshop:
             )
             for job in range(jobs)
         ]
+        limit = 300 + SECONDS_PER_SEED * (last - first + 1)
         with ThreadPoolExecutor(jobs) as pool:
-            results = as_completed([pool.submit(self._failures, process) for process in running])
+            results = as_completed([pool.submit(self._failures, process, limit) for process in running])
             try:
                 return next((lines for result in results if (lines := result.result())), [])
             finally:
                 for process in running:
                     process.kill()
 
-    def _failures(self, process: subprocess.Popen[str]) -> list[str]:
+    def _failures(self, process: subprocess.Popen[str], limit: float) -> list[str]:
         try:
-            said, trapped = process.communicate(timeout=SEEDS_LIMIT)
+            said, trapped = process.communicate(timeout=limit)
         except subprocess.TimeoutExpired:
             return ["a seed does not end"]
         lines = said.splitlines() + re.findall(TRAP, trapped)
