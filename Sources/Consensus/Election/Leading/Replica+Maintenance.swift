@@ -46,10 +46,10 @@ extension Replica {
         return nextMaintenance(after: decided, at: now) ?? nextCommandDecree(at: now)
     }
 
-    /// Whether an automatic change would be due once the members have confirmed the newest decree.
+    /// Whether the turn should begin or continue to wait for confirmations of the newest decree.
     ///
-    /// A hand-over or a promotion needs those confirmations, which come with the next heartbeat. A
-    /// trial on a copy finds that out, so that commands wait only if there is something to wait for.
+    /// A hand-over or a promotion needs them, and they come with the next heartbeat. Waiting delays
+    /// commands, so it begins only if a trial on a copy shows that such a change would be due.
     private func awaitsConfirmations(of decided: Decree, at now: Instant) -> Bool {
         let lagging = peers.indices.filter { index in
             let host = health(of: peers[index], by: decided, at: now)
