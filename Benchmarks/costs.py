@@ -77,7 +77,8 @@ def leading():
         if all(one["role"] != "unsure" and not one.get("unready") for one in found.values()):
             return next((machine for machine, one in found.items() if one["role"] == "leader"), None)
 
-    return eventually("a leader", look)
+    # Each cut cable doubles that host's recovery delay, up to a minute.
+    return eventually("a leader", look, within=90)
 
 
 def idle(span):
