@@ -49,7 +49,7 @@ extension Replica {
     /// Whether the turn should begin or continue to wait for confirmations of the newest decree.
     ///
     /// A hand-over or a promotion needs them, and they come with the next heartbeat. Waiting delays
-    /// commands, so it begins only if a trial on a copy shows that an automatic change is due.
+    /// commands, so it begins only if a trial on a copy shows that a change would then be due.
     private func awaitsConfirmations(of decided: Decree, at now: Instant) -> Bool {
         let lagging = peers.indices.filter { index in
             let host = health(of: peers[index], by: decided, at: now)
