@@ -3,7 +3,9 @@
 import Control
 import ElectClient
 import ElectTypes
+import Glibc
 import Linux
+import SystemPackage
 
 // A lock needs nothing from the cluster but labels (`LockClaim`):
 //
@@ -21,7 +23,7 @@ struct LockClaimant {
     let name: String
     let socket: SocketOption
     let isForCommand: Bool
-    private(set) var signals: LockSignals
+    let signals: SignalForwarder
     /// The keys of this caller's recent claims. They are all removed each time, because a claim whose
     /// outcome was unknown may take effect late.
     private var keys: [String] = []
@@ -44,7 +46,11 @@ struct LockClaimant {
         self.name = name
         self.socket = socket
         self.isForCommand = isForCommand
-        signals = try LockSignals()
+        // A reader that has closed standard error must not make this process give up its claim.
+        do { signals = try SignalForwarder(surviving: [SIGPIPE]) } catch {
+            throw Failure(.failure, error.description)
+        }
+        Signals.ignoreUntilExec(SIGPIPE)
     }
 
     /// Returns the fencing token once this caller holds the lock.
@@ -108,7 +114,7 @@ struct LockClaimant {
                 // Never give up after a collision, or all callers could leave a free lock behind.
                 case .collided:
                     backoff = Self.backoffs.delay(after: backoff)
-                    signals.sleep(atMost: backoff)
+                    signals.sleep(for: Span(nanoseconds: .random(in: 0...backoff.nanoseconds)))
                     continue
                 }
             } catch {
@@ -129,8 +135,8 @@ struct LockClaimant {
                 noticeAt = .never
             }
             if isCurrent {
-                _ = try? follower.next(until: min(deadline, noticeAt), wakeup: signals.descriptor)
-                signals.sleep(atMost: backoff)
+                _ = try? follower.next(until: min(deadline, noticeAt), wakeup: signals.descriptor.rawValue)
+                signals.sleep(for: Span(nanoseconds: .random(in: 0...backoff.nanoseconds)))
             } else {
                 signals.sleep(for: Self.retryInterval)
             }

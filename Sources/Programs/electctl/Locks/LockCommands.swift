@@ -49,14 +49,15 @@ struct LockCommand: ParsableCommand {
         }
         ProcessEnvironment["ELECTD_LOCK_TOKEN"] = "\(token)"
         var status = Control.ExitCode.failure.rawValue
-        do { status = try claimant.signals.run(rawCommandArguments(count: command.count)) } catch {
+        let work = LockedWork(signals: claimant.signals)
+        do { status = try work.run(rawCommandArguments(count: command.count)) } catch {
             standardError("electctl: \(error)")
         }
         do throws(Failure) { try claimant.release() } catch {
             standardError("electctl: \(error.message)")
             if status == 0 { status = error.status.rawValue }
         }
-        if status == 128 + SIGINT, claimant.signals.forwarded.contains(SIGINT) { die(of: SIGINT) }
+        if claimant.signals.wasEndedByControlC(status: status) { die(of: SIGINT) }
         Glibc.exit(status)
     }
 }

@@ -35,7 +35,7 @@ struct JobWatch: ~Copyable {
     var exitSignals: [Int32] = []
     /// When to claim leadership again after electd refused it.
     private var claimAt = Instant.zero
-    private let signals: SignalSource
+    private let signals: SignalForwarder
     private var timer: BootTimer
     /// The time until the next SIGKILL. It grows, because this process may lack the permission to
     /// end a descendant.
@@ -45,7 +45,6 @@ struct JobWatch: ~Copyable {
     /// With a terminal, the command stays in the process group of the caller, so that keys and job
     /// control reach the whole pipeline, such as a pager after the command.
     private let hasTerminal = Children.haveTerminal
-    private var groupSignals: GroupSignals?
 
     /// How long the processes that a command leaves behind may finish their work before SIGTERM,
     /// such as a filter that still writes the log.
@@ -53,14 +52,6 @@ struct JobWatch: ~Copyable {
 
     /// The minimum interval between two checks of the guard.
     private static let shortestWait = Span.milliseconds(5)
-
-    /// The signals that are forwarded to the command. Job control signals such as SIGTSTP are not
-    /// among them, because the shell expects them to stop electctl itself.
-    private static let passed =
-        [
-            SIGHUP, SIGINT, SIGQUIT, SIGUSR1, SIGUSR2, SIGPIPE, SIGALRM, SIGTERM, SIGCONT, SIGURG,
-            SIGXCPU, SIGXFSZ, SIGVTALRM, SIGPROF, SIGWINCH, SIGIO, SIGPWR,
-        ] + Array(34...64)
 
     init(
         _ command: [[CChar]],
@@ -71,7 +62,7 @@ struct JobWatch: ~Copyable {
     ) throws(SystemError) {
         let record = try JobRecord()
         let addresses = try AddressGuard()
-        let signals = try SignalSource(Self.passed + [SIGCHLD])
+        let signals = try SignalForwarder()
         let timer = try BootTimer()
         self.command = command
         self.socket = socket
@@ -102,7 +93,7 @@ struct JobWatch: ~Copyable {
             }
             hold?.letGo()
             addresses.close()
-            groupSignals?.close()
+            signals.stopWatchingGroup()
             while try nextSignal() != nil {}
             if record.exitSignal != 0 { die(of: record.exitSignal) }
             if let failure { return failure }
@@ -159,7 +150,7 @@ struct JobWatch: ~Copyable {
             if record.exitSignal != 0 { Signals.send(SIGCHLD, to: guardPID) }
             // In a container electctl may be process 1, which has other children as well.
             while let change = try Children.next() {
-                if change.status != nil { groupSignals?.recordEnd(of: change.process) }
+                if change.status != nil { signals.recordEnd(of: change.process) }
                 guard change.process == guardPID, let status = change.status else { continue }
                 if status == 0 { return nil }
                 if status < 128, !record.hasStarted { return status }
@@ -286,24 +277,17 @@ struct JobWatch: ~Copyable {
         }
     }
 
-    private func nextSignal() throws(SystemError) -> (signal: Int32, isFromKernel: Bool)? {
-        let next = try signals.nextWithSender()
+    private func nextSignal() throws(SystemError) -> SignalForwarder.Signal? {
+        let next = try signals.next()
         if let signal = next?.signal, exitSignals.contains(signal) { record.exitSignal = signal }
         return next
     }
 
-    private mutating func passSignals() throws(SystemError) {
-        if hasTerminal, groupSignals == nil { groupSignals = GroupSignals() }
-        while let (signal, isFromKernel) = try nextSignal() {
-            // The terminal sends the signal for a key such as Ctrl-C to the command too, so do not
-            // forward it.
-            let isKey = isFromKernel && [SIGINT, SIGQUIT, SIGWINCH].contains(signal)
+    private func passSignals() throws(SystemError) {
+        if hasTerminal { signals.watchGroup() }
+        while let signal = try nextSignal() {
             let process = record.process
-            guard signal != SIGCHLD, process != 0 else { continue }
-            let hasArrived =
-                groupSignals?.wasSentToGroup(signal) == true
-                && ProcessStatus.group(of: process) == callerGroup
-            if !isKey, !hasArrived { Signals.send(signal, to: process) }
+            if process != 0 { signals.forward(signal, to: process) }
         }
     }
 

@@ -57,8 +57,6 @@ struct RunCommand: ParsableCommand {
     func run() throws {
         // A process inherits blocked signals from its parent.
         Signals.unblockAll()
-        // Ignored signals are inherited too, and an ignored SIGCHLD would discard exit statuses.
-        Signals.restoreDefault(SIGCHLD)
         ignoreReloads()
         guard Children.areVisibleInProc else {
             throw Failure(

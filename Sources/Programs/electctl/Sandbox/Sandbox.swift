@@ -18,7 +18,7 @@ struct Sandbox: ~Copyable {
 
     private(set) var hosts: [SandboxHost] = []
     private let directory: String
-    private let signals: SignalSource
+    private let signals: SignalForwarder
 
     private static let startTimeout = Span.seconds(30)
     /// Variables to hide from the daemons. If the caller is a systemd service, they would otherwise
@@ -26,10 +26,7 @@ struct Sandbox: ~Copyable {
     private static let serviceVariables = ["CREDENTIALS_DIRECTORY", "NOTIFY_SOCKET"]
 
     init() throws(SystemError) {
-        // If SIGCHLD were inherited as ignored, no exit status could be read.
-        Signals.restoreDefault(SIGCHLD)
-        let wanted = [SIGCHLD, SIGHUP, SIGINT, SIGQUIT, SIGTERM].filter { !isIgnored(signal: $0) }
-        let signals = try SignalSource(wanted)
+        let signals = try SignalForwarder()
         directory = try Self.createDirectory()
         self.signals = signals
     }
@@ -60,7 +57,7 @@ struct Sandbox: ~Copyable {
     }
 
     /// Runs a command against the cluster, and returns its exit status.
-    mutating func run(_ command: [[CChar]]) throws -> Int32 {
+    func run(_ command: [[CChar]]) throws -> Int32 {
         let variables = [
             "ELECTD_SOCKET": [hosts[0].socket],
             "ELECTD_SANDBOX_HOSTS": hosts.map(\.name),
@@ -70,30 +67,19 @@ struct Sandbox: ~Copyable {
         for (name, values) in variables { ProcessEnvironment[name] = values.joined(separator: " ") }
         var launch = Launch(bytes: command)
         launch.signalAtParentEnd = SIGTERM
-        let process = try launch.start()
-        var wasInterrupted = false
-        while true {
-            waitForInput(at: [signals.descriptor.rawValue])
-            while let (signal, isFromKernel) = try signals.nextWithSender() {
-                if signal == SIGINT { wasInterrupted = true }
-                // The terminal sends the signal for a key such as Ctrl-C to the command too, so do
-                // not forward it.
-                let isKey = isFromKernel && [SIGINT, SIGQUIT].contains(signal)
-                if signal != SIGCHLD, !isKey { Signals.send(signal, to: process) }
-            }
-            guard let status = reap()[process] else { continue }
-            if wasInterrupted, status == 128 + SIGINT { throw Interruption(signal: SIGINT) }
-            return status
-        }
+        // The command must not start after a signal that has arrived since the last wait.
+        try wait(timeout: .zero)
+        let status = try signals.runToEnd(launch.start)
+        if signals.wasEndedByControlC(status: status) { throw Interruption(signal: SIGINT) }
+        return status
     }
 
     /// Waits until a daemon ends or the timeout has passed. Throws `Interruption` after a signal.
-    mutating func wait(timeout: Span? = nil) throws {
-        waitForInput(at: [signals.descriptor.rawValue], timeout: timeout)
-        while let signal = try signals.next() {
-            if signal != SIGCHLD { throw Interruption(signal: signal) }
-        }
-        _ = reap()
+    func wait(timeout: Span? = nil) throws {
+        signals.sleep(for: timeout)
+        if let signal = signals.interruption { throw Interruption(signal: signal) }
+        // Reap the daemons that have ended, because a test may wait for their processes to vanish.
+        while (try? Children.next()) != nil {}
     }
 
     /// Kills the daemons and deletes their files. It uses SIGKILL, because no clean shutdown is
@@ -128,16 +114,6 @@ struct Sandbox: ~Copyable {
         var electd = try? Electd(socket: host.socket)
         _ = try? electd?.transfer(to: hosts[0].name, timeout: .seconds(1))
         return false
-    }
-
-    /// Returns the exit statuses of the children that have ended, by their process IDs.
-    private mutating func reap() -> [Int32: Int32] {
-        var statuses: [Int32: Int32] = [:]
-        while let child = try? Children.next() { statuses[child.process] = child.status }
-        for index in hosts.indices where statuses[hosts[index].process] != nil {
-            hosts[index].isRunning = false
-        }
-        return statuses
     }
 
     private static func freeAddresses(count: Int) throws(SystemError) -> [String] {

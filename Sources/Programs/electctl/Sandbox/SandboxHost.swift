@@ -12,8 +12,8 @@ struct SandboxHost {
     let address: String
     let directory: String
     private(set) var process: Int32 = 0
-    var isRunning = false
 
+    var isRunning: Bool { process != 0 && Children.isRunning(process) }
     var socket: String { RuntimeFile.socket.path(in: directory) }
     var log: String { HostProbe.file("\(directory)/electd.log") ?? "" }
 
@@ -51,7 +51,6 @@ struct SandboxHost {
         launch.group = .new
         launch.signalAtParentEnd = SIGKILL
         process = try launch.start()
-        isRunning = true
     }
 
     /// Prefers the electd that was built or installed with this electctl. An ordinary user often

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Glibc
+import Linux
+import SystemPackage
+
+/// Intercepts signals for `run`, `lock` and `sandbox`, and passes each one to the user's command
+/// exactly once, as if electctl were not in between. It also lets electctl clean up before a signal
+/// ends it.
+final class SignalForwarder {
+    typealias Signal = (signal: Int32, isFromKernel: Bool)
+
+    private let source: SignalSource
+    /// The signals that never count as a request to end.
+    private let harmless: [Int32]
+    private var group: GroupSignals?
+    private var firstInterruption: Int32?
+    /// The requests to end that have arrived during `runToEnd`.
+    private(set) var forwardedInterruptions: Set<Int32> = []
+
+    /// Job control signals such as SIGTSTP are not forwarded, because the shell expects them to stop
+    /// electctl itself. The numbers from 34 on are the real-time signals.
+    private static let forwarded: [Int32] =
+        [
+            SIGHUP, SIGINT, SIGQUIT, SIGUSR1, SIGUSR2, SIGPIPE, SIGALRM, SIGTERM, SIGCONT, SIGURG,
+            SIGXCPU, SIGXFSZ, SIGVTALRM, SIGPROF, SIGWINCH, SIGIO, SIGPWR,
+        ] + Array(34...64)
+
+    /// - Parameter survived: signals that are forwarded, but do not interrupt electctl.
+    init(surviving survived: [Int32] = []) throws(SystemError) {
+        // An inherited "ignore" would discard the command's exit status.
+        Signals.restoreDefault(SIGCHLD)
+        harmless = [SIGCHLD, SIGCONT, SIGURG, SIGWINCH] + survived
+        source = try SignalSource(Self.forwarded + [SIGCHLD])
+    }
+
+    /// Readable when a signal has arrived, or a child has ended.
+    var descriptor: FileDescriptor { source.descriptor }
+
+    func next() throws(SystemError) -> Signal? { try source.nextWithSender() }
+
+    /// Sleeps until a signal arrives or the time has passed.
+    func sleep(for span: Span? = nil) { waitForInput(at: [descriptor.rawValue], timeout: span) }
+
+    /// Whether this signal would have ended electctl if it had not been intercepted.
+    func interrupts(_ signal: Int32) -> Bool {
+        !harmless.contains(signal) && !isIgnored(signal: signal)
+    }
+
+    /// The first request to end that has arrived while no command ran.
+    var interruption: Int32? {
+        while let signal = try? source.next() {
+            if firstInterruption == nil, interrupts(signal) { firstInterruption = signal }
+        }
+        return firstInterruption
+    }
+
+    // MARK: While the command runs
+
+    /// Call this if the command is in electctl's process group, whose signals it gets by itself.
+    func watchGroup() {
+        if group == nil { group = GroupSignals() }
+    }
+
+    func stopWatchingGroup() {
+        group?.close()
+        group = nil
+    }
+
+    /// Call this for each child that was reaped while the group is watched.
+    func recordEnd(of process: Int32) { group?.recordEnd(of: process) }
+
+    /// Sends the signal to the command, unless the command has received it already.
+    func forward(_ received: Signal, to process: Int32) {
+        guard received.signal != SIGCHLD else { return }
+        // The terminal sends the signal for a key such as Ctrl-C to the whole group.
+        let isKey = received.isFromKernel && [SIGINT, SIGQUIT, SIGWINCH].contains(received.signal)
+        let wasSentToGroup = group?.wasSentToGroup(received.signal) == true || isKey
+        if wasSentToGroup, ProcessStatus.group(of: process) == CurrentProcess.group { return }
+        Signals.send(received.signal, to: process)
+    }
+
+    /// Forwards signals to the process that `start` creates, and returns its exit status. Other
+    /// children that end meanwhile are reaped.
+    func runToEnd(_ start: () throws(SystemError) -> Int32) throws(SystemError) -> Int32 {
+        watchGroup()
+        defer { stopWatchingGroup() }
+        let process = try start()
+        while true {
+            sleep()
+            while let received = try next() {
+                forward(received, to: process)
+                if interrupts(received.signal) { forwardedInterruptions.insert(received.signal) }
+            }
+            while let change = try Children.next() {
+                guard let status = change.status else { continue }
+                if change.process == process { return status }
+                recordEnd(of: change.process)
+            }
+        }
+    }
+
+    /// Whether the command has died of a SIGINT that electctl got too. Then electctl must die of it
+    /// as well; see `die(of:)`.
+    func wasEndedByControlC(status: Int32) -> Bool {
+        status == 128 + SIGINT && forwardedInterruptions.contains(SIGINT)
+    }
+}

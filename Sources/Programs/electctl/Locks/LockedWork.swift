@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Linux
+
+/// Runs the command of `electctl lock`, and decides when its work has ended.
+struct LockedWork {
+    let signals: SignalForwarder
+
+    /// The exit statuses of a command that a signal has ended.
+    private static let statusesOfSignals: ClosedRange<Int32> = 129...192
+
+    /// Runs the command in this process group, forwards signals to it, and returns its exit status.
+    func run(_ command: [[CChar]]) throws(SystemError) -> Int32 {
+        // A shell that has executed electctl may have left it children, such as the tee of a pipe.
+        let inherited = reapChildren() ? descendants : nil
+        try Children.adoptOrphans()
+        let status = try signals.runToEnd { () throws(SystemError) in
+            try Selection.withCallerVariables(Launch(bytes: command).start)
+        }
+        // A command that handles the signal can exit with any status. Even a mere request for
+        // progress counts, because it interrupts the `wait` of a shell script.
+        let hadSignal = !signals.forwardedInterruptions.isEmpty || signals.interruption != nil
+        if Self.statusesOfSignals.contains(status) || hadSignal {
+            try waitForOrphans(except: inherited)
+        }
+        return status
+    }
+
+    /// A signal ends a shell script, but not the program that the script was waiting for, so that
+    /// program must keep the lock. Further signals go to all processes that are left.
+    ///
+    /// - Parameter inherited: nil if there were no children before. Then this also waits for the
+    ///   processes that /proc hides.
+    private func waitForOrphans(except inherited: Set<Int32>?) throws(SystemError) {
+        var orphans: Set<Int32> { descendants.subtracting(inherited ?? []) }
+        var noticeAt = Instant.now() + progressDelay
+        while reapChildren(), inherited == nil || !orphans.isEmpty {
+            if noticeAt <= .now() {
+                let awaited = orphans.min().map { "process \($0)" } ?? "the command's last process"
+                standardError("electctl: keeping the lock until \(awaited) has ended too")
+                noticeAt = .never
+            }
+            signals.sleep(for: progressDelay)
+            while let signal = try signals.next()?.signal {
+                guard signals.interrupts(signal) else { continue }
+                for orphan in orphans { Signals.send(signal, to: orphan) }
+            }
+        }
+    }
+
+    /// Reaps the children that have ended, and returns whether any child is left.
+    private func reapChildren() -> Bool {
+        do { while try Children.next() != nil {} } catch { return false }
+        return true
+    }
+
+    private var descendants: Set<Int32> {
+        guard Children.areVisibleInProc else { return [] }
+        return Set(ProcessStatus.all(below: CurrentProcess.id).map(\.process))
+    }
+}
