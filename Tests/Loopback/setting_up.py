@@ -196,7 +196,8 @@ def silence_is_explained():
         run(second, "join", old)
         start(second)
         said = run(second, "join --timeout 6s", old, 124).stderr
-        assert said.startswith(f"waiting: no member answers at {first.endpoint}: a firewall"), said
+        notice = f"electctl: waiting for the cluster: no member answers at {first.endpoint}: a firewall"
+        assert said.startswith(notice), said
         assert "the token is out of date" in said and not second.status()["cluster_id"]
         refused(second, "join", new, "stop it, and repeat this command")
         second.kill()

@@ -58,6 +58,12 @@ public struct Electd: ~Copyable {
         )
     }
 
+    /// Connects within `timeout`, which then also limits each call.
+    package init(socket: String, timeout: Duration) throws(ClientError) {
+        self.init(over: try Connection(socket: socket, deadline: deadline(after: timeout)))
+        self.timeout = timeout
+    }
+
     init(over connection: consuming Connection) {
         socket = connection.socket
         self.connection = consume connection

@@ -41,5 +41,6 @@ func memberCompletion(or keys: [String] = []) -> CompletionKind {
 private func memberNames(_ words: [String]) -> [String] {
     let named = words.firstIndex(of: "--socket").map { $0 + 1 }
     let socket = named.flatMap { words.indices.contains($0) ? words[$0] : nil }
-    return (try? quickStatus(at: socket ?? Electd.socket))?.members.map(\.name) ?? []
+    let daemon = LocalDaemon(at: socket ?? Electd.socket)
+    return (try? daemon.briefly.status())?.members.map(\.name) ?? []
 }

@@ -147,14 +147,14 @@ struct DrainCommand: ParsableCommand {
 
     /// Whether only one other member may lead, as with two servers and a witness.
     private var isOneOfTwoCandidates: Bool {
-        guard let status = try? quickStatus(at: options.socket.path) else { return false }
+        guard let status = try? options.socket.daemon.briefly.status() else { return false }
         let candidates = status.members.filter(\.mayLead).map(\.name)
         return candidates.count == 2 && candidates.contains(name ?? status.selfName)
     }
 
     private func reasonNotToStop() -> String? {
         do throws(ClientError) {
-            let survey = try MaintenanceCheck(socket: options.socket.path)
+            let survey = try MaintenanceCheck(asking: options.socket.daemon)
             let verdict = survey.mayStop(name ?? survey.status.selfName)
             if case .yes = verdict { return nil }
             return verdict.reason

@@ -5,7 +5,6 @@ import Config
 import Control
 import ElectClient
 import ElectTypes
-import Linux
 
 /// `electctl set` parses `key=value` arguments into a change of the settings or of one member.
 struct SetCommand: ParsableCommand {
@@ -54,45 +53,39 @@ struct SetCommand: ParsableCommand {
             change = .set(settings)
             what += " and, to fit it, heartbeat=\(Setting.heartbeat.text(heartbeat))"
         }
-        let began = Instant.now()
+        // The change and the end of the job share the timeout.
+        let daemon = options.daemon
         try options.make(change, force: risk.force, done: "set \(what)")
         guard case .set(let settings) = change else { return }
         if settings.values[.drift] != nil, isOutputTerminal {
             standardError("electctl: drift= has no effect; electd always allows for 10%")
         }
-        if settings.jobs == false { try waitForJob(since: began) }
+        if settings.jobs == false { try waitForJob(daemon) }
     }
 
     /// Waits until the leader reports that the job has ended. The leader may change meanwhile.
-    private func waitForJob(since began: Instant) throws(Failure) {
-        let limit = options.timeoutOption.limit(at: options.socket.path)
-        var hasReported = options.quiet
-        while true {
-            let status = try currentStatus()
+    private func waitForJob(_ daemon: LocalDaemon) throws(Failure) {
+        let wait = LocalDaemon.Wait(
+            goal: "until the job has ended",
+            noticeAfter: options.quiet ? nil : progressDelay
+        )
+        try daemon.wait(wait) { status -> Progress<Void> in
             if status.settings?.jobs == true {
                 throw Failure(.failure, "another command has set jobs=on")
             }
-            if status.job?.kind == .off { return }
-            let waited = Instant.now() - began
+            if status.job?.kind == .off { return .done(()) }
             let state = status.job?.text ?? status.text
-            if let limit, Duration(waited) >= limit {
-                throw Failure(.timedOut, "jobs=off is set, but the job may still run: \(state)")
-            }
-            if !hasReported, waited >= progressDelay {
-                standardError("electctl: \(state)")
-                hasReported = true
-            }
-            sleep(for: .milliseconds(50))
+            return .waiting(state, advice: "jobs=off is set, but the job may still run")
         }
     }
 
     /// The heartbeat to set along with a new lease: a fifth of that lease. Returns nil if the
     /// current heartbeat is short enough, or the user has given one.
-    private func heartbeat(for settings: ClusterSettings) throws(Failure) -> UInt32? {
+    private func heartbeat(for settings: ClusterSettings) throws(ClientError) -> UInt32? {
         guard let lease = settings.values[.lease], settings.values[.heartbeat] == nil else {
             return nil
         }
-        let timing = try options.socket.query { electd throws(ClientError) in try electd.timing() }
+        let timing = try options.daemon.read { electd throws(ClientError) in try electd.timing() }
         return timing.heartbeat > lease / 3 ? lease / 5 : nil
     }
 
@@ -125,17 +118,14 @@ struct SetCommand: ParsableCommand {
             if key == "label" { labels.append(value) } else { try settings.set(key, value) }
         }
         if !labels.isEmpty {
-            let member = try currentStatus().members.first { $0.name == first }
+            let status = try options.daemon.status(orFromFiles: false)
+            let member = status.members.first { $0.name == first }
             settings.labels = try changed(member?.labels ?? Labels(), by: labels)
             if !labels.contains("") {
                 settings.labelKeys = try labels.map { try assignment($0).key }
             }
         }
         return .setMember(name: first, settings)
-    }
-
-    private func currentStatus() throws(Failure) -> Status {
-        try options.socket.query { electd throws(ClientError) in try electd.status() }
     }
 }
 

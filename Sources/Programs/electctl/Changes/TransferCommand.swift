@@ -40,8 +40,8 @@ struct TransferCommand: ParsableCommand {
 
     func run() throws {
         let trial = verify ? try VerifiedTransfer(to: to, timeoutOption, socket) : nil
-        let began = Instant.now()
-        let (reply, lostUnits) = try transfer()
+        let daemon = timeoutOption.daemon(at: socket.path)
+        let (reply, lostUnits) = try transfer(daemon)
         // The leadership may have moved on already. The reply names the newest leader, and a
         // stalled daemon may learn of several changes at once.
         if let to, reply.to != to {
@@ -57,7 +57,7 @@ struct TransferCommand: ParsableCommand {
             )
         }
         let proof = try trial?.verify(reply)
-        if wait, !verify { try waitFor(reply, taken: .now() - began) }
+        if wait, !verify { try waitFor(reply, until: daemon.deadline) }
         if json {
             standardOutput(reply.json)
         } else if let proof, !quiet {
@@ -73,14 +73,13 @@ struct TransferCommand: ParsableCommand {
     }
 
     /// Returns the reply, and the units of the former leader that its successor lacks.
-    private func transfer() throws -> (reply: TransferReply, lostUnits: [String]) {
-        var electd = try socket.connect()
-        let path = socket.path
-        electd.prepareForChange(at: path)
+    private func transfer(_ daemon: LocalDaemon) throws -> (
+        reply: TransferReply, lostUnits: [String]
+    ) {
         do {
-            let reply = try electd.transfer(to: to, timeout: timeoutOption.limit(at: path))
+            let reply = try daemon.transfer(to: to)
             // The transfer has succeeded even if the status cannot be read.
-            let lost = (try? electd.status())?.units(of: reply.from, missingOn: reply.to)
+            let lost = (try? daemon.status())?.units(of: reply.from, missingOn: reply.to)
             return (reply, lost ?? [])
         } catch {
             throw Failure(changing: error)
@@ -89,15 +88,10 @@ struct TransferCommand: ParsableCommand {
 
     /// Waits until the next leader has its lease, a round trip or two after the decree. Throws if
     /// the chosen successor was too slow and another host leads instead.
-    private func waitFor(_ reply: TransferReply, taken: Span) throws {
+    private func waitFor(_ reply: TransferReply, until deadline: Instant) throws {
         let wanted = WaitLeader(.anyone, afterEpoch: max(reply.epoch, 1) - 1)
-        let left = timeoutOption.limit(at: socket.path).map { max(.zero, $0 - Duration(taken)) }
-        let answer: LeaderReply
-        do {
-            answer = try Electd.waitLeader(wanted, socket: socket.path, timeout: left)
-        } catch {
-            throw Failure(error)
-        }
+        let left = deadline == .never ? nil : Duration(max(.zero, deadline - .now()))
+        let answer = try Electd.waitLeader(wanted, socket: socket.path, timeout: left)
         guard let leader = answer.leader, leader != reply.to else { return }
         throw Failure(
             .failure,

@@ -21,23 +21,7 @@ struct SocketOption: ParsableArguments {
     var socket: String?
 
     var path: String { socket ?? Electd.socket }
-
-    func connect() throws(Failure) -> Electd {
-        do { return try Electd(socket: path) } catch { throw Failure(error) }
-    }
-
-    /// Connects, and makes one call that changes nothing.
-    func query<Reply>(_ call: (inout Electd) throws(ClientError) -> Reply) throws(Failure) -> Reply
-    {
-        var electd = try connect()
-        do { return try call(&electd) } catch { throw Failure(error) }
-    }
-
-    func follow(bridgingRestarts: Bool = true) throws(Failure) -> StatusFollower {
-        do { return try StatusFollower(socket: path, bridgesRestarts: bridgingRestarts) } catch {
-            throw Failure(error)
-        }
-    }
+    var daemon: LocalDaemon { LocalDaemon(at: path) }
 }
 
 /// `--config`, for the commands that read electd.conf themselves.
@@ -166,17 +150,17 @@ struct TimeoutOption: ParsableArguments {
     )
     var timeout: Span?
 
-    func limit(at socket: String) -> Duration? {
-        if let timeout { return timeout == .zero ? nil : Duration(timeout) }
-        return Self.standardLimit(at: socket)
+    /// The daemon, with this timeout from now on.
+    func daemon(at socket: String) -> LocalDaemon {
+        LocalDaemon(at: socket, timeout: timeout ?? Self.standardLimit(at: socket))
     }
 
     /// Allows for a hand-over, which waits for the job of the leader for up to `HoldLimit=`.
-    static func standardLimit(at socket: String) -> Duration {
+    static func standardLimit(at socket: String) -> Span {
         let own = (try? Configuration(readingFrom: nil)).flatMap {
             $0.isForeign(socket: socket) ? nil : $0
         }
-        return Duration((own?.holdLimit ?? Configuration.defaultHoldLimit) + .seconds(10))
+        return (own?.holdLimit ?? Configuration.defaultHoldLimit) + .seconds(10)
     }
 }
 
@@ -187,13 +171,12 @@ struct ChangeOptions: ParsableArguments {
     @Flag(help: "Print the reply as JSON.") var json = false
     @OptionGroup var socket: SocketOption
 
+    var daemon: LocalDaemon { timeoutOption.daemon(at: socket.path) }
+
     func make(_ change: Change, force: Bool = false, done: String) throws(Failure) {
-        var electd = try socket.connect()
-        let path = socket.path
-        electd.prepareForChange(at: path)
         let reply: ChangeReply
         do {
-            reply = try electd.make(change, force: force, timeout: timeoutOption.limit(at: path))
+            reply = try daemon.make(change, force: force)
         } catch {
             // Retry by replacing all labels, because electd 0.1.0 cannot change single labels.
             if error == .answered(.invalidParameter("label_keys")),
@@ -240,40 +223,4 @@ func riskOfVoters(_ change: String) -> String {
     \(change) may leave only as many voters as a majority needs. If one of them then fails, the \
     cluster has no leader until it is back. Without a majority the change is refused anyway.
     """
-}
-
-/// After this time a command reports what it waits for: a name may be mistyped, or electd may be
-/// stopped.
-let progressDelay = Span.seconds(3)
-
-extension Electd {
-    /// Sets the client up for a change to the cluster: it tells the user if the change takes long,
-    /// and waits a little beyond the timeout for the daemon to explain the failure.
-    mutating func prepareForChange(at socket: String) {
-        replyGrace = timeout
-        delayNotice = (progressDelay, { reportWait(for: "the cluster to agree", at: socket) })
-    }
-}
-
-/// Asks the daemon for its status once. `Electd.status(at:)` would fall back on the public files.
-func liveStatus(at socket: String) throws(ClientError) -> Status {
-    var electd = try Electd(socket: socket)
-    return try electd.status()
-}
-
-/// Requests the status with a short timeout, for callers that can do without it and must not hang
-/// together with the daemon.
-func quickStatus(at socket: String) throws(ClientError) -> Status {
-    try Electd.status(at: socket, timeout: .milliseconds(500))
-}
-
-/// Tells the user why a command is still waiting.
-///
-/// - Parameter leader: The host that the command wants to see as the leader.
-func reportWait(for goal: String, at socket: String, leader: WaitLeader.Wanted = .anyone) {
-    let reason: String
-    do { reason = try quickStatus(at: socket).reasonToWait(for: leader, at: .now()) } catch {
-        reason = error.explanation
-    }
-    standardError("electctl: waiting for \(goal): \(reason.printable)")
 }

@@ -19,7 +19,7 @@ extension Selection {
             )
         }
         guard instance == nil, !isJSON, wantsAll || scope.isForPeople else {
-            return try command.run()
+            return try command.perform()
         }
         // The doctor has a finding of its own for a missing instance.
         for missing in Instance.missing where !isQuiet && !(command is DoctorCommand) {
@@ -28,11 +28,13 @@ extension Selection {
         }
         let local = Instance.local
         let names = local.compactMap(\.name)
-        if names.isEmpty { return try command.run() }
+        if names.isEmpty { return try command.perform() }
         if let check = command as? any AwaitedCheck, let goal = check.goal {
             return try wait(for: check, until: goal, inEachOf: local, scope)
         }
-        if wantsAll || scope.isHost { return try run(inEachOf: local, scope) { try command.run() } }
+        if wantsAll || scope.isHost {
+            return try run(inEachOf: local, scope) { try command.perform() }
+        }
         // This comes last, where a person looks for the result.
         defer {
             let options = "--instance \(names[0])\(scope.isRepeatable ? " or --all" : "")"
@@ -40,7 +42,7 @@ extension Selection {
                 standardError("electctl: this does not cover \(names.listed); add \(options)")
             }
         }
-        try command.run()
+        try command.perform()
     }
 
     /// Waits until all clusters say yes in one round, and only then reports their answers.
@@ -52,16 +54,20 @@ extension Selection {
     ) throws {
         var runs = instances.map { _ in RunWait() }
         var answers: [Verdict] = []
+        var daemon = check.daemon
         do throws(Failure) {
-            _ = try waitUntil(goal, timeout: check.waiting.timeout) { _ throws(ClientError) in
-                answers = []
+            answers = try daemon.poll(.init(goal: goal)) {
+                var round: [Verdict] = []
                 for (index, instance) in instances.enumerated() {
                     Instance.current = instance
-                    let answer = try check.ask(&runs[index])
-                    guard case .yes = answer else { return .no("in \(instance), \(answer.reason)") }
-                    answers.append(answer)
+                    daemon.socket = check.socket.path
+                    let answer = try check.ask(daemon, &runs[index])
+                    guard case .yes = answer else {
+                        return .waiting("in \(instance), \(answer.reason)")
+                    }
+                    round.append(answer)
                 }
-                return .yes("")
+                return .done(round)
             }
         } catch {
             return try run(inEachOf: [Instance.current], scope) { throw error }
@@ -95,5 +101,12 @@ extension Selection {
 
     private func report(_ line: String) {
         if !isQuiet { standardOutput(line) }
+    }
+}
+
+extension ParsableCommand {
+    /// Runs the command, and gives a failed call of the daemon its usual message and exit status.
+    fileprivate mutating func perform() throws {
+        do { try run() } catch let error as ClientError { throw Failure(error) }
     }
 }

@@ -77,17 +77,17 @@ struct DaemonSnapshot {
     let setup: Setup?
 
     init(asking socket: String) throws(ClientError) {
-        var electd = try Electd(socket: socket)
+        let daemon = LocalDaemon(at: socket)
         // Measuring takes over a second, so do it first. Otherwise the status would be outdated.
-        var measured = try electd.measure()
-        if Self.lacksPathBetweenObservers(measured.hosts, of: try electd.status().members) {
-            measured = try electd.measure()
+        var measured = try daemon.measure()
+        if Self.lacksPathBetweenObservers(measured.hosts, of: try daemon.status().members) {
+            measured = try daemon.measure()
         }
         hosts = measured.hosts
         setup = measured.setup
-        status = try electd.status()
+        status = try daemon.status()
         diagnosis = Diagnosis(of: status, at: .now())
-        timing = try electd.timing()
+        timing = try daemon.read { electd throws(ClientError) in try electd.timing() }
     }
 
     /// Whether some observers have not reached each other, so that measuring again is worthwhile.

@@ -86,15 +86,16 @@ extension KeyCommand {
         @OptionGroup var socket: SocketOption
 
         func run() throws {
-            var electd = try socket.connect()
-            let file = try keyFile(of: &electd)
+            // Connect first, so that no file is written if electd is absent or forbidden.
+            try socket.daemon.read { _ in }
+            let file = try keyFile()
             // Keep the new key in a separate file until electd has accepted it, so that an
             // interrupted rotation can be resumed.
             let next = KeyFile(file.target + ".next")
             do {
                 let isResumed = FileSystem.exists(next.path)
                 if !isResumed {
-                    let reply = try send(file, to: &electd)
+                    let reply = try send(file)
                     if reply.isChange { return printResult(reply) }
                     try demandReplaceable(file)
                     // Keep the old key in the file too: a host that joins mid-rotation needs both.
@@ -102,7 +103,7 @@ extension KeyCommand {
                 }
                 let reply: RotateKeyReply
                 do throws(Failure) {
-                    reply = try send(next, to: &electd)
+                    reply = try send(next)
                 } catch {
                     // Keep the file if there was no reply, because electd may have accepted the
                     // key.
@@ -120,7 +121,7 @@ extension KeyCommand {
                     )
                 }
                 FileSystem.removeFile(next.path)
-                if !reply.without.isEmpty { try checkForConcurrentRotation(&electd) }
+                if !reply.without.isEmpty { try checkForConcurrentRotation() }
                 printResult(reply, written: file.path)
             } catch let error as SystemError {
                 throw Failure(error)
@@ -137,9 +138,9 @@ extension KeyCommand {
             )
         }
 
-        private func keyFile(of electd: inout Electd) throws(Failure) -> KeyFile {
+        private func keyFile() throws(Failure) -> KeyFile {
             if let file { return KeyFile(file) }
-            let setup = try? electd.measure().setup
+            let setup = try? socket.daemon.measure().setup
             // The daemon must not make root read or replace a file of its choice.
             let daemon = DaemonUser(socket: socket.path)
             var source = setup?.configuration
@@ -205,9 +206,10 @@ extension KeyCommand {
 
         /// Detects that another member has created a different key at the same time, as happens if
         /// a tool runs this command on all hosts. The next handshakes reveal the conflict.
-        private func checkForConcurrentRotation(_ electd: inout Electd) throws(Failure) {
+        private func checkForConcurrentRotation() throws(Failure) {
             sleep(for: .milliseconds(500))
-            guard let status = try? electd.status(), status.withoutNewKey.contains(status.selfName)
+            guard let status = try? socket.daemon.status(),
+                status.withoutNewKey.contains(status.selfName)
             else { return }
             throw Failure(
                 .failure,
@@ -216,13 +218,14 @@ extension KeyCommand {
             )
         }
 
-        private func send(
-            _ file: KeyFile,
-            to electd: inout Electd
-        ) throws(Failure) -> RotateKeyReply {
+        private func send(_ file: KeyFile) throws(Failure) -> RotateKeyReply {
             let key = try key(in: file)
             do throws(ClientError) {
-                return try electd.rotateKey(RotateKey(key: key.bytes, force: force))
+                return try socket.daemon.change(reportsDelay: false) {
+                    electd,
+                    _ throws(ClientError) in
+                    try electd.rotateKey(RotateKey(key: key.bytes, force: force))
+                }
             } catch {
                 let doubt = "the change may or may not have been made; it is safe to repeat it"
                 throw Failure(changing: error, doubt: doubt)

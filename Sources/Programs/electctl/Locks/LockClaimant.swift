@@ -5,7 +5,6 @@ import ElectClient
 import ElectTypes
 import Glibc
 import Linux
-import SystemPackage
 
 // A lock needs nothing from the cluster but labels (`LockClaim`):
 //
@@ -21,7 +20,7 @@ import SystemPackage
 /// Takes and releases one lock, for this host or for this process.
 struct LockClaimant {
     let name: String
-    let socket: SocketOption
+    let daemon: LocalDaemon
     let isForCommand: Bool
     let signals: SignalForwarder
     /// The keys of this caller's recent claims. They are all removed each time, because a claim whose
@@ -29,22 +28,18 @@ struct LockClaimant {
     private var keys: [String] = []
     /// Whether a claim was sent since the last removal.
     private var mayHaveClaim = false
+    /// Whether the leader has confirmed that this host has the newest decree, with no outage since.
+    private var isCurrent = false
     /// The longest random delay before the next claim. It grows with each collision.
     private var backoff = Span.zero
 
     private static let backoffs = Backoff(from: .milliseconds(40), to: .seconds(1))
-    private static let retryInterval = Span.milliseconds(250)
-    private static let callTimeout = Span.seconds(5)
+    /// How long the leader may take for a change. The shorter time applies near the deadline.
+    private static let changeTime: ClosedRange<Span> = Span.milliseconds(250)...Span.seconds(5)
 
-    private enum Attempt {
-        case taken(token: UInt64)
-        case held(by: String, remedy: String)
-        case collided
-    }
-
-    init(_ name: String, at socket: SocketOption, isForCommand: Bool) throws(Failure) {
+    init(_ name: String, at daemon: LocalDaemon, isForCommand: Bool) throws(Failure) {
         self.name = name
-        self.socket = socket
+        self.daemon = daemon
         self.isForCommand = isForCommand
         // A reader that has closed standard error must not make this process give up its claim.
         do { signals = try SignalForwarder(surviving: [SIGPIPE]) } catch {
@@ -54,13 +49,16 @@ struct LockClaimant {
     }
 
     /// Returns the fencing token once this caller holds the lock.
-    ///
-    /// - Parameter deadline: nil if the caller does not want to wait.
-    mutating func acquire(until deadline: Instant?) throws(Failure) -> UInt64 {
-        do throws(Failure) {
-            return try waitForTurn(until: deadline)
+    mutating func acquire(waits: Bool) throws -> UInt64 {
+        do {
+            if waits { return try waitForTurn() }
+            switch try takeIfFree(on: daemon.status().selfName) {
+            case .done(let token): return token
+            case .waiting(let holder, let advice):
+                throw Failure(.no, [holder, advice].compactMap(\.self).joined(separator: "; "))
+            }
         } catch {
-            do throws(Failure) { try release(until: .now() + Self.callTimeout) } catch {
+            do throws(Failure) { try release(within: Self.changeTime.upperBound) } catch {
                 standardError("electctl: \(error.message)")
             }
             if let signal = signals.interruption { die(of: signal) }
@@ -69,88 +67,61 @@ struct LockClaimant {
     }
 
     /// Removes this caller's claim. That needs a leader, so it waits through an outage, until the
-    /// deadline or a signal.
-    mutating func release(until deadline: Instant = .never) throws(Failure) {
-        var noticeAt = Instant.now() + progressDelay
-        while mayHaveClaim, !isRemoved {
-            do throws(ClientError) { try removeOwnClaims(within: Self.callTimeout) } catch {
-                guard error.mayPass, .now() < deadline, signals.interruption == nil else {
-                    throw Failure(
-                        error.exitCode,
-                        "the lock \(name) may still be held: \(error.explanation); to free it, run "
-                            + "'electctl unlock \(name) --force'"
-                    )
-                }
-                if noticeAt <= .now() {
-                    standardError(
-                        "electctl: waiting to release the lock \(name), which needs electd and a quorum"
-                    )
-                    noticeAt = .never
-                }
-                signals.sleep(for: Self.retryInterval)
+    /// timeout or a signal.
+    mutating func release(within timeout: Span? = nil) throws(Failure) {
+        let daemon = daemon.within(timeout)
+        let goal = "to release the lock \(name)"
+        do throws(Failure) {
+            try daemon.poll(.init(goal: goal, signals: signals, outlasts: \.mayPass)) {
+                if mayHaveClaim, !isRemoved { try removeOwnClaims(on: daemon.status().selfName) }
+                return .done(())
             }
+        } catch {
+            throw Failure(
+                error.status,
+                "the lock \(name) may still be held: \(error.message); to free it, run "
+                    + "'electctl unlock \(name) --force'"
+            )
         }
     }
 
-    private mutating func waitForTurn(until deadline: Instant?) throws(Failure) -> UInt64 {
-        var follower = try socket.follow()
-        var noticeAt = Instant.now() + progressDelay
-        var isCurrent = false
-        while signals.interruption == nil {
-            let obstacle: String
-            var remedy = ""
-            do throws(ClientError) {
-                if !isCurrent {
-                    let left = max((deadline ?? .never) - .now(), Self.retryInterval)
-                    try removeOwnClaims(within: min(left, Self.callTimeout))
-                }
-                let status = try Electd.statusWithLocks(at: socket.path)
-                isCurrent = status.answer.role != .unsure
-                switch try attempt(after: status) {
-                case .taken(let token): return token
-                case .held(let holder, let advice):
-                    obstacle = holder
-                    remedy = "; \(advice)"
-                // Never give up after a collision, or all callers could leave a free lock behind.
-                case .collided:
-                    backoff = Self.backoffs.delay(after: backoff)
-                    signals.sleep(for: Span(nanoseconds: .random(in: 0...backoff.nanoseconds)))
-                    continue
-                }
-            } catch {
-                guard deadline != nil, error.mayPass, !isRemoved else { throw Failure(error) }
+    private mutating func waitForTurn() throws(Failure) -> UInt64 {
+        var wait = LocalDaemon.Wait(goal: "for the lock \(name)", signals: signals)
+        wait.outlasts = { [self] error in error.mayPass && !isRemoved }
+        return try daemon.wait(wait) { status in
+            guard status.answer.role != .unsure else {
                 isCurrent = false
-                obstacle = error.explanation
+                // The answer may have expired because electd hangs. A read finds that out by the
+                // deadline, whereas a change would wait beyond it.
+                return try takeIfFree(on: daemon.status().selfName)
             }
-            guard let deadline else { throw Failure(.no, obstacle + remedy) }
-            if deadline <= .now() {
-                throw Failure(
-                    .timedOut,
-                    "timed out waiting for the lock \(name): \(obstacle)\(remedy)"
-                )
-            }
-            // Waiting for a turn is normal, so this notice does not advise breaking the lock.
-            if noticeAt <= .now() {
-                standardError("electctl: waiting for the lock \(name): \(obstacle)")
-                noticeAt = .never
-            }
-            if isCurrent {
-                _ = try? follower.next(until: min(deadline, noticeAt), wakeup: signals.descriptor.rawValue)
-                signals.sleep(for: Span(nanoseconds: .random(in: 0...backoff.nanoseconds)))
-            } else {
-                signals.sleep(for: Self.retryInterval)
-            }
+            // The status of an event may be old, so it can only be a reason to keep waiting.
+            if isCurrent, !hasOwnClaim(in: status), let held = obstacle(in: status) { return held }
+            return try takeIfFree(on: status.selfName)
         }
-        throw Failure(.failure)
     }
 
-    /// Steps 1 to 4.
-    private mutating func attempt(after before: Status) throws(ClientError) -> Attempt {
-        // Two callers that waited with late claims of their own would wait for each other forever.
-        if before.locks.contains(where: { keys.contains($0.key) }) { return try withdraw() }
-        if let rival = rivals(in: before).first {
-            return .held(by: before.holder(of: rival), remedy: rival.remedy)
+    /// Never gives up after a collision, or all callers could leave a free lock behind.
+    private mutating func takeIfFree(on host: String) throws -> Progress<UInt64> {
+        if !isCurrent { try removeOwnClaims(on: host, within: daemon.deadline - .now()) }
+        isCurrent = false
+        while true {
+            signals.sleep(for: Span(nanoseconds: .random(in: 0...backoff.nanoseconds)))
+            if signals.interruption != nil { throw Failure(.failure) }
+            if let progress = try attempt(after: daemon.status().showingLocks()) {
+                isCurrent = true
+                return progress
+            }
+            backoff = Self.backoffs.delay(after: backoff)
         }
+    }
+
+    /// Steps 1 to 4. Returns nil after a collision.
+    private mutating func attempt(after before: Status) throws(ClientError) -> Progress<UInt64>? {
+        let host = before.selfName
+        // Two callers that waited with late claims of their own would wait for each other forever.
+        if hasOwnClaim(in: before) { return try withdraw(on: host) }
+        if let held = obstacle(in: before) { return held }
         // A host that locks again needs a new claim, because an `unlock` of its old one may still be
         // under way. The claim keeps its age, so that a forgotten lock is still noticed.
         let older = before.claims(to: name)
@@ -159,30 +130,38 @@ struct LockClaimant {
         keys = keys.suffix(15) + [label.key]
         mayHaveClaim = true
         do throws(ClientError) {
-            try change([label.key], to: [label], on: before.selfName)
+            try change([label.key], to: [label], on: host)
         } catch .answered(.refused(let reason)) {
             mayHaveClaim = false
             // Other callers on this host may have used up its labels for a moment.
-            try removeOwnClaims(within: Self.callTimeout)
-            let after = try Electd.statusWithLocks(at: socket.path)
-            if after.answer.decree != before.answer.decree { return .collided }
+            try removeOwnClaims(on: host)
+            let after = try daemon.status().showingLocks()
+            if after.answer.decree != before.answer.decree { return nil }
             throw .answered(.refused(reason))
         }
-        let after = try Electd.statusWithLocks(at: socket.path)
+        let after = try daemon.status().showingLocks()
         guard rivals(in: after).isEmpty, after.locks.contains(where: { $0.key == label.key }) else {
-            return try withdraw()
+            return try withdraw(on: host)
         }
         // After Ctrl-C, the caller must not go on with its work.
-        if signals.interruption != nil { return try withdraw() }
+        if signals.interruption != nil { return try withdraw(on: host) }
         // If this fails, the host merely has two claims, and `unlock` removes both.
-        if !older.isEmpty { try? change(older.map(\.key), on: after.selfName) }
-        return .taken(token: after.answer.decree)
+        if !older.isEmpty { try? change(older.map(\.key), on: host) }
+        return .done(after.answer.decree)
     }
 
-    private mutating func withdraw() throws(ClientError) -> Attempt {
+    private mutating func withdraw(on host: String) throws(ClientError) -> Progress<UInt64>? {
         mayHaveClaim = true
-        try removeOwnClaims(within: Self.callTimeout)
-        return .collided
+        try removeOwnClaims(on: host)
+        return nil
+    }
+
+    private func hasOwnClaim(in status: Status) -> Bool {
+        status.locks.contains { keys.contains($0.key) }
+    }
+
+    private func obstacle(in status: Status) -> Progress<UInt64>? {
+        rivals(in: status).first.map { .waiting(status.holder(of: $0), advice: $0.remedy) }
     }
 
     private func rivals(in status: Status) -> [LockClaim] {
@@ -193,8 +172,8 @@ struct LockClaimant {
 
     private func process(in status: Status) throws(ClientError) -> LockClaim.Process? {
         guard isForCommand else { return nil }
-        var electd = try Electd(socket: socket.path)
-        let own = try electd.members().members.first { $0.member.name == status.selfName }
+        let reply = try daemon.read { electd throws(ClientError) in try electd.members() }
+        let own = reply.members.first { $0.member.name == status.selfName }
         // A daemon in a container may have a boot ID of its own, which changes with each restart.
         let isSameBoot = BootClock.bootID(status.answer.bootID) == (try? BootClock.bootID())
         return LockClaim.Process(
@@ -205,9 +184,12 @@ struct LockClaimant {
     }
 
     /// This also brings the local status up to date, and checks the caller's permission.
-    private mutating func removeOwnClaims(within timeout: Span) throws(ClientError) {
-        let host = try Electd.status(at: socket.path).selfName
-        try Electd.changeClaims(keys, on: host, at: socket.path, timeout: Duration(timeout))
+    private mutating func removeOwnClaims(
+        on host: String,
+        within time: Span = changeTime.upperBound
+    ) throws(ClientError) {
+        let timeout = min(max(time, Self.changeTime.lowerBound), Self.changeTime.upperBound)
+        try daemon.within(timeout).changeClaims(keys, on: host)
         mayHaveClaim = false
     }
 
@@ -216,13 +198,12 @@ struct LockClaimant {
         to labels: [Labels.Pair] = [],
         on host: String
     ) throws(ClientError) {
-        let timeout = Duration(Self.callTimeout)
-        try Electd.changeClaims(keys, to: labels, on: host, at: socket.path, timeout: timeout)
+        try daemon.within(Self.changeTime.upperBound).changeClaims(keys, to: labels, on: host)
     }
 
     /// Whether this host was removed from its cluster, which has freed its locks.
     private var isRemoved: Bool {
-        (try? PublicFiles(beside: socket.path).lastStatus())?.noLeaderCause == .removed
+        (try? PublicFiles(beside: daemon.socket).lastStatus())?.noLeaderCause == .removed
     }
 }
 

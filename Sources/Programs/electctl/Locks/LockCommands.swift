@@ -38,9 +38,9 @@ struct LockCommand: ParsableCommand {
     }
 
     func run() throws {
-        let deadline = Instant.deadline(forTimeout: waiting.timeout)
-        var claimant = try LockClaimant(name, at: socket, isForCommand: !command.isEmpty)
-        let token = try claimant.acquire(until: noWait ? nil : deadline)
+        let daemon = socket.daemon.within(waiting.timeout)
+        var claimant = try LockClaimant(name, at: daemon, isForCommand: !command.isEmpty)
+        let token = try claimant.acquire(waits: !noWait)
         guard !command.isEmpty else {
             if !quiet {
                 standardOutput("this host holds the lock \(name), with the token \(token)")
@@ -104,17 +104,15 @@ struct UnlockCommand: ParsableCommand {
     }
 
     /// The status with the newest decree, because a host that has just booted may not know its claim.
-    private func currentStatus() throws(Failure) -> Status {
-        func read() throws(Failure) -> Status {
-            do { return try Electd.statusWithLocks(at: socket.path) } catch { throw Failure(error) }
-        }
-        try remove([], on: try read().selfName)
-        return try read()
+    private func currentStatus() throws -> Status {
+        try remove([], on: try daemon.status().showingLocks().selfName)
+        return try daemon.status().showingLocks()
     }
 
+    private var daemon: LocalDaemon { timeoutOption.daemon(at: socket.path) }
+
     private func remove(_ keys: [String], on host: String) throws(Failure) {
-        let limit = timeoutOption.limit(at: socket.path)
-        do { try Electd.changeClaims(keys, on: host, at: socket.path, timeout: limit) } catch {
+        do { try daemon.changeClaims(keys, on: host) } catch {
             throw Failure(changing: error, doubt: "it is safe to repeat this command")
         }
     }

@@ -7,39 +7,34 @@ import Linux
 
 // How commands read, change and describe the claims to locks.
 
-extension Electd {
-    /// The status, unless the daemon is too old to tell claims from labels. Such a daemon would make
+extension LocalDaemon {
+    /// Replaces or removes the claims with these keys, and returns when this host has the newest
+    /// decree. That also holds without any keys, and then costs no decree.
+    func changeClaims(
+        _ keys: [String],
+        to labels: [Labels.Pair] = [],
+        on host: String
+    ) throws(ClientError) {
+        var settings = MemberSettings()
+        settings.labels = Labels(labels)
+        settings.labelKeys = keys.isEmpty ? [LockLabel.prefix] : keys
+        try make(.setMember(name: host, settings), reportsDelay: false)
+    }
+}
+
+extension Status {
+    /// This status, unless the daemon is too old to tell claims from labels. Such a daemon would make
     /// every lock look free.
-    static func statusWithLocks(at socket: String) throws(ClientError) -> Status {
-        let status = try Electd.status(at: socket)
-        let hasClaimAsLabel = status.members.contains { member in
+    func showingLocks() throws(ClientError) -> Status {
+        let hasClaimAsLabel = members.contains { member in
             member.labels.pairs.contains {
                 LockClaim(key: $0.key, value: $0.value, on: member.name) != nil
             }
         }
         if hasClaimAsLabel { throw .answered(.methodNotImplemented("locks")) }
-        return status
+        return self
     }
 
-    /// Replaces or removes the claims with these keys, and returns when this host has the newest
-    /// decree. That also holds without any keys, and then costs no decree.
-    static func changeClaims(
-        _ keys: [String],
-        to labels: [Labels.Pair] = [],
-        on host: String,
-        at socket: String,
-        timeout: Duration?
-    ) throws(ClientError) {
-        var settings = MemberSettings()
-        settings.labels = Labels(labels)
-        settings.labelKeys = keys.isEmpty ? [LockLabel.prefix] : keys
-        var electd = try Electd(socket: socket)
-        electd.replyGrace = electd.timeout
-        _ = try electd.make(.setMember(name: host, settings), timeout: timeout)
-    }
-}
-
-extension Status {
     func claims(to name: String) -> [LockClaim] { locks.filter { $0.name == name } }
 
     /// Whether the claim is that of this host itself, and not of one of its commands.
@@ -67,7 +62,8 @@ extension LockClaim {
 
 /// What to tell the user once this member has been removed, which frees its locks.
 func warningsAboutLocks(of member: String, at socket: String) -> [String] {
-    let held = (try? quickStatus(at: socket))?.locks.filter { $0.host == member } ?? []
+    let status = try? LocalDaemon(at: socket).briefly.status()
+    let held = status?.locks.filter { $0.host == member } ?? []
     return held.map {
         "electctl: warning: \(member) held the lock \($0.name.printable), which is now free, even if "
             + "its work is still running"

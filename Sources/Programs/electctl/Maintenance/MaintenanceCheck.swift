@@ -187,11 +187,10 @@ extension Status {
 
 extension MaintenanceCheck {
     /// Takes 1.5 s. The status comes last, so that it is no older than the probes.
-    init(socket: String) throws(ClientError) {
-        var electd = try Electd(socket: socket)
-        let measured = try electd.measure()
+    init(asking daemon: LocalDaemon) throws(ClientError) {
+        let measured = try daemon.measure()
         probes = measured.hosts
-        status = try electd.status()
+        status = try daemon.status()
         isJobDeclared = measured.setup.map(Self.declaresJob) ?? false
     }
 

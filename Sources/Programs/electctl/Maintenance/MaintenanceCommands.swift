@@ -12,24 +12,21 @@ import Linux
 protocol AwaitedCheck: ParsableCommand {
     /// What the command waits for; nil if it asks only once.
     var goal: String? { get }
+    var socket: SocketOption { get }
     var waiting: WaitOption { get }
 
-    func ask(_ runs: inout RunWait) throws(ClientError) -> Verdict
+    func ask(_ daemon: LocalDaemon, _ runs: inout RunWait) throws(ClientError) -> Verdict
     func conclude(_ verdict: Verdict) throws(Failure)
 }
 
 extension AwaitedCheck {
-    func check() throws(Failure) {
+    var daemon: LocalDaemon { socket.daemon.within(waiting.timeout) }
+
+    func check() throws {
+        let daemon = daemon
         var runs = RunWait()
-        let verdict: Verdict
-        if let goal {
-            verdict = try waitUntil(goal, timeout: waiting.timeout) { _ throws(ClientError) in
-                try ask(&runs)
-            }
-        } else {
-            do { verdict = try ask(&runs) } catch { throw Failure(error) }
-        }
-        try conclude(verdict)
+        guard let goal else { return try conclude(ask(daemon, &runs)) }
+        try conclude(daemon.poll(.init(goal: goal)) { try ask(daemon, &runs).progress })
     }
 }
 
@@ -54,7 +51,7 @@ struct OkToStopCommand: AwaitedCheck {
         if waiting.timeout != nil, !wait { throw ValidationError("--timeout needs --wait") }
     }
 
-    var goal: String? { wait ? "this host may be stopped" : nil }
+    var goal: String? { wait ? "until this host may be stopped" : nil }
 
     func run() throws { try check() }
 
@@ -71,8 +68,8 @@ struct OkToStopCommand: AwaitedCheck {
         }
     }
 
-    func ask(_ runs: inout RunWait) throws(ClientError) -> Verdict {
-        let survey = try MaintenanceCheck(socket: socket.path)
+    func ask(_ daemon: LocalDaemon, _ runs: inout RunWait) throws(ClientError) -> Verdict {
+        let survey = try MaintenanceCheck(asking: daemon)
         if let run = runs.obstacle(in: survey.status), survey.status.answer.role == .leader {
             return .no(run)
         }
@@ -98,12 +95,12 @@ struct WaitReadyCommand: AwaitedCheck {
     @OptionGroup var waiting: WaitOption
     @Flag(name: .shortAndLong, help: "Do not print the answer.") var quiet = false
 
-    var goal: String? { "this host is ready and the job runs" }
+    var goal: String? { "until this host is ready and the job runs" }
 
     func run() throws { try check() }
 
-    func ask(_: inout RunWait) throws(ClientError) -> Verdict {
-        try MaintenanceCheck(socket: socket.path).isBack()
+    func ask(_ daemon: LocalDaemon, _: inout RunWait) throws(ClientError) -> Verdict {
+        try MaintenanceCheck(asking: daemon).isBack()
     }
 
     func conclude(_ verdict: Verdict) {

@@ -9,8 +9,7 @@ import Linux
 /// The steps that `transfer --verify` adds around the transfer. A standby never starts the job, so
 /// only moving the job there shows whether it still works after a patch.
 struct VerifiedTransfer {
-    private let options: TimeoutOption
-    private let socket: SocketOption
+    private let daemon: LocalDaemon
     private let before: Status
 
     /// The pause also turns failover off, so it is short, and renewed for as long as it is needed.
@@ -18,46 +17,43 @@ struct VerifiedTransfer {
     private static let pause = Span.seconds(6)
 
     /// Waits for the scheduled runs that the transfer would interrupt.
-    init(to successor: String?, _ options: TimeoutOption, _ socket: SocketOption) throws(Failure) {
-        self.options = options
-        self.socket = socket
+    init(to successor: String?, _ options: TimeoutOption, _ socket: SocketOption) throws {
+        let limit =
+            options.timeout ?? TimeoutOption.standardLimit(at: socket.path) + JobTimeout.steadyRun
+        let daemon = socket.daemon.within(limit)
+        // Like every change, this one fails at once if electd is not running.
+        _ = try daemon.status()
         var runs = RunWait()
-        var status: Status
-        do { status = try Electd.status(at: socket.path) } catch { throw Failure(error) }
-        _ = try waitUntil("the job may move", timeout: Self.limit(options, socket)) {
-            _ throws(ClientError) in
-            status = try Electd.status(at: socket.path)
-            guard let leader = status.answer.leader else { return .unknown(status.text) }
-            guard leader != successor, let run = runs.obstacle(in: status) else { return .yes("") }
-            return .no(run)
+        // The end of a scheduled run has no event.
+        before = try daemon.poll(.init(goal: "until the job may move")) {
+            let status = try daemon.status()
+            guard let leader = status.answer.leader else { return .waiting(status.text) }
+            if leader != successor, let run = runs.obstacle(in: status) { return .waiting(run) }
+            return .done(status)
         }
-        before = status
-    }
-
-    private static func limit(_ options: TimeoutOption, _ socket: SocketOption) -> Span? {
-        options.timeout ?? options.limit(at: socket.path).map { Span($0) + JobTimeout.steadyRun }
+        self.daemon = daemon
     }
 
     /// Watches the job on the new leader, and says what it has seen. If the job fails there, this
     /// transfers it back and throws.
     func verify(_ reply: TransferReply) throws(Failure) -> String {
         var trial = JobTrial(on: reply.to, before: before)
-        var verdict = Verdict.unknown("")
-        let path = socket.path
+        // Each wait gets the full timeout.
+        let daemon = daemon.within(daemon.timeout)
         // `PreemptAfter=` counts from the start of the leadership.
         let preemptAt = preemptAfter.map { reply.from == reply.to ? .zero : Instant.now() + $0 }
+        let wait = LocalDaemon.Wait(
+            goal: "until the job has run on \(reply.to) for \(JobTimeout.steadyRun.exactText)",
+            noticeAfter: JobTimeout.steadyRun + progressDelay
+        )
+        let verdict: Verdict
         do throws(Failure) {
-            _ = try waitUntil(
-                "the job has run on \(reply.to) for \(JobTimeout.steadyRun.exactText)",
-                timeout: Self.limit(options, socket),
-                interval: .milliseconds(50),
-                noticeAfter: JobTimeout.steadyRun + progressDelay
-            ) { _ throws(ClientError) in
-                let status = try Electd.status(at: path)
-                verdict = trial.judge(status, at: .now())
-                guard case .unknown = verdict else { return .yes("") }
+            verdict = try daemon.poll(wait, every: .milliseconds(50)) {
+                let status = try daemon.status()
+                let seen = trial.judge(status, at: .now())
+                guard case .unknown = seen else { return .done(seen) }
                 if let preemptAt { holdOffPreemption(at: preemptAt, from: reply.to, status) }
-                return verdict
+                return .waiting(seen.reason)
             }
         } catch {
             throw Failure(error.status, "\(error.message); \(undo(reply))")
@@ -84,9 +80,8 @@ struct VerifiedTransfer {
         if reply.from == reply.to { return "\(reply.to) led already, so nothing was transferred" }
         let leader: String
         do throws(ClientError) {
-            var electd = try Electd(socket: socket.path)
-            let limit = TimeoutOption.standardLimit(at: socket.path)
-            leader = try electd.transfer(to: reply.from, timeout: limit).to
+            let limit = TimeoutOption.standardLimit(at: daemon.socket)
+            leader = try daemon.within(limit).transfer(to: reply.from).to
         } catch {
             return "it could not be transferred back: \(error.explanation)"
         }
@@ -116,7 +111,6 @@ struct VerifiedTransfer {
     }
 
     private func make(_ change: Change) throws(ClientError) {
-        var electd = try Electd(socket: socket.path)
-        _ = try electd.make(change, timeout: Duration(Self.pause))
+        try daemon.within(Self.pause).make(change, reportsDelay: false)
     }
 }

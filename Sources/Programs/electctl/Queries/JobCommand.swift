@@ -42,21 +42,10 @@ struct JobCommand: ParsableCommand {
 
         let verdict: Verdict
         if wait {
-            var follower = try socket.follow(bridgingRestarts: false)
-            // Always wait for the first reply, so that a short timeout does not hide a running job.
-            var earliestEnd = Instant.now() + .seconds(1)
-            verdict = try waitUntil("the job runs", timeout: waiting.timeout, interval: .zero) {
-                end throws(ClientError) in
-                defer { earliestEnd = .zero }
-                guard let status = try follower.next(until: max(end, earliestEnd)) else {
-                    return .unknown(follower.obstacle.explanation)
-                }
-                return try judge(status)
-            }
+            let daemon = socket.daemon.within(waiting.timeout)
+            verdict = try daemon.wait(.init(goal: "until the job runs")) { try judge($0).progress }
         } else {
-            do { verdict = try judge(Electd.status(at: socket.path)) } catch {
-                throw Failure(error)
-            }
+            verdict = try judge(socket.daemon.status())
         }
         if json, let job {
             standardOutput(job.json)

@@ -37,7 +37,7 @@ struct LeaderCommand: ParsableCommand {
         let fields = fields ?? .name
         guard watch else { return try printLeader(askingAt: socket.path, fields, json: json) }
         var last: [String?]?
-        try printLines(from: socket.follow()) { status in
+        try printLines(from: socket.daemon.follow()) { status in
             let answer = status?.answer.role == .unsure ? nil : status?.answer
             let line = answer.map(fields.line) ?? ""
             let shown = [line, answer?.leader, answer.map { String($0.epoch) }]
@@ -70,7 +70,7 @@ private func printLeader(
     _ fields: LeaderFields = .name,
     json: Bool = false
 ) throws(Failure) {
-    let answer = try askForLeader(at: path)
+    let answer = try askForLeader(LocalDaemon(at: path))
     if json { standardOutput(answer.json) }
     guard answer.role(at: UInt64(.now())) != .unsure, answer.leader != nil else {
         throw Failure(
@@ -82,7 +82,7 @@ private func printLeader(
 }
 
 private func printRole(askingAt path: String, quiet: Bool, json: Bool = false) throws(Failure) {
-    let answer = try askForLeader(at: path)
+    let answer = try askForLeader(LocalDaemon(at: path))
     let role = answer.role(at: UInt64(.now()))
     if json {
         standardOutput(answer.json)
@@ -96,11 +96,10 @@ private func printRole(askingAt path: String, quiet: Bool, json: Bool = false) t
     }
 }
 
-func askForLeader(at path: String) throws(Failure) -> LeaderReply {
+func askForLeader(_ daemon: LocalDaemon) throws(Failure) -> LeaderReply {
     do throws(ClientError) {
-        return try Electd.read(
-            at: path,
-            asking: { electd throws(ClientError) in try electd.leader() },
+        return try daemon.read(
+            { electd throws(ClientError) in try electd.leader() },
             orFromFiles: \.answer
         )
     } catch .answered(.unsure) {

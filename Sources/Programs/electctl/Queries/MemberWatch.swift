@@ -53,10 +53,10 @@ struct MemberWatch {
 }
 
 /// Prints the changes of the member list. Only at the start must electd be running.
-func watchMembers(at socket: SocketOption) throws(Failure) {
-    do { _ = try Electd.status(at: socket.path) } catch { throw Failure(error) }
+func watchMembers(of daemon: LocalDaemon) throws {
+    _ = try daemon.status()
     var members = MemberWatch()
-    try printLines(from: socket.follow(bridgingRestarts: false)) {
+    try printLines(from: daemon.follow(bridgingRestarts: false)) {
         members.lines(for: $0, at: .now())
     }
 }

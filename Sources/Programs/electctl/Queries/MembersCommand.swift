@@ -47,17 +47,11 @@ struct MembersCommand: ParsableCommand {
     }
 
     func run() throws {
-        if watch { return try watchMembers(at: socket) }
-        var reply: MembersReply
-        do {
-            reply = try Electd.read(
-                at: socket.path,
-                asking: { electd throws(ClientError) in try electd.members() },
-                orFromFiles: MembersReply.init
-            )
-        } catch {
-            throw Failure(error)
-        }
+        if watch { return try watchMembers(of: socket.daemon) }
+        var reply: MembersReply = try socket.daemon.read(
+            { electd throws(ClientError) in try electd.members() },
+            orFromFiles: MembersReply.init
+        )
         let isOld = reply.membersUntil.map { $0 <= UInt64(.now()) } ?? false
         guard isFiltered else {
             let paint = TerminalColours(isOn: wantsColour())

@@ -44,7 +44,7 @@ struct WatchCommand: ParsableCommand {
                     standardOutput(notice.json)
                 } else if isOutputTerminal {
                     // Each failed attempt to reconnect is another gap, which need not be repeated.
-                    guard let text = notice.sentence(history: recentHistory(at: socket.path)),
+                    guard let text = notice.sentence(history: socket.daemon.recentHistory),
                         text != lastSentence
                     else { continue }
                     lastSentence = text
@@ -140,9 +140,9 @@ struct HistoryCommand: ParsableCommand {
     }
 
     func run() throws {
-        var electd = try socket.connect()
-        let entries: [HistoryEntry]
-        do { entries = try electd.history(limit: count) } catch { throw Failure(error) }
+        let entries = try socket.daemon.read { electd throws(ClientError) in
+            try electd.history(limit: count)
+        }
         if json {
             standardOutput(data: entries.map { String(decoding: $0.json, as: UTF8.self) })
         } else {
@@ -177,7 +177,7 @@ struct TimingCommand: ParsableCommand {
     @Flag(help: "Print the reply as JSON.") var json = false
 
     func run() throws {
-        let reply = try socket.query { electd throws(ClientError) in try electd.timing() }
+        let reply = try socket.daemon.read { electd throws(ClientError) in try electd.timing() }
         if json { return standardOutput(reply.json) }
         standardOutput(lines: reply.page(TerminalColours(isOn: wantsColour())))
     }
@@ -231,13 +231,11 @@ struct MetricsCommand: ParsableCommand {
     @OptionGroup var socket: SocketOption
 
     func run() throws {
-        var electd = try socket.connect()
-        do {
-            standardOutput(Array(try electd.metrics().utf8.dropLast()))
+        do throws(ClientError) {
+            let text = try socket.daemon.read { electd throws(ClientError) in try electd.metrics() }
+            standardOutput(Array(text.utf8.dropLast()))
         } catch .answered(.methodNotFound) {
             throw Failure.olderDaemon(cannot: "read metrics")
-        } catch {
-            throw Failure(error)
         }
     }
 }

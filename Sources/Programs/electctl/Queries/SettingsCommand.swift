@@ -17,7 +17,7 @@ struct SettingsCommand: ParsableCommand {
     @Flag(help: "Print the settings as JSON, the same as in status.json.") var json = false
 
     func run() throws {
-        let status = try socket.query { electd throws(ClientError) in try electd.status() }
+        let status = try socket.daemon.status(orFromFiles: false)
         guard let settings = status.settings else {
             if status.clusterID.isEmpty { throw Failure(.unknown, status.text) }
             throw Failure.olderDaemon(cannot: "read the settings")

@@ -21,9 +21,8 @@ struct StatusCommand: ParsableCommand {
 
     func run() throws {
         // Fetch the history first, so that the status is fresh when it is printed.
-        let newest = json ? nil : recentHistory(at: socket.path).last
-        let status: Status
-        do { status = try Electd.status(at: socket.path) } catch { throw Failure(error) }
+        let newest = json ? nil : socket.daemon.recentHistory.last
+        let status = try socket.daemon.status()
         let now = UInt64(.now())
         if json {
             standardOutput(status.json)
@@ -43,11 +42,11 @@ struct StatusCommand: ParsableCommand {
     }
 }
 
-/// The newest history entries. Errors are ignored, because the callers can do without them.
-func recentHistory(at socket: String) -> [HistoryEntry] {
-    guard var electd = try? Electd(socket: socket) else { return [] }
-    electd.timeout = .seconds(1)
-    return (try? electd.history(limit: 8)) ?? []
+extension LocalDaemon {
+    /// The newest history entries. Errors are ignored, because the callers can do without them.
+    var recentHistory: [HistoryEntry] {
+        (try? briefly.read { electd throws(ClientError) in try electd.history(limit: 8) }) ?? []
+    }
 }
 
 extension Status {

@@ -66,8 +66,8 @@ struct WaitLeaderCommand: ParsableCommand {
     }
 
     func run() throws {
-        let end = Instant.deadline(forTimeout: waiting.timeout)
-        if lost { return try waitForLoss(until: end) }
+        let daemon = socket.daemon.within(waiting.timeout)
+        if lost { return try waitForLoss(daemon) }
         if wantsAnotherHost, var page = try? LeasePageReader(beside: socket.path), page.leads() {
             standardError(
                 "electctl: warning: this host leads, and --not-self would keep waiting in a network "
@@ -89,7 +89,7 @@ struct WaitLeaderCommand: ParsableCommand {
             afterEpoch: after ?? 0,
             minimumValidityMilliseconds: UInt64(minValidity.millisecondsUp)
         )
-        let answer = try answer(to: wait, until: end)
+        let answer = try answer(to: wait, until: daemon.deadline)
         if json {
             standardOutput(answer.json)
         } else if !quiet {
@@ -103,7 +103,7 @@ struct WaitLeaderCommand: ParsableCommand {
             do throws(ClientError) {
                 return try match(wait, until: min(end, noticeAt))
             } catch .answered(.timedOut) where noticeAt < end {
-                reportWait(for: wanted, at: socket.path, leader: wait.wanted)
+                socket.daemon.reportWait(for: wanted, leader: wait.wanted)
                 return try match(wait, until: end)
             }
         } catch .answered(.timedOut(let text)) {
@@ -160,15 +160,16 @@ struct WaitLeaderCommand: ParsableCommand {
     }
 
     /// Returns when `electctl run` would send SIGTERM to a command that it has started now.
-    private func waitForLoss(until end: Instant) throws(Failure) {
+    private func waitForLoss(_ daemon: LocalDaemon) throws(Failure) {
+        let end = daemon.deadline
         // A daemon that has not started has no lease page, and does not lead.
         if !FileSystem.exists(LeasePageReader.path(beside: socket.path)) {
             do {
-                guard try askForLeader(at: socket.path).role == .leader else { return }
+                guard try askForLeader(daemon).role == .leader else { return }
             } catch  where error.status == .unreachable { return }
         }
         var page = try openLeasePage(beside: socket.path)
-        var follower = try socket.follow()
+        var follower = try daemon.follow()
         let epoch = page.leaseForRunningJob()?.epoch
         while let lease = page.leaseForRunningJob(), lease.epoch == epoch,
             case let stopAt = lease.jobEnd().stopAt, .now() < stopAt

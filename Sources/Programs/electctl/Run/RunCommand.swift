@@ -86,8 +86,13 @@ struct RunCommand: ParsableCommand {
     /// host.
     private func demandLeadership() throws(Failure) {
         // The hold needs the socket, so report a missing permission on every host.
-        _ = try socket.connect()
-        switch try askForLeader(at: socket.path).role(at: UInt64(.now())) {
+        let answer: LeaderReply
+        do throws(ClientError) {
+            answer = try socket.daemon.read { electd throws(ClientError) in try electd.leader() }
+        } catch {
+            throw Failure(error)
+        }
+        switch answer.role(at: UInt64(.now())) {
         case .leader: return
         case .follower: throw Failure(.no)
         case .unsure:
@@ -175,7 +180,7 @@ struct RunCommand: ParsableCommand {
             } catch .answered(.timedOut) {
                 waited = waited + .seconds(1)
                 if waited == progressDelay {
-                    reportWait(for: "this host to lead", at: socket.path, leader: .thisHost)
+                    socket.daemon.reportWait(for: "this host to lead", leader: .thisHost)
                 }
             } catch {
                 throw Failure(error)
@@ -186,7 +191,7 @@ struct RunCommand: ParsableCommand {
     /// Returns nil if electd has just gone away, and `--forever` must wait for it again.
     private func readStatus() throws(Failure) -> Status? {
         do throws(ClientError) {
-            return try liveStatus(at: socket.path)
+            return try socket.daemon.status(orFromFiles: false)
         } catch {
             if forever, error.exitCode == .unreachable { return nil }
             throw Failure(error)
@@ -223,6 +228,6 @@ struct RunCommand: ParsableCommand {
 /// Why jobs are forbidden on this host now; nil if they are not.
 func block(beside socket: String) -> String? {
     guard areJobsBlocked(beside: socket) else { return nil }
-    let isOff = (try? liveStatus(at: socket))?.settings?.jobs == false
+    let isOff = (try? LocalDaemon(at: socket).status())?.settings?.jobs == false
     return isOff ? "the cluster has jobs=off" : "this host is not ready"
 }

@@ -107,12 +107,14 @@ struct Sandbox: ~Copyable {
     /// Whether `host` sees the first host as the leader and all voters as reachable. If another
     /// host leads, this requests a transfer, because $ELECTD_SOCKET points to the first host.
     private func followsFirstHost(_ host: SandboxHost) -> Bool {
-        guard let status = host.status, let leader = status.answer.leader else { return false }
+        let daemon = LocalDaemon(at: host.socket).briefly
+        guard let status = try? daemon.status(), let leader = status.answer.leader else {
+            return false
+        }
         if leader == hosts[0].name {
             return status.members.count { $0.role == .voter && $0.reachable } == hosts.count
         }
-        var electd = try? Electd(socket: host.socket)
-        _ = try? electd?.transfer(to: hosts[0].name, timeout: .seconds(1))
+        _ = try? daemon.transfer(to: hosts[0].name)
         return false
     }
 

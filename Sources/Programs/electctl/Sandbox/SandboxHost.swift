@@ -17,9 +17,6 @@ struct SandboxHost {
     var socket: String { RuntimeFile.socket.path(in: directory) }
     var log: String { HostProbe.file("\(directory)/electd.log") ?? "" }
 
-    /// Nil if the daemon does not answer.
-    var status: Status? { try? liveStatus(at: socket) }
-
     func prepare(members: InitialList, keyFile: String, programs: [String]) throws {
         let configuration = """
             [Cluster]

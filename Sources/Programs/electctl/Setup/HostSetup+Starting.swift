@@ -8,6 +8,11 @@ import Linux
 import StateStore
 
 extension HostSetup {
+    /// The daemon of this host, with a timeout that begins now.
+    private var daemon: LocalDaemon {
+        LocalDaemon(at: configuration.socket, timeout: options.timeout ?? .seconds(30))
+    }
+
     /// Starts the service if there is one, and waits until this host has its place in the cluster.
     /// Returns the last line for the operator.
     ///
@@ -28,35 +33,25 @@ extension HostSetup {
             }
             // Restart a daemon that is no member yet: it may have the key of an earlier attempt.
             try service.systemctl(state?.member == nil ? "restart" : "start")
-        } else if configuration.status() == nil {
+        } else if (try? daemon.status(orFromFiles: false)) == nil {
             let command = "electd" + (options.file.config.map { " --config \($0)" } ?? "")
             return
                 "\(name) is prepared: start '\(command)', and repeat this command to see how many "
                 + "hosts may fail"
         }
-        let began = Instant.now()
-        let limit = options.timeout ?? .seconds(30)
-        var reported = ""
-        while true {
-            let waited = Instant.now() - began
-            let isLate = limit != .zero && waited >= limit
-            let status = configuration.status()
+        let daemon = daemon
+        let wait = LocalDaemon.Wait(goal: "for the cluster", reportsChanges: true)
+        return try daemon.poll(wait, every: .milliseconds(100)) {
+            let status = try? daemon.status(orFromFiles: false)
             let state = try configuration.hostState()
             if let status, let state, status.answer.role != .unsure, state.member != nil,
-                isLate || status.isSettled(state)
+                daemon.deadline <= .now() || status.isSettled(state)
             {
                 for remark in status.remarks(state) { standardError(remark) }
-                return status.outcome
+                return .done(status.outcome)
             }
             let reason = state?.namesake ?? Self.reason(status, members)
-            if isLate { throw Failure(.timedOut, "\(reason); electd keeps trying") }
-            // Do not repeat a reason in which only a time has changed.
-            let words: String = reason.filter { !$0.isNumber }
-            if waited >= progressDelay, words != reported {
-                standardError("waiting: \(reason)")
-                reported = words
-            }
-            sleep(for: .milliseconds(100))
+            return .waiting(reason, advice: "electd keeps trying")
         }
     }
 

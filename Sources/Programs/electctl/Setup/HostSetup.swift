@@ -254,9 +254,6 @@ extension Configuration {
         }
     }
 
-    /// The status of the electd that reads this configuration; nil if it does not answer.
-    func status() -> Status? { try? liveStatus(at: socket) }
-
     /// The keys that electd would read; nil if there is no key file.
     func clusterKeys() throws(Failure) -> [ClusterKey]? {
         let passed = ProcessEnvironment["CREDENTIALS_DIRECTORY"]

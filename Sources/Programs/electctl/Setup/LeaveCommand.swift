@@ -92,10 +92,7 @@ struct LeaveCommand: ParsableCommand {
             throw Failure(.refused, "\(alone): make another member a voter first, or use --force")
         }
         do throws(ClientError) {
-            var electd = try Electd(socket: socket)
-            electd.prepareForChange(at: socket)
-            let change = Control.Change.removeMember(name: state.name)
-            _ = try electd.make(change, force: force, timeout: timeoutOption.limit(at: socket))
+            try timeoutOption.daemon(at: socket).make(.removeMember(name: state.name), force: force)
             return true
         } catch {
             // The daemon exits when it learns of its removal, perhaps before it has replied.
@@ -117,17 +114,14 @@ struct LeaveCommand: ParsableCommand {
     /// Waits for electd to exit, which it does once a majority of the remaining voters has stored
     /// its removal (R22, leaving).
     private func waitForExit(_ files: SetupFiles) throws(Failure) {
-        let began = Instant.now()
         let limit = timeoutOption.timeout ?? .seconds(30)
-        while files.isInUse {
-            if limit != .zero, Instant.now() - began >= limit {
-                throw Failure(
-                    .timedOut,
-                    "this host is removed, but too few voters know that yet: start them, or stop "
-                        + "electd here, and repeat this command"
-                )
-            }
-            sleep(for: .milliseconds(100))
+        let daemon = LocalDaemon(at: files.configuration.socket, timeout: limit)
+        try daemon.poll(.init(goal: "for electd to exit"), every: .milliseconds(100)) {
+            guard files.isInUse else { return .done(()) }
+            return .waiting(
+                "this host is removed, but too few voters know that yet",
+                advice: "start them, or stop electd here, and repeat this command"
+            )
         }
     }
 }
