@@ -122,7 +122,7 @@ struct HistoryTests {
             try history.record(decree(slot, epoch: 2, .settings), at: 1_795_224_100, later)()
         }
         for _ in 1...3 {
-            let starts = [1, 2].map { history.start(of: $0, by: 1_795_224_100, at: later) }
+            let starts = [1, 2].map { history.start(of: $0, by: 1_795_224_100, at: later)?.time }
             #expect(starts == [nil, "2026-11-21T01:20:20Z"])
             history = try History(in: temporary.path)
             try history.begin(nil)?()

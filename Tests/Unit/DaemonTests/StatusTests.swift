@@ -10,6 +10,21 @@ import Paxos
 import StateStore
 import Testing
 
+extension StatusReport {
+    fileprivate mutating func status(
+        _ answer: Answer,
+        _ view: View,
+        obstacle: Obstacle? = nil,
+        sequence: UInt64,
+        at now: Instant
+    ) -> Status {
+        var facts = facts(answer, view, at: now)
+        facts.obstacle = obstacle
+        facts.sequence = sequence
+        return Status(facts, at: now)
+    }
+}
+
 @Suite("the status")
 struct StatusReportTests {
     private var report = StatusReport(

@@ -25,18 +25,28 @@ package struct Diagnosis: Hashable, Sendable, Decodable, JSONWritable {
     /// The headline with the advice for the main problem, for the views that have only one line.
     package var line: String { mainProblem?.text ?? text }
 
-    /// Makes a diagnosis from the daemon's reason for having no leader. That reason cannot be
-    /// derived from the other fields, so the status stores it, and later diagnoses of that status
-    /// use it as their main problem.
+    /// The diagnosis of a daemon that has not started, or is gone.
     package init(_ noLeader: Problem) {
         severity = noLeader.isFault ? .fault : .warning
         text = noLeader.message
         problems = [noLeader]
     }
 
-    /// - Parameter showsTimes: False for a diagnosis that is stored, in which "5s ago" would go stale.
-    package init(of status: Status, at now: Instant, showsTimes: Bool = true) {
-        problems = status.problems(at: now, showsTimes: showsTimes)
+    /// The diagnosis that the daemon publishes. It has no times, because "5s ago" would go stale.
+    ///
+    /// - Parameter noLeader: why there is no leader, which the other fields do not tell.
+    package init(toPublish status: Status, noLeader: Problem?, at now: Instant) {
+        self.init(status.problems(at: now, noLeader: noLeader, showsTimes: false), in: status)
+    }
+
+    /// The diagnosis for a reader, with the times and the expiry as they are at `now`.
+    package init(of status: Status, at now: Instant) {
+        let published = status.answer.role == .unsure ? status.diagnosis?.mainProblem : nil
+        self.init(status.problems(at: now, noLeader: published, showsTimes: true), in: status)
+    }
+
+    private init(_ problems: [Problem], in status: Status) {
+        self.problems = problems
         if let main = problems.first(where: { $0.kind.impact == .service }) {
             severity = main.isFault || main.kind == .jobAbsent ? .fault : .warning
             text = main.message

@@ -22,10 +22,10 @@ extension Status {
         return max(0, min(quorum.reachable - quorum.needed, leaders - 1))
     }
 
-    func problems(at now: Instant, showsTimes: Bool) -> [Problem] {
+    func problems(at now: Instant, noLeader: Problem?, showsTimes: Bool) -> [Problem] {
         // Without a leader, everything else that this host knows may be outdated.
         guard answer.role(at: UInt64(now)) != .unsure else {
-            return [noLeader, split].compactMap(\.self)
+            return [noLeader ?? unexplainedNoLeader, split].compactMap(\.self)
         }
         let service = [notAdmitted, split, jobProblem(at: now, showsTimes: showsTimes)]
         let failover = [pause(at: now), notReady, jobNotInstalled, noFailover]
@@ -36,8 +36,7 @@ extension Status {
         return Array(groups.joined())
     }
 
-    private var noLeader: Problem {
-        if answer.role == .unsure, let problem = diagnosis?.mainProblem { return problem }
+    private var unexplainedNoLeader: Problem {
         // Either the answer has expired since the daemon gave it, or the daemon is of an older release.
         // Those releases suggest a recovery without naming its risk.
         let reason = text.firstRange(of: "; if they stay down").map {

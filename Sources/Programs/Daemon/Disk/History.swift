@@ -68,11 +68,11 @@ struct History: ~Copyable {
         return needsRewriting ? rewrite() : nil
     }
 
-    /// When this host learned of `epoch`, given that the wall clock now shows `seconds`. Returns nil
+    /// The first entry of `epoch`, given that the wall clock now shows `seconds`. Returns nil
     /// unless it is the newest epoch of the history.
-    mutating func start(of epoch: UInt64, by seconds: Int, at now: Instant) -> String? {
+    mutating func start(of epoch: UInt64, by seconds: Int, at now: Instant) -> HistoryEntry? {
         setClock(seconds, at: now)
-        return epochStart?.entry.epoch == epoch ? epochStart?.entry.time : nil
+        return epochStart?.entry.epoch == epoch ? epochStart?.entry : nil
     }
 
     private mutating func setClock(_ seconds: Int, at now: Instant) {

@@ -36,27 +36,24 @@ struct JobReporter {
 }
 
 extension JobService {
-    /// Adds the job and the readiness of the hosts to a status.
-    func describe(in status: inout Status, at now: Instant) {
+    func statusFacts(at now: Instant) -> StatusFacts.Job {
         let placement = node.replica.inspect { $0.placement }
-        let state = node.replica.inspect { $0.jobState(at: now) }
-        status.unready = node.replica.inspect { $0.unreadyMembers }.map(\.name)
-        status.unreadyReasons = reporter.readiness.reasons
-        if let (until, services) = host.control.readiness.remainingWait {
-            let units = services.map(Instance.current.unit)
-            status.readyAt = UInt64(until)
-            status.readyCommand = "systemctl restart " + units.joined(separator: " ")
-        }
-        status.withoutJob = placement.membersWithoutJob.map(\.name)
-        status.missingUnits = placement.unitDifferences.map {
-            MissingUnit(unit: $0.unit, hosts: $0.missingOn.map(\.name))
-        }
-        status.runs = state?.runs ?? []
-        status.interruptedRuns = reporter.interruptedRuns.descriptions
-        let outlook = node.replica.inspect { $0.outlook(at: now) }
-        status.job = JobStatus(state, outlook: outlook, in: status)
-        status.job?.qualify(for: .current)
-        status.lastOutage = reporter.lastOutage
+        let wait = host.control.readiness.remainingWait
+        let services = wait?.services.map(Instance.current.unit).joined(separator: " ")
+        return StatusFacts.Job(
+            state: node.replica.inspect { $0.jobState(at: now) },
+            outlook: node.replica.inspect { $0.outlook(at: now) },
+            unready: node.replica.inspect { $0.unreadyMembers }.map(\.name),
+            unreadyReasons: reporter.readiness.reasons,
+            readyAt: wait?.until,
+            readyCommand: services.map { "systemctl restart \($0)" },
+            withoutJob: placement.membersWithoutJob.map(\.name),
+            missingUnits: placement.unitDifferences.map {
+                MissingUnit(unit: $0.unit, hosts: $0.missingOn.map(\.name))
+            },
+            interruptedRuns: reporter.interruptedRuns.descriptions,
+            lastOutage: reporter.lastOutage
+        )
     }
 
     /// Reports changes of the readiness of all members.

@@ -6,8 +6,8 @@ internal import Election
 internal import Linux
 internal import Paxos
 
-/// The status that the socket and the files show. It is needed several times a second, usually with
-/// only a new deadline, so everything else is cached.
+/// Caches the parts of the status that are expensive to make. The status is needed several times a
+/// second, usually with only a new deadline.
 struct StatusReport {
     let name: String
     /// The configured name of the cluster, until a decree has one.
@@ -19,7 +19,7 @@ struct StatusReport {
     private var known: CachedDecree?
 
     /// The parts of the status that stay the same while an answer is only renewed.
-    private struct CachedAnswer {
+    struct CachedAnswer {
         var key: AnswerKey
         var since: Instant
         /// `since` by the wall clock, in Unix seconds.
@@ -30,7 +30,7 @@ struct StatusReport {
     }
 
     /// The parts of the status that depend only on the decree.
-    private struct CachedDecree {
+    struct CachedDecree {
         var decree: Decree
         var clusterID: String
         var members: [Member]
@@ -59,43 +59,17 @@ struct StatusReport {
         )
     }
 
-    mutating func status(
-        _ answer: Answer,
-        _ view: View,
-        obstacle: Obstacle? = nil,
-        sequence: UInt64,
-        at now: Instant
-    ) -> Status {
-        let cached = cachedAnswer(answer, at: now)
-        let known = answer.decree.map { facts(of: $0) }
-        let noLeader = cached.reason == nil ? NoLeader(on: name, view, obstacle) : nil
-        let reason =
-            noLeader.map { (code: $0.cause.rawValue, explanation: $0.text) } ?? cached.reason
-        var reply = cached.reply
-        reply.validUntil = UInt64(answer.validUntil)
-        var status = Status(
-            version: Release.version,
-            cluster: known?.decree.state.name ?? clusterName,
-            clusterID: known?.clusterID ?? "",
-            selfName: name,
-            answer: reply,
-            sequence: sequence,
-            since: timestamp(unixSeconds: cached.sinceTime),
-            sinceBoottime: UInt64(cached.since),
-            quorum: Status.Quorum(
-                needed: view.needed,
-                reachable: view.reachable,
-                voters: known?.decree.quorum.voters.count ?? 0
-            ),
-            members: known.map { members($0, view) } ?? [],
-            pausedUntil: view.pauseLeft.map { UInt64(now + $0) } ?? 0,
-            cause: reason?.code ?? "",
-            text: Instance.current.qualify((reason?.explanation ?? "") + Self.waiting(view))
+    /// The facts that the replica gives. The caller adds those of the daemon's other parts.
+    mutating func facts(_ answer: Answer, _ view: View, at now: Instant) -> StatusFacts {
+        var cached = cachedAnswer(answer, at: now)
+        cached.reply.validUntil = UInt64(answer.validUntil)
+        return StatusFacts(
+            name: name,
+            clusterName: answer.decree?.state.name ?? clusterName,
+            answer: cached,
+            agreed: answer.decree.map { facts(of: $0) },
+            view: view
         )
-        status.locks = known?.locks ?? []
-        status.applicants = view.applicants
-        status.diagnosis = noLeader.map { Diagnosis($0.problem) }
-        return status
     }
 
     private mutating func cachedAnswer(_ answer: Answer, at now: Instant) -> CachedAnswer {
@@ -141,24 +115,6 @@ struct StatusReport {
         )
         known = new
         return new
-    }
-
-    private func members(_ known: CachedDecree, _ view: View) -> [Member] {
-        var members = known.members
-        for (index, member) in known.decree.state.members.enumerated() {
-            guard let seen = view.members.first(where: { $0.id == member.id }) else { continue }
-            members[index].reachable = seen.isReachable
-            members[index].lastHeard = seen.heardAt.map(UInt64.init)
-        }
-        return members
-    }
-
-    private static func waiting(_ view: View) -> String {
-        view.applicants.map { name in
-            let isMember = view.decree?.state.member(named: name) != nil
-            let command = isMember ? "replace \(name) --by \(name)" : "add \(name)"
-            return "; \(name) asks to join: run 'electctl \(command)' on a member to admit it"
-        }.joined()
     }
 
     private func reason(for answer: Answer) -> (code: String, explanation: String)? {

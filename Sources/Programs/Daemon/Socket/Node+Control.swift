@@ -17,32 +17,17 @@ extension Node: ControlHost {
 
     func status(at now: Instant) -> Status {
         let view = replica.view(at: now)
-        var status = reporter.status.status(
-            replica.answer(at: now),
-            view,
-            obstacle: obstacle(at: now),
-            sequence: reporter.sequence,
-            at: now
-        )
-        let epoch = status.answer.epoch
-        status.epochSince = reporter.history.start(of: epoch, by: WallClock.seconds, at: now)
-        status.withoutNewKey = withoutNewKey(of: view.decree?.state.members ?? [])
-        status.inOtherCluster = view.members.filter(\.isOfOtherCluster).map(\.id.name)
-        status.membersUntil = UInt64(view.membersUntil)
-        if let decree = view.decree {
-            status.settings = ClusterSettings()
-            status.settings?.values = decree.state.settings.values
-        }
-        status.text += reporter.history.leaderChange?.leaderReasonClause(to: status.answer) ?? ""
-        job.describe(in: &status, at: now)
-        if now < reporter.leaderKnownUntil, !job.isStopping,
-            let handover = NoLeader.handover(in: status, at: now)
-        {
-            status.diagnosis = Diagnosis(handover)
-        }
-        status.diagnosis = Diagnosis(of: status, at: now, showsTimes: false)
-        status.diagnosis?.qualify(for: .current)
-        return status
+        var facts = reporter.status.facts(replica.answer(at: now), view, at: now)
+        let epoch = facts.answer.reply.epoch
+        facts.instance = .current
+        facts.sequence = reporter.sequence
+        facts.obstacle = obstacle(at: now)
+        facts.expectsSuccessor = now < reporter.leaderKnownUntil && !job.isStopping
+        facts.epochStart = reporter.history.start(of: epoch, by: WallClock.seconds, at: now)
+        facts.leaderChange = reporter.history.leaderChange
+        facts.withoutNewKey = withoutNewKey(of: view.decree?.state.members ?? [])
+        facts.job = job.statusFacts(at: now)
+        return Status(facts, at: now)
     }
 
     func historyBytes(limit: Int) -> [UInt8] {

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//      replica, history, keys, job ──▶ StatusFacts ──▶ Status ──▶ socket, files, metrics, journal
+
+internal import Control
+internal import ElectTypes
+internal import Election
+internal import Paxos
+
+/// Everything that the daemon knows at one moment, from which its status is made.
+struct StatusFacts {
+    /// The job, and the readiness of the hosts. `Status` explains the fields.
+    struct Job {
+        var state: JobState?
+        var outlook: JobState.Outlook?
+        var unready: [String] = []
+        var unreadyReasons: [String] = []
+        var readyAt: Instant?
+        var readyCommand: String?
+        var withoutJob: [String] = []
+        var missingUnits: [MissingUnit] = []
+        var interruptedRuns: [String] = []
+        var lastOutage: Outage?
+    }
+
+    let name: String
+    let clusterName: String
+    let answer: StatusReport.CachedAnswer
+    let agreed: StatusReport.CachedDecree?
+    let view: View
+    /// The instance that quoted commands must address.
+    var instance = Instance.default
+    var sequence: UInt64 = 0
+    var obstacle: Obstacle?
+    /// Whether the last leader has given up its lease early, as in a hand-over.
+    var expectsSuccessor = false
+    /// The first entry of this epoch in the history.
+    var epochStart: HistoryEntry?
+    var leaderChange: HistoryEntry?
+    var withoutNewKey: [String] = []
+    var job = Job()
+}
+
+extension Status {
+    /// Makes the status of a running daemon. It reads nothing but its arguments.
+    init(_ facts: StatusFacts, at now: Instant) {
+        let view = facts.view
+        let noLeader =
+            facts.answer.reason == nil ? NoLeader(on: facts.name, view, facts.obstacle) : nil
+        self.init(
+            version: Release.version,
+            cluster: facts.clusterName,
+            clusterID: facts.agreed?.clusterID ?? "",
+            selfName: facts.name,
+            answer: facts.answer.reply,
+            sequence: facts.sequence,
+            since: timestamp(unixSeconds: facts.answer.sinceTime),
+            sinceBoottime: UInt64(facts.answer.since),
+            quorum: Quorum(
+                needed: view.needed,
+                reachable: view.reachable,
+                voters: facts.agreed?.decree.quorum.voters.count ?? 0
+            ),
+            members: facts.members,
+            pausedUntil: view.pauseLeft.map { UInt64(now + $0) } ?? 0,
+            cause: noLeader?.cause.rawValue ?? facts.answer.reason?.code ?? "",
+            text: facts.text(noLeader)
+        )
+        epochSince = facts.epochStart?.time
+        membersUntil = UInt64(view.membersUntil)
+        settings = facts.settings
+        locks = facts.agreed?.locks ?? []
+        applicants = view.applicants
+        inOtherCluster = view.members.filter(\.isOfOtherCluster).map(\.id.name)
+        withoutNewKey = facts.withoutNewKey
+
+        unready = facts.job.unready
+        unreadyReasons = facts.job.unreadyReasons
+        readyAt = facts.job.readyAt.map(UInt64.init)
+        readyCommand = facts.job.readyCommand
+        withoutJob = facts.job.withoutJob
+        missingUnits = facts.job.missingUnits
+        runs = facts.job.state?.runs ?? []
+        interruptedRuns = facts.job.interruptedRuns
+        lastOutage = facts.job.lastOutage
+        job = JobStatus(facts.job.state, outlook: facts.job.outlook, in: self)
+        job?.qualify(for: facts.instance)
+
+        let handover = facts.expectsSuccessor ? NoLeader.handover(in: self, at: now) : nil
+        diagnosis = Diagnosis(toPublish: self, noLeader: handover ?? noLeader?.problem, at: now)
+        diagnosis?.qualify(for: facts.instance)
+    }
+}
+
+extension StatusFacts {
+    fileprivate var members: [Member] {
+        guard let agreed else { return [] }
+        var members = agreed.members
+        for (index, member) in agreed.decree.state.members.enumerated() {
+            guard let seen = view.members.first(where: { $0.id == member.id }) else { continue }
+            members[index].reachable = seen.isReachable
+            members[index].lastHeard = seen.heardAt.map(UInt64.init)
+        }
+        return members
+    }
+
+    fileprivate var settings: ClusterSettings? {
+        guard let decree = view.decree else { return nil }
+        var settings = ClusterSettings()
+        settings.values = decree.state.settings.values
+        return settings
+    }
+
+    fileprivate func text(_ noLeader: NoLeader?) -> String {
+        let reason: String = noLeader?.text ?? answer.reason?.explanation ?? ""
+        let applicants: [String] = view.applicants.map { name in
+            let isMember = view.decree?.state.member(named: name) != nil
+            let command = isMember ? "replace \(name) --by \(name)" : "add \(name)"
+            return "; \(name) asks to join: run 'electctl \(command)' on a member to admit it"
+        }
+        let election: String = leaderChange?.leaderReasonClause(to: answer.reply) ?? ""
+        return instance.qualify(reason + applicants.joined()) + election
+    }
+}
