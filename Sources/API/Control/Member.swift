@@ -32,6 +32,11 @@ public struct Member: Hashable, Sendable, Decodable {
     public var lastHeard: UInt64?
     /// The role that this observer has asked for and gets when a vote is free; nil for none.
     public var waitsFor: MemberRole?
+    /// The last sign of life of a member that is not reachable, on the clock of `lastHeard`. Unlike
+    /// that time, it includes what the leader has heard. Nil if this host does not know it.
+    package var silentSince: UInt64?
+    /// Whether the status has expired, so that `up` and `reachable` may no longer be true.
+    var isOutdated = false
 
     public init(
         name: String,
@@ -61,6 +66,7 @@ public struct Member: Hashable, Sendable, Decodable {
         case name, role, up, addresses, labels, priority, drained, leader, reachable
         case lastHeard = "last_heard_boottime_ns"
         case waitsFor = "waits_for"
+        case silentSince = "silent_since_boottime_ns"
     }
 }
 
@@ -84,6 +90,7 @@ extension Member: JSONWritable {
         writer.field("leader", leader)
         writer.field("reachable", reachable)
         writer.field("last_heard_boottime_ns", moment: lastHeard)
+        if let silentSince { writer.field("silent_since_boottime_ns", silentSince) }
         if let waitsFor { writer.field("waits_for", waitsFor.rawValue) }
     }
 }

@@ -56,6 +56,7 @@ extension Status {
             bootID: answer.bootID,
             validUntil: 0
         )
+        forgetObservations()
         cause = reason.rawValue
         text = reason.absence?.text ?? ""
         job = JobStatus(nil, in: self)

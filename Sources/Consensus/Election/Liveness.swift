@@ -10,6 +10,9 @@
 /// Liveness is only a hint, and no grant or promise depends on it.
 struct Liveness: Hashable, Sendable {
     private(set) var heardAt: Instant?
+    /// The last sign of life that this host knows of, directly or through the leader; nil if it
+    /// cannot tell. Only the status uses it.
+    private(set) var aliveAt: Instant?
     private var repliedAt: Instant?
     private var reportedAt: Instant?
     private var stoppedAt: Instant?
@@ -61,7 +64,10 @@ struct Liveness: Hashable, Sendable {
 
     // Evidence.
 
-    mutating func heard(at now: Instant) { heardAt = now }
+    mutating func heard(at now: Instant) {
+        heardAt = now
+        aliveAt = now
+    }
 
     /// Returns whether it is time to report that the peer belongs to another cluster.
     mutating func heardFromOtherCluster(at now: Instant) -> Bool {
@@ -89,7 +95,14 @@ struct Liveness: Hashable, Sendable {
 
     mutating func missedHeartbeats(at now: Instant) { silentSince = silentSince ?? now }
 
-    mutating func describedByLeader(isHeard: Bool, at now: Instant) {
+    /// - Parameter window: how long the leader counts a peer as heard after its last reply.
+    mutating func describedByLeader(isHeard: Bool, window: Span, at now: Instant) {
+        if isHeard {
+            aliveAt = now
+        } else if silentSince == nil, let last = aliveAt {
+            // The leader has just noticed the silence, unless this host was out of touch itself.
+            aliveAt = now - last <= window ? max(now - window, heardAt ?? .zero) : nil
+        }
         answersLeader = isHeard
         if isHeard { silentSince = nil } else { missedHeartbeats(at: now) }
     }
@@ -108,6 +121,7 @@ struct Liveness: Hashable, Sendable {
     }
 
     mutating func forgetIncidentals() {
+        aliveAt = nil
         silentSince = nil
         downSince = nil
         stoppedAt = nil

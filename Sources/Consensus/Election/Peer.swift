@@ -101,11 +101,12 @@ struct Peer: Hashable, Sendable {
     mutating func described(
         by entry: Heartbeat.TableEntry,
         of heartbeat: Heartbeat,
+        window: Span,
         at now: Instant
     ) {
         report.read(entry, of: heartbeat)
         copyDetector.wrote(entry.writeNumber, at: now)
-        liveness.describedByLeader(isHeard: entry.isHeard, at: now)
+        liveness.describedByLeader(isHeard: entry.isHeard, window: window, at: now)
     }
 
     mutating func recordDurableSlot(_ slot: Slot, at now: Instant) {

@@ -35,6 +35,8 @@ public struct View: Hashable, Sendable {
         public var isDeaf = false
         public var isOfOtherCluster = false
         public var heardAt: Instant?
+        /// The last sign of life of a member that is not reachable, if this host knows its time.
+        package var silentSince: Instant?
         /// The smoothed round-trip time to the member (RFC 6298).
         public var roundTrip: Span?
         public var versions: ClosedRange<UInt8>?
@@ -76,6 +78,7 @@ extension Replica {
                     isDeaf: !answers && peer?.liveness.isDeaf(for: window) ?? false,
                     isOfOtherCluster: peer?.isOfOtherCluster ?? false,
                     heardAt: peer?.liveness.heardAt,
+                    silentSince: answers ? nil : peer?.liveness.aliveAt,
                     roundTrip: peer?.roundTrip.smoothed,
                     versions: supportedVersions(of: member.id)
                 )

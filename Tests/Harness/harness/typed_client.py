@@ -34,6 +34,7 @@ class Member:
     leader: bool
     reachable: bool
     last_heard_boottime_ns: int | None = None
+    silent_since_boottime_ns: int | None = None
     waits_for: MemberRole | None = None
 
 

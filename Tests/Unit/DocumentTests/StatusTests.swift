@@ -36,6 +36,7 @@ struct StatusTests {
     private var member: Control.Member {
         var member = Samples.status().members[1]
         member.waitsFor = .voter
+        member.silentSince = 1
         return member
     }
 

@@ -23,7 +23,8 @@ struct StatusPageTests {
         answer.validUntil = now + 412_345_678
         var status = Samples.status(answer)
         status.sinceBoottime = now - 180 * second
-        status.members[2].lastHeard = now - 181 * second
+        status.members[2].lastHeard = second
+        status.members[2].silentSince = now - 181 * second
         return (status, now)
     }
 
@@ -105,6 +106,7 @@ struct StatusPageTests {
         status.quorum.reachable = 1
         status.text = "1 of 3 voters is heard from, 2 are needed"
         status.members[1].reachable = false
+        status.members[1].silentSince = 1
         #expect(
             page(status, at: now) == """
                 1 of 3 voters is heard from, 2 are needed
@@ -218,6 +220,17 @@ struct StatusPageTests {
                 == "Leader   unsure, epoch 418 at least: the lease has expired, and electd has reported nothing since"
         )
         #expect(!lines.contains { $0.hasPrefix("*") })
+    }
+
+    @Test("an expired status shows no quorum and no member as up")
+    func withdrawn() {
+        var (status, now) = status()
+        status.withdraw(because: .silent)
+        let lines = status.page(at: now, TerminalColours(isOn: false))
+        #expect(lines.contains("Quorum   unknown, because this status has expired"))
+        #expect(lines.suffix(3).allSatisfy { $0.contains("  unknown") })
+        #expect(status.quorum.reachable == 0)
+        #expect(!status.awaitsReadmission)
     }
 
     @Test("a host without a cluster says so")

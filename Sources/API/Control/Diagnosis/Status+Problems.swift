@@ -18,7 +18,7 @@ extension Status {
 
     /// How many hosts may fail, whichever they are: a majority and a leader must remain.
     package var spare: Int {
-        let leaders = members.count { $0.mayLead && $0.up && $0.reachable }
+        let leaders = members.count { $0.mayLead && $0.condition == .answering }
         return max(0, min(quorum.reachable - quorum.needed, leaders - 1))
     }
 
@@ -101,13 +101,12 @@ extension Status {
         }
     }
 
-    /// A problem for each unreachable voter. This checks `reachable` instead of `up`, because a
-    /// voter that answers again needs no repair, even before the leader has declared it up.
+    /// A problem for each voter that does not answer. One that is returning needs no repair.
     private var downVoters: [Problem] {
         var waiting = members.filter { $0.up && $0.waitsFor != nil }
         let explained = inOtherCluster + [selfName]
         let down = members.filter {
-            $0.role != .observer && !$0.reachable && !explained.contains($0.name)
+            $0.role != .observer && !$0.condition.answers && !explained.contains($0.name)
         }
         let risk = spare == 0 ? ", so no other host may fail" : ""
         return down.map { voter in

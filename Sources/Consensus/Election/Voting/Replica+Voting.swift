@@ -184,13 +184,14 @@ extension Replica {
             }
             return
         }
-        let heardSince = now - settings.livenessWindow
+        let window = settings.livenessWindow
+        let heardSince = now - window
         for (member, entry) in zip(members, table) {
             if member.id == me {
                 checkForRollback(told: entry.writeNumber, by: node)
             } else {
                 withPeer(member.id) {
-                    $0.described(by: entry, of: heartbeat, at: now)
+                    $0.described(by: entry, of: heartbeat, window: window, at: now)
                     if entry.isHeard { $0.seenInCluster(at: heardSince) }
                 }
             }

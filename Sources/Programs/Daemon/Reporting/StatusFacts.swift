@@ -100,6 +100,7 @@ extension StatusFacts {
             guard let seen = view.members.first(where: { $0.id == member.id }) else { continue }
             members[index].reachable = seen.isReachable
             members[index].lastHeard = seen.heardAt.map(UInt64.init)
+            members[index].silentSince = seen.silentSince.map(UInt64.init)
         }
         return members
     }

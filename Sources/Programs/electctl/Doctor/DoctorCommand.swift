@@ -93,7 +93,9 @@ struct DaemonSnapshot {
     /// Whether some observers have not reached each other, so that measuring again is worthwhile.
     /// They connect only on demand, and slow handshakes can take up most of a first measurement.
     static func lacksPathBetweenObservers(_ hosts: [MeasuredHost], of members: [Member]) -> Bool {
-        let observers = Set(members.filter { $0.role == .observer && $0.reachable }.map(\.name))
+        let observers = Set(
+            members.filter { $0.role == .observer && $0.condition.answers }.map(\.name)
+        )
         return hosts.contains { host in
             observers.contains(host.name)
                 && !observers.isSubset(of: host.ways.map(\.to) + [host.name])

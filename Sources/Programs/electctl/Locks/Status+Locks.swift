@@ -44,8 +44,9 @@ extension Status {
     func holder(of claim: LockClaim) -> String {
         let owner = claim.pid.map { "process \($0) on \(claim.host)" } ?? claim.host
         let age = claim.age(at: WallClock.seconds).roundedText
-        let isDown = members.contains { $0.name == claim.host && !$0.up }
-        let caveat = isDown ? ", and electd on \(claim.host) is down" : ""
+        let condition = members.first { $0.name == claim.host }?.condition
+        let caveat =
+            if case .down = condition { ", and electd on \(claim.host) is down" } else { "" }
         return "\(owner) has held \(claim.name) for \(age)\(caveat)".printable
     }
 }

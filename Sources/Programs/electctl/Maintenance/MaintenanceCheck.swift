@@ -115,7 +115,7 @@ struct MaintenanceCheck {
     /// the next one.
     private func answers(_ member: Member) -> Bool {
         guard let probe = probe(of: member) else { return false }
-        return member.reachable && probe.missingDecree == nil
+        return member.condition.answers && probe.missingDecree == nil
     }
 
     private func reaches(_ member: Member, _ other: Member) -> Bool {

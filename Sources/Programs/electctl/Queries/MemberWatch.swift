@@ -28,7 +28,8 @@ struct MemberWatch {
         // A host that has died stays up until `down-after` has passed, and a new leader's hook
         // starts within that time. So announce only the members that answer, which this host can
         // tell only while it has a leader.
-        let answering = status.answer.role == .unsure ? [] : status.members.filter(\.reachable)
+        let answering =
+            status.answer.role == .unsure ? [] : status.members.filter(\.condition.answers)
         var lines: [String] = []
         for old in known where !entries.contains(where: { $0.name == old.name }) {
             lines.append("leave \(old.name)")

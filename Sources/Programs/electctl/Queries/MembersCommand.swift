@@ -106,9 +106,7 @@ extension MembersReply {
             rows.append([
                 "\(member.leader ? "*" : " ") \(member.name)",
                 member.role.rawValue,
-                (member.up ? "up" : "down") + (member.drained ? ", drained" : "")
-                    + (unready.contains(member.name) ? ", not ready" : "")
-                    + (member.reachable ? "" : ", silent"),
+                (member.agreedState(unready: unready) + member.briefObservation).listed,
                 String(member.priority),
                 detail.roundTrip.map(milliseconds) ?? "-",
                 detail.identity.isEmpty ? "-" : detail.identity,
@@ -131,7 +129,8 @@ extension MembersReply {
         }
         return [paint.head(lines[0])]
             + lines.dropFirst().enumerated().map { index, line in
-                index >= members.count || members[index].member.up ? line : paint.bad(line)
+                index >= members.count || members[index].member.condition == .answering
+                    ? line : paint.bad(line)
             } + (pause ?? [])
     }
 }

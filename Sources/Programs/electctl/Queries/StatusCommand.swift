@@ -22,11 +22,13 @@ struct StatusCommand: ParsableCommand {
     func run() throws {
         // Fetch the history first, so that the status is fresh when it is printed.
         let newest = json ? nil : socket.daemon.recentHistory.last
-        let status = try socket.daemon.status()
+        var status = try socket.daemon.status()
         let now = UInt64(.now())
         if json {
             standardOutput(status.json)
         } else {
+            // The answer may have expired on its way here.
+            if status.answer.role(at: now) != status.answer.role { status.forgetObservations() }
             let units = UnitReport(besideSocket: socket.path)
             let paint = TerminalColours(isOn: wantsColour())
             let page = status.page(
@@ -231,6 +233,9 @@ extension Status {
 
     private func majority(_ paint: TerminalColours, adding tolerance: String) -> String {
         if quorum.voters == 0 { return paint.bad("none: no voter is known yet") }
+        if members.contains(where: { $0.condition == .unknown }) {
+            return paint.bad("unknown, because this status has expired")
+        }
         let count =
             "\(quorum.reachable) of \(quorum.voters) voters reachable, \(quorum.needed) needed"
         guard quorum.reachable >= quorum.needed else { return paint.bad("none: \(count)") }
@@ -253,37 +258,18 @@ extension Status {
         let lines = table(rows, isNumber: [3], dispensable: [3], width: width)
         return [paint.head(lines[0])]
             + zip(members, lines.dropFirst()).map { member, line in
-                member.up && member.reachable && !unready.contains(member.name)
+                member.condition == .answering && !unready.contains(member.name)
                     ? line : paint.bad(line)
             }
     }
 
     private func state(of member: Member, at now: UInt64) -> String {
-        var agreed = member.up ? "up" : "down"
-        if member.drained { agreed += ", drained" }
-        if unready.contains(member.name) { agreed += ", not ready" }
-        if withoutJob.contains(member.name) { agreed += ", lacks the job" }
-        if member.name == selfName { return "\(agreed), this host" }
-        // A member that went down often must answer for a while before it is up again.
-        if member.reachable { return member.up ? agreed : "\(agreed), answers again" }
-        guard let lastHeard = member.lastHeard else { return "\(agreed), never heard" }
-        // A host that is down but was just heard either receives nothing, or has just stopped
-        // cleanly.
-        if !member.up, Instant(now) - Instant(lastHeard) < .seconds(2) {
-            return "\(agreed), heard \(ageInTable(now, minus: lastHeard)) ago, does not answer"
-        }
-        return "\(agreed), silent for \(ageInTable(now, minus: lastHeard))"
+        let job: [String] = withoutJob.contains(member.name) ? ["lacks the job"] : []
+        let seen = member.name == selfName ? ["this host"] : member.observation(at: Instant(now))
+        return (member.agreedState(unready: unready) + job + seen).listed
     }
 }
 
 private func brief(_ later: UInt64, minus earlier: UInt64) -> String {
     (Instant(later) - Instant(earlier)).roundedText
-}
-
-/// Formats an age for the member table, without fractions because scripts parse the table.
-private func ageInTable(_ later: UInt64, minus earlier: UInt64) -> String {
-    let age = max(.zero, Instant(later) - Instant(earlier))
-    return age < .seconds(1)
-        ? Span.milliseconds(age.wholeMilliseconds).timeSpan
-        : Span.seconds(age.wholeSeconds).roundedText
 }

@@ -112,7 +112,7 @@ struct Sandbox: ~Copyable {
             return false
         }
         if leader == hosts[0].name {
-            return status.members.count { $0.role == .voter && $0.reachable } == hosts.count
+            return status.members.count { $0.role == .voter && $0.condition.answers } == hosts.count
         }
         _ = try? daemon.transfer(to: hosts[0].name)
         return false
