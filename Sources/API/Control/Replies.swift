@@ -157,6 +157,8 @@ public struct HistoryEntry: Hashable, Sendable, Decodable {
     public var askedBy: String
     /// Why the leader has changed, if `cause` does not say it all: `priority`.
     public var reason: String?
+    /// True if this host was away when the decree was made, so that `time` may be much too late.
+    package var wasLearnedLate: Bool?
 
     public init(
         time: String,
@@ -187,6 +189,7 @@ public struct HistoryEntry: Hashable, Sendable, Decodable {
     private enum CodingKeys: String, CodingKey {
         case time, decree, epoch, leader, change, cause, reason
         case askedBy = "asked_by"
+        case wasLearnedLate = "learned_late"
     }
 }
 
@@ -201,6 +204,7 @@ extension HistoryEntry: JSONWritable {
             writer.field("cause", cause)
             writer.field("asked_by", askedBy)
             if let reason { writer.field("reason", reason) }
+            if let wasLearnedLate { writer.field("learned_late", wasLearnedLate) }
         }
     }
 }

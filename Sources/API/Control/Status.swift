@@ -47,6 +47,8 @@ public struct Status: Hashable, Sendable, Decodable {
     public var sinceBoottime: UInt64
     /// When this host learned of the epoch, in the form of `since`; nil before release 0.6.0.
     public var epochSince: String?
+    /// Whether this host was away at the election, which may then be much older than `epochSince`.
+    package var missedElection = false
     public var quorum: Quorum
     /// The members in the decree's order.
     public var members: [Member]
@@ -138,6 +140,7 @@ public struct Status: Hashable, Sendable, Decodable {
         since = try object.decode(String.self, forKey: .since)
         sinceBoottime = try object.decode(UInt64.self, forKey: .sinceBoottime)
         epochSince = try object.decodeIfPresent(String.self, forKey: .epochSince)
+        missedElection = try object.decodeIfPresent(Bool.self, forKey: .missedElection) ?? false
         quorum = try object.decode(Quorum.self, forKey: .quorum)
         members = try object.decode([Member].self, forKey: .members)
         membersUntil = try object.decodeIfPresent(UInt64.self, forKey: .membersUntil)
@@ -172,6 +175,7 @@ public struct Status: Hashable, Sendable, Decodable {
         case sequence = "seq"
         case sinceBoottime = "since_boottime_ns"
         case epochSince = "epoch_since"
+        case missedElection = "missed_election"
         case membersUntil = "members_until_boottime_ns"
         case pausedUntil = "paused_until_boottime_ns"
         case inOtherCluster = "in_other_cluster"
@@ -216,6 +220,7 @@ extension Status: JSONWritable {
             writer.field("since", since)
             writer.field("since_boottime_ns", sinceBoottime)
             if let epochSince { writer.field("epoch_since", epochSince) }
+            if missedElection { writer.field("missed_election", true) }
             writer.field("boot_id", answer.bootID)
             writer.field("valid_until_boottime_ns", moment: answer.validUntil)
             writer.field("quorum") { writer in

@@ -231,6 +231,9 @@ final class Node {
             ) {
             case .message(let message):
                 reporter.counters.countReceived(message, from: node, at: now)
+                if case .accept = message.body {
+                    reporter.history.confirm(message.slot, until: now)
+                }
                 step(.received(message, from: node, session: session.begun), at: now)
                 if case .heartbeat = message.body {
                     missedHeartbeats.heard(node, interval: clusterSettings.heartbeat, at: now)

@@ -119,6 +119,7 @@ class Status:
     last_outage: Outage | None = None
     diagnosis: Diagnosis | None = None
     epoch_since: str | None = None
+    missed_election: bool | None = None
 
 
 class Answer(typing.TypedDict):

@@ -56,6 +56,7 @@ struct StatusTests {
         var status = Samples.status()
         status.answer.leaderLabels = Labels([Labels.Pair(key: "key", value: "value")])
         status.epochSince = status.since
+        status.missedElection = true
         status.membersUntil = 1
         status.settings = ClusterSettings()
         status.withoutNewKey = ["db3"]
@@ -121,6 +122,7 @@ struct StatusTests {
     func historyAndTiming() throws {
         var entry = Samples.history[0]
         entry.reason = "priority"
+        entry.wasLearnedLate = true
         expectSame(page: try monitoring.keys(of: "history"), code: try keys(entry))
 
         let job = JobTiming(silence: 1, timeToStop: 1, delay: 1)

@@ -27,6 +27,8 @@ struct History: ~Copyable {
     private var bootTime: Int?
     private var last: ClusterState?
     private var newest: HistoryEntry?
+    /// Until when `newest` is known to have been the newest decree of the cluster.
+    private var currentUntil: Instant?
     private var linesInFile = 0
     private var needsRewriting = false
     private var hasLostLines = false
@@ -58,7 +60,7 @@ struct History: ~Copyable {
         guard newest.map({ $0.decree < decided.slot }) ?? true else {
             return needsRewriting ? rewrite() : nil
         }
-        return record(decided, at: WallClock.seconds)
+        return record(decided, isLate: true, at: WallClock.seconds)
     }
 
     /// Corrects the timestamps written since the daemon started if the wall clock has been set
@@ -98,9 +100,24 @@ struct History: ~Copyable {
     /// Describes what the newest decree has changed; empty if there was none since the start.
     var lastChange: String { entriesSinceStart.last?.entry.changeWithReason ?? "" }
 
+    /// Notes that no decree after `slot` was chosen long before `time`. The leader's heartbeats show
+    /// that, and so does a request to accept the next decree.
+    mutating func confirm(_ slot: Slot, until time: Instant) {
+        if slot == newest?.decree ?? 0 { currentUntil = max(currentUntil ?? time, time) }
+    }
+
+    /// Whether this host only catches up with a decree that it learns now. A decree carries no time,
+    /// so the host then cannot tell when the change happened.
+    func isCatchingUp(with decree: Decree, at now: Instant) -> Bool {
+        // An observer hears nothing between the end of a lease and the result of the election.
+        let election = max(decree.state.settings.lease / 2, .seconds(1))
+        return currentUntil.map { now > $0 + election } ?? true
+    }
+
     /// Adds a decree, which must be on disk.
     mutating func record(
         _ decree: Decree,
+        isLate: Bool = false,
         at seconds: Int,
         _ now: Instant = .now()
     ) -> Worker.Work {
@@ -115,6 +132,7 @@ struct History: ~Copyable {
             askedBy: decree.state.initiator.memberName ?? ""
         )
         entry.reason = decree.state.reason
+        if isLate { entry.wasLearnedLate = true }
         if let newest, newest.epoch != decree.epoch {
             // The reason for the new leader was probably in a decree that this host has missed.
             if newest.decree + 1 < decree.slot, !decree.state.cause.namesLeader {

@@ -90,6 +90,8 @@ extension Node {
         if answer.standing != .unsure {
             reporter.leaderKnownUntil = answer.validUntil
             reporter.successorDue = nil
+            let listEnd = replica.inspect { $0.membersUntil }
+            reporter.history.confirm(answer.decree?.slot ?? 0, until: listEnd)
         }
         reporter.renewals.observe(answer, renewedAt: renewedAt, at: now)
         guard reporter.publisher.announce(answer, renewedAt: renewedAt, at: now) else {
@@ -146,7 +148,9 @@ extension Node {
     func emit(_ event: Event) {
         var change = ""
         if case .decided(let decree) = event {
-            writer.submit(.history, reporter.history.record(decree, at: WallClock.seconds))
+            let isLate = decree.leader != me && reporter.history.isCatchingUp(with: decree, at: .now())
+            let work = reporter.history.record(decree, isLate: isLate, at: WallClock.seconds)
+            writer.submit(.history, work)
             change = ": \(reporter.history.lastChange)"
         }
         if case .unsure = event, Instant.now() < reporter.leaderKnownUntil {

@@ -67,6 +67,7 @@ extension Status {
             text: facts.text(noLeader)
         )
         epochSince = facts.epochStart?.time
+        missedElection = facts.epochStart?.wasLearnedLate ?? false
         membersUntil = UInt64(view.membersUntil)
         settings = facts.settings
         locks = facts.agreed?.locks ?? []

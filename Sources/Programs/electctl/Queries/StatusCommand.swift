@@ -97,14 +97,16 @@ extension Status {
             let lost = answer.role == .unsure ? sinceBoottime : answer.validUntil
             return ["Leader   \(paint.bad("unknown")) for \(brief(now, minus: lost))", quorum]
         }
-        let tenure = epochSince.map { ", elected \(age(of: $0, at: now)) ago" } ?? ""
+        let electedAt = missedElection ? nil : epochSince
+        let tenure = electedAt.map { ", elected \(age(of: $0, at: now)) ago" } ?? ""
         var lines = [
             "Leader   \(paint.good(leader.printable))\(tenure), epoch \(answer.epoch)", quorum,
         ]
         if let change, Cause(name: change.cause) != .down {
-            lines.append(
-                "Changed  \(age(of: change.time, at: now)) ago: \(change.message)".printable
-            )
+            let time =
+                change.wasLearnedLate == true
+                ? "while this host was away" : "\(age(of: change.time, at: now)) ago"
+            lines.append("Changed  \(time): \(change.message)".printable)
         }
         if let outage {
             let age = brief(now, minus: outage.endedBoottime)
@@ -132,7 +134,8 @@ extension Status {
         ]
         if answer.role(at: now) != .unsure, let epochSince {
             let age = age(of: epochSince, at: now)
-            lines.append("Epoch    \(answer.epoch) since \(epochSince.printable) (\(age))")
+            let doubt = missedElection ? " or earlier" : ""
+            lines.append("Epoch    \(answer.epoch) since \(epochSince.printable) (\(age))\(doubt)")
         }
         if let outage {
             let age = brief(now, minus: outage.endedBoottime)
