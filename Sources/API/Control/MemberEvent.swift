@@ -8,6 +8,8 @@ package enum MemberEvent: Hashable, Sendable {
     case forgotten
     case joined(as: MemberRole)
     case changedRole(from: MemberRole, to: MemberRole)
+    case claims(lock: String)
+    case releases(lock: String)
 
     private static let all: [MemberEvent] =
         [.up, .down, .stopped, .drained, .undrained, .removed, .forgotten]
@@ -26,12 +28,16 @@ package enum MemberEvent: Hashable, Sendable {
         case .forgotten: "\(name) forgotten"
         case .joined(let role): "\(name) joined as \(role.rawValue)"
         case .changedRole(let old, let new): "\(name) \(old.rawValue) to \(new.rawValue)"
+        case .claims(let lock): "\(name) claims the lock \(lock)"
+        case .releases(let lock): "\(name) releases the lock \(lock)"
         }
     }
 
     /// Returns nil unless the text is exactly one event.
     package static func parse(_ text: String) -> (name: String, event: MemberEvent)? {
         let name = String(text.prefix { $0 != " " })
-        return all.first { $0.text(of: name) == text }.map { (name, $0) }
+        let lock = String(text.split(separator: " ").last ?? "")
+        let events: [MemberEvent] = all + [.claims(lock: lock), .releases(lock: lock)]
+        return events.first { $0.text(of: name) == text }.map { (name, $0) }
     }
 }

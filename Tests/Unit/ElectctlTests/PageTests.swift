@@ -144,6 +144,8 @@ struct StatusPageTests {
         arguments: [
             ("down", "db3 down", "", "db3 stopped answering"),
             ("settings", "lease 2s to 10s", "", "the settings changed: lease 2s to 10s"),
+            ("settings", "db1 undrained", "", "db1 was undrained"),
+            ("settings", "db1 releases the lock a.b", "", "db1 released the lock a.b"),
             ("transfer", "", "", "db2 took over because a transfer was requested on db3"),
             (
                 "transfer", "", "unready: a",

@@ -289,8 +289,8 @@ struct DecreeChange {
         }
         let oldLocks = Set(old.claims.map(\.name))
         let newLocks = Set(new.claims.map(\.name))
-        parts += newLocks.subtracting(oldLocks).sorted().map { "\(name) claims the lock \($0)" }
-        parts += oldLocks.subtracting(newLocks).sorted().map { "\(name) releases the lock \($0)" }
+        for lock in newLocks.subtracting(oldLocks).sorted() { add(.claims(lock: lock), of: new) }
+        for lock in oldLocks.subtracting(newLocks).sorted() { add(.releases(lock: lock), of: new) }
         if old.userLabels != new.userLabels {
             let labels = new.userLabels.pairs.map { "\($0.key)=\($0.value)" }
             parts.append(

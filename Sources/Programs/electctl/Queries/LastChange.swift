@@ -50,8 +50,7 @@ extension HistoryEntry {
 
     /// The change as a sentence, if it is a single event of one member, such as `db3 down`.
     private var memberEvent: String? {
-        guard Cause(name: cause) != .settings, let (name, event) = MemberEvent.parse(change)
-        else { return nil }
+        guard let (name, event) = MemberEvent.parse(change) else { return nil }
         return switch event {
         case .down: "\(name) stopped answering"
         case .stopped: "electd was stopped on \(name)"
@@ -64,6 +63,8 @@ extension HistoryEntry {
         case .changedRole(.observer, .voter): "\(name) became a voter"
         case .changedRole: nil
         case .joined: change
+        case .claims(let lock): "\(name) claimed the lock \(lock)"
+        case .releases(let lock): "\(name) released the lock \(lock)"
         }
     }
 
