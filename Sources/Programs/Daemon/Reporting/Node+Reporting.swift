@@ -112,6 +112,7 @@ extension Node {
         }
         for problem in reporter.problems.update(status, at: now) {
             log(problem.isFault ? .warning : .notice, problem.text)
+            if problem.kind == .noQuorum { emit(kind: "no_quorum", cause: nil, text: problem.text) }
         }
     }
 
@@ -148,7 +149,8 @@ extension Node {
     func emit(_ event: Event) {
         var change = ""
         if case .decided(let decree) = event {
-            let isLate = decree.leader != me && reporter.history.isCatchingUp(with: decree, at: .now())
+            let isLate =
+                decree.leader != me && reporter.history.isCatchingUp(with: decree, at: .now())
             let work = reporter.history.record(decree, isLate: isLate, at: WallClock.seconds)
             writer.submit(.history, work)
             change = ": \(reporter.history.lastChange)"
