@@ -6,9 +6,9 @@ import contextlib
 
 import pytest
 
-from harness.electctl import hand_over
+from harness.electctl import does, findings, hand_over
 from harness.hosts import Cluster
-from harness.machine import Disk, fill, memory_disk
+from harness.machine import Disk, command, fill, memory_disk
 from harness.paths import PROGRAMS
 from harness.waiting import eventually
 
@@ -103,7 +103,7 @@ def full_disk_while_running():
 @pytest.mark.case
 @pytest.mark.ci
 def full_runtime_directory():
-    """if the status files cannot be written, the daemon warns once, and page and socket still work"""
+    """if the status files cannot be written, the daemon warns once, the status says so, and the socket works"""
     with Cluster(PROGRAMS) as cluster, contextlib.ExitStack() as stack:
         for host in cluster.hosts:
             stack.enter_context(memory_disk(host.runtime, size=1 << 16))
@@ -119,6 +119,10 @@ def full_runtime_directory():
             # A daemon that was just replacing a file has freed the room of the old one.
             eventually(f"the warning of {host.name}", lambda: fill(host.runtime) or warning in host.journal)
             assert host.journal.count(warning) <= 1, f"{host.name} repeats the warning"
+            assert f"{host.name} cannot write to {host.runtime}: No space left" in does(host, "status")
+        assert "runtime-unwritable" in findings(leader)
+        command("mount", "-o", "remount,size=1m", str(leader.runtime))
+        eventually("the problem ends with its cause", lambda: "cannot write" not in does(leader, "status"))
 
 
 @pytest.mark.case

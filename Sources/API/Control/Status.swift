@@ -64,6 +64,8 @@ public struct Status: Hashable, Sendable, Decodable {
     public var inOtherCluster: [String] = []
     /// A stable code for what electd lacks to start, such as `cluster_key`; nil if it has started.
     public var prerequisite: String?
+    /// Why electd cannot write its status files, as when `/run` is full; nil if it can.
+    package var runtimeError: String?
     /// The members that are up, but cannot do the leader's work.
     public var unready: [String] = []
     /// Why this host is not ready; empty if it is ready.
@@ -149,6 +151,7 @@ public struct Status: Hashable, Sendable, Decodable {
         withoutNewKey = try object.decodeIfPresent([String].self, forKey: .withoutNewKey) ?? []
         inOtherCluster = try object.decodeIfPresent([String].self, forKey: .inOtherCluster) ?? []
         prerequisite = try object.decodeIfPresent(String.self, forKey: .prerequisite)
+        runtimeError = try object.decodeIfPresent(String.self, forKey: .runtimeError)
         unready = try object.decodeIfPresent([String].self, forKey: .unready) ?? []
         unreadyReasons = try object.decodeIfPresent([String].self, forKey: .unreadyReasons) ?? []
         readyAt = try object.decodeIfPresent(UInt64.self, forKey: .readyAt)
@@ -180,6 +183,7 @@ public struct Status: Hashable, Sendable, Decodable {
         case pausedUntil = "paused_until_boottime_ns"
         case inOtherCluster = "in_other_cluster"
         case prerequisite
+        case runtimeError = "runtime_error"
         case withoutNewKey = "without_new_key"
         case unreadyReasons = "unready_reasons"
         case readyAt = "ready_at_boottime_ns"
@@ -239,6 +243,7 @@ extension Status: JSONWritable {
             }
             if !inOtherCluster.isEmpty { writer.field("in_other_cluster", inOtherCluster) }
             if let prerequisite { writer.field("prerequisite", prerequisite) }
+            if let runtimeError { writer.field("runtime_error", runtimeError) }
             if !unready.isEmpty { writer.field("unready", unready) }
             if !unreadyReasons.isEmpty { writer.field("unready_reasons", unreadyReasons) }
             if let readyAt { writer.field("ready_at_boottime_ns", readyAt) }

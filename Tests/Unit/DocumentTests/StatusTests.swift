@@ -62,6 +62,7 @@ struct StatusTests {
         status.withoutNewKey = ["db3"]
         status.inOtherCluster = ["db3"]
         status.prerequisite = "a check"
+        status.runtimeError = "/run/electd: No space left on device"
         status.unready = ["db3"]
         status.unreadyReasons = ["a check"]
         status.readyAt = 1

@@ -18,6 +18,7 @@ package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
         case jobStopping = "job-stopping"
         case jobOff = "job-off"
         case voterDown = "voter-down"
+        case runtimeUnwritable = "runtime-unwritable"
         case paused = "cluster-paused"
         case notReady = "members-not-ready"
         case jobNotInstalled = "job-not-installed"
@@ -32,6 +33,7 @@ package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
                 .jobStopped, .jobAbsent, .jobUnknown, .jobStarting, .jobStopping, .jobOff:
                 .service
             case .voterDown, .paused, .notReady, .jobNotInstalled, .noFailover: .failover
+            case .runtimeUnwritable: .failover
             case .unitMissing, .runInterrupted, .applicant: .information
             }
         }

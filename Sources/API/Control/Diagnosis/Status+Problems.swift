@@ -28,7 +28,7 @@ extension Status {
             return [noLeader ?? unexplainedNoLeader, split].compactMap(\.self)
         }
         let service = [notAdmitted, split, jobProblem(at: now, showsTimes: showsTimes)]
-        let failover = [pause(at: now), notReady, jobNotInstalled, noFailover]
+        let failover = [runtimeUnwritable, pause(at: now), notReady, jobNotInstalled, noFailover]
         let groups: [[Problem]] = [
             service.compactMap(\.self), downVoters, failover.compactMap(\.self),
             missingUnits.map(\.problem), interruptions, newApplicants,
@@ -126,6 +126,17 @@ extension Status {
                 remedy: "start \(name) or repair its network; if it is lost, run \(replacement)"
             )
         }
+    }
+
+    private var runtimeUnwritable: Problem? {
+        guard let runtimeError else { return nil }
+        return Problem(
+            .runtimeUnwritable,
+            isFault: true,
+            "\(selfName) cannot write to \(runtimeError)",
+            remedy: "free some space in that file system, or repair its mount; until then, "
+                + "\(selfName) may be unable to start leader units"
+        )
     }
 
     private func pause(at now: Instant) -> Problem? {

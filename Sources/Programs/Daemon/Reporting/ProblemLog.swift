@@ -48,7 +48,7 @@ struct ProblemLog {
             Key(kind: problem.kind, subject: [problem.message])
         // These are either routine, or have an event of their own.
         case .noLeader, .jobStarting, .jobStopping, .voterDown, .paused, .notReady,
-            .jobNotInstalled, .noFailover:
+            .jobNotInstalled, .noFailover, .runtimeUnwritable:
             nil
         }
     }

@@ -3,6 +3,7 @@
 internal import Control
 internal import Election
 internal import Linux
+internal import SystemPackage
 
 /// Publishes the answer of this host in the lease page and the status files (electd-status(5)). A
 /// withdrawal changes the page first, because programs may read it at any moment.
@@ -15,7 +16,7 @@ struct Publisher: ~Copyable {
     private(set) var writtenAt = Instant.zero
     private var renewedAt = Instant.zero
     private var filesWrittenAt = Instant.zero
-    private(set) var lastWriteError: SystemError?
+    private var lastWriteError: SystemError?
     /// Whether the files could be neither written nor removed.
     private var hasOutdatedFiles = false
     /// The latest end of a lease that was withdrawn.
@@ -81,10 +82,15 @@ struct Publisher: ~Copyable {
     /// settings, a reader then always finds at least about a third of the lease remaining.
     func refreshAt(_ lease: Span) -> Instant { filesWrittenAt + max(lease / 4, Self.refreshMin) }
 
+    /// Why the last write of the status files has failed.
+    var writeFailure: String? { lastWriteError.map { "\(directory.path): \($0.errno)" } }
+
     /// Writes the status files. Only the first of a series of errors is returned, so that it is
     /// logged once.
     mutating func write(_ status: Status, at now: Instant) -> SystemError? {
         filesWrittenAt = now
+        // An unchanged status is not written again, and so would not show that writing works.
+        if lastWriteError != nil { files = StatusFile() }
         do throws(SystemError) {
             try files.write(status, in: directory)
             lastWriteError = nil

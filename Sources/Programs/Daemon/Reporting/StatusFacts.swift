@@ -38,6 +38,7 @@ struct StatusFacts {
     var epochStart: HistoryEntry?
     var leaderChange: HistoryEntry?
     var withoutNewKey: [String] = []
+    var runtimeError: String?
     var job = Job()
 }
 
@@ -74,6 +75,7 @@ extension Status {
         applicants = view.applicants
         inOtherCluster = view.members.filter(\.isOfOtherCluster).map(\.id.name)
         withoutNewKey = facts.withoutNewKey
+        runtimeError = facts.runtimeError
 
         unready = facts.job.unready
         unreadyReasons = facts.job.unreadyReasons

@@ -26,6 +26,7 @@ extension Node: ControlHost {
         facts.epochStart = reporter.history.start(of: epoch, by: WallClock.seconds, at: now)
         facts.leaderChange = reporter.history.leaderChange
         facts.withoutNewKey = withoutNewKey(of: view.decree?.state.members ?? [])
+        facts.runtimeError = reporter.publisher.writeFailure
         facts.job = job.statusFacts(at: now)
         return Status(facts, at: now)
     }
