@@ -179,6 +179,7 @@ extension JobState.Outlook {
         case .paused: "the pause keeps it there"
         case .stays: "it stays there without MoveAfter="
         case .noneReady: "no other host is ready"
+        case .takesTurns: "no other host is ready, but any that only waits after a failure is tried in turn"
         case .noSuccessor: "no other host can take over"
         }
     }

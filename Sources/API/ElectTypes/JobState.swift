@@ -16,6 +16,8 @@ public struct JobState: Hashable, Sendable {
         /// Nothing makes the leader give it up.
         case stays
         case noneReady
+        /// No other host is ready, but the leader will try those that are only held back.
+        case takesTurns
         case noSuccessor
     }
 

@@ -71,13 +71,16 @@ extension Placement {
     ///
     /// A follower can ask this too, with the leader as `me`. However, it knows neither which hosts
     /// are held back, nor all of the leader's failures. So even if the job may still move for one of
-    /// those reasons, the answer only says that no host is ready.
+    /// those reasons, the answer does not promise a move.
     func outlook(of job: JobState, isPaused: Bool) -> JobState.Outlook {
         let others = hosts.filter { $0.id != me && $0.mayLead }
         if preferringJob(others).isEmpty { return .noSuccessor }
-        if healthierHosts(among: others).isEmpty { return .noneReady }
+        let givesUp = !self[me].isReady || job.movesAt != nil
+        if healthierHosts(among: others).isEmpty {
+            return givesUp && !isPaused ? .takesTurns : .noneReady
+        }
         if isPaused { return .paused }
-        return !self[me].isReady || job.movesAt != nil ? .moves : .stays
+        return givesUp ? .moves : .stays
     }
 
     // The four rules.

@@ -140,6 +140,8 @@ struct JobTests {
         #expect(
             lines().contains { $0.hasPrefix("Wait     4min 12s more") && $0.contains("'reboot'") }
         )
+        status.job = JobStatus(JobState(.failed), in: status)
+        #expect(lines().contains { $0.hasPrefix("Wait     only for its turn") })
     }
 
     @Test("the JSON keeps every field, and a time before the boot")

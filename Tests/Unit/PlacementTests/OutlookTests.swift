@@ -31,7 +31,7 @@ import Testing
                 #expect((outlook(hosts) == .moves) == (hosts.move != nil))
                 // A host that cannot run the job sends no list of its failures.
                 let onFollower = outlook(hosts.with { $0.a.failures = Failures() })
-                #expect(onFollower == outlook(hosts) || onFollower == .noneReady)
+                #expect(onFollower == outlook(hosts) || onFollower == .takesTurns)
             }
         }
     }
@@ -43,6 +43,15 @@ import Testing
         #expect(outlook(alone.with { $0.b.isDrained = true }) == .noSuccessor)
         #expect(outlook(alone.with { $0.b.install() }) == .noSuccessor)
         #expect(outlook(alone, isPaused: true) == .paused)
+    }
+
+    @Test("hosts that have all failed take turns, except during a pause")
+    func allFailed() {
+        var hosts = failed
+        hosts.b.fail()
+        hosts.c.fail()
+        #expect(outlook(hosts) == .takesTurns)
+        #expect(outlook(hosts, isPaused: true) == .noneReady)
     }
 
     @Test("a leader that is still ready gives the job up only after MoveAfter=")

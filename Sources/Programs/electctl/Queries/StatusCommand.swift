@@ -195,10 +195,15 @@ extension Status {
     /// The line about a wait that keeps this host from taking over a job that runs.
     private func wait(at now: UInt64) -> [String] {
         if let readyAt, let readyCommand = readyCommand?.printable {
-            let left = brief(max(readyAt, now), minus: now)
-            return [
-                "Wait     \(left) more; if the cause is repaired, '\(readyCommand)' ends the wait"
-            ]
+            // The wait protects only a job that works. For one that fails, the hosts take turns.
+            let isTriedInTurn =
+                [.failed, .starting].contains(job?.kind) && answer.role == .follower
+                && pausedUntil <= now && members.contains { $0.name == selfName && $0.mayLead }
+            let length =
+                isTriedInTurn
+                ? "only for its turn, if the leader gives up and no host is ready"
+                : "\(brief(max(readyAt, now), minus: now)) more"
+            return ["Wait     \(length); if the cause is repaired, '\(readyCommand)' ends the wait"]
         }
         let isMarkedDown = members.contains { $0.name == selfName && !$0.up }
         guard isMarkedDown, answer.role(at: now) == .follower else { return [] }
