@@ -189,31 +189,6 @@ private func hexadecimal(_ value: UInt8) -> UInt8 {
     value < 10 ? UInt8(ascii: "0") + value : UInt8(ascii: "a") + value - 10
 }
 
-/// A value that can write itself as JSON, for a reply or a file.
-public protocol JSONWritable {
-    func write(to writer: inout JSONWriter)
-}
-
-extension JSONWritable {
-    /// The JSON, without a newline or NUL.
-    public var json: [UInt8] {
-        var writer = JSONWriter()
-        write(to: &writer)
-        return writer.bytes
-    }
-
-    /// Returns a whole Varlink reply, including its NUL. If it `continues`, more replies follow.
-    public func reply(continues: Bool = false) -> [UInt8] {
-        var writer = JSONWriter()
-        writer.object { writer in
-            writer.field("parameters") { write(to: &$0) }
-            if continues { writer.field("continues", true) }
-        }
-        writer.append(0)
-        return writer.bytes
-    }
-}
-
 extension StringProtocol {
     /// The text with a space for each control character and line separator.
     public var printable: String { withoutControls }

@@ -42,36 +42,6 @@ public enum Request: Hashable, Sendable {
     }
 }
 
-/// The methods by name. The IDL describes them.
-public enum Method: String, CaseIterable, Hashable, Sendable {
-    case getLeader = "io.electd.GetLeader"
-    case getStatus = "io.electd.GetStatus"
-    case waitLeader = "io.electd.WaitLeader"
-    case watch = "io.electd.Watch"
-    case hold = "io.electd.Hold"
-    case transfer = "io.electd.Transfer"
-    case getHistory = "io.electd.GetHistory"
-    case listMembers = "io.electd.ListMembers"
-    case getTiming = "io.electd.GetTiming"
-    case getMetrics = "io.electd.GetMetrics"
-    case measure = "io.electd.Measure"
-    case addMember = "io.electd.AddMember"
-    case removeMember = "io.electd.RemoveMember"
-    case replaceMember = "io.electd.ReplaceMember"
-    case setMember = "io.electd.SetMember"
-    case drain = "io.electd.Drain"
-    case undrain = "io.electd.Undrain"
-    case pause = "io.electd.Pause"
-    case resume = "io.electd.Resume"
-    case set = "io.electd.Set"
-    case rotateKey = "io.electd.RotateKey"
-    case getInfo = "org.varlink.service.GetInfo"
-    case getInterfaceDescription = "org.varlink.service.GetInterfaceDescription"
-
-    /// Whether it returns a stream and therefore needs `more`.
-    public var streams: Bool { self == .watch || self == .hold }
-}
-
 extension Change {
     var method: Method {
         switch self {
@@ -85,19 +55,6 @@ extension Change {
         case .resume: .resume
         case .set: .set
         }
-    }
-}
-
-/// The request to hand the leadership over to another host.
-public struct Transfer: Hashable, Sendable {
-    /// The next leader, or nil for the best candidate.
-    public var to: String?
-    /// The longest time to wait, in milliseconds; 0 or nil means no limit.
-    public var timeoutMilliseconds: UInt64?
-
-    public init(to: String? = nil, timeoutMilliseconds: UInt64? = nil) {
-        self.to = to
-        self.timeoutMilliseconds = timeoutMilliseconds
     }
 }
 
