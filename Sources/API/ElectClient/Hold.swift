@@ -54,7 +54,7 @@ public struct Hold: ~Copyable {
         case stopping
     }
 
-    private var words: HoldSubscription
+    private var subscription: HoldSubscription
     private let loss: Loss
     private var readiness: ReadyReporter?
     private var phase = Phase.waiting
@@ -74,9 +74,9 @@ public struct Hold: ~Copyable {
     ///   - program: a name that `Program=` in electd.conf lists.
     ///   - socket: the path of electd's socket, or nil for ``Electd/socket``.
     public init(program: String, socket: String? = nil) {
-        words = HoldSubscription(Subscription(.hold, socket: socket))
+        subscription = HoldSubscription(Subscription(.hold, socket: socket))
         loss = .early
-        readiness = ReadyReporter(socket: words.socket)
+        readiness = ReadyReporter(socket: subscription.socket)
         readiness?.state([SetReady(name: program, isReady: true)])
     }
 
@@ -100,7 +100,7 @@ public struct Hold: ~Copyable {
     ) throws(ClientError) {
         let statements: [SetReady] = run.map { [.oneOffHold, SetReady(run: $0)] } ?? []
         let preamble = statements.flatMap { $0.bytes(oneway: true) }
-        words = HoldSubscription(
+        subscription = HoldSubscription(
             try Subscription(.hold, socket: socket, timeout: timeout, preamble: preamble)
         )
         self.loss = loss
@@ -108,7 +108,7 @@ public struct Hold: ~Copyable {
 
     /// Readable when a notice has arrived; nil without a connection. It can change with each
     /// `next`.
-    package var descriptor: FileDescriptor? { words.descriptor }
+    package var descriptor: FileDescriptor? { subscription.descriptor }
 
     /// Returns the next notice, or nil after `timeout`. Waits forever if `timeout` is nil.
     ///
@@ -125,7 +125,7 @@ public struct Hold: ~Copyable {
             let notice = try receive(until: min(nextPoll, readiness?.due ?? .never, end))
             switch notice {
             case .held(let reply):
-                words.endKeeping()
+                subscription.endKeeping()
                 if apply(reply) { return notice }
                 if let held { return lose(held) }
                 // The lease page contradicts the reply, so ask again. The delay prevents a busy
@@ -160,7 +160,7 @@ public struct Hold: ~Copyable {
     /// must first be told that it has lost an earlier epoch.
     private mutating func apply(_ reply: HoldReply) -> Bool {
         if let held, held.epoch != reply.epoch { return false }
-        page = try? LeasePageReader(path: LeasePageReader.path(beside: words.socket))
+        page = try? LeasePageReader(path: LeasePageReader.path(beside: subscription.socket))
         guard page?.hasOtherClock == false else {
             phase = .waiting
             page = nil
@@ -195,17 +195,17 @@ public struct Hold: ~Copyable {
     private mutating func protectJob(until end: Instant) {
         // Callers with `.atExpiry` keep calling `next` while their jobs stop, which reconnects for
         // them.
-        if loss == .early { words.keepOpen(until: end) }
+        if loss == .early { subscription.keepOpen(until: end) }
     }
 
     private mutating func receive(until end: Instant) throws(ClientError) -> HoldNotice? {
         if case .answered = phase {
             phase = .waiting
-            try words.callAgain(until: end)
+            try subscription.callAgain(until: end)
         }
         let message: [UInt8]?
         do throws(ClientError) {
-            message = try words.next(until: end)
+            message = try subscription.next(until: end)
         } catch .disconnected {
             return .gap
         }
@@ -225,6 +225,6 @@ public struct Hold: ~Copyable {
     /// host.
     public mutating func letGo() {
         phase = .waiting
-        words.close()
+        subscription.close()
     }
 }

@@ -9,7 +9,7 @@ import Glibc
 import JobRules
 import Linux
 
-/// `electctl run` waits for the leadership, and then lets `JobWatch` run the user's command.
+/// `electctl run` waits for the leadership, and then lets `CommandSupervisor` run the user's command.
 struct RunCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "run",
@@ -153,7 +153,7 @@ struct RunCommand: ParsableCommand {
                     return try run(epoch, status, page, hold, readiness)
                 }
             }
-            let obstacle = block(beside: socket.path)
+            let obstacle = reasonJobIsForbidden(beside: socket.path)
             if noWait {
                 let why = obstacle ?? "this host is giving up leadership"
                 throw Failure(.no, "\(why), so the command was not run")
@@ -214,19 +214,21 @@ struct RunCommand: ParsableCommand {
         }
         let tenure = Tenure(epoch: epoch, grace: grace)
         let arguments = rawCommandArguments(count: command.count)
-        var watch: JobWatch
-        do { watch = try JobWatch(arguments, socket: socket.path, tenure, page, hold) } catch {
+        var supervisor: CommandSupervisor
+        do {
+            supervisor = try CommandSupervisor(arguments, socket: socket.path, tenure, page, hold)
+        } catch {
             throw Failure(.failure, error.description)
         }
-        watch.readiness = readiness
-        watch.scheduledRun = scheduledRun
-        if forever { watch.exitSignals = [SIGINT, SIGTERM].filter { !isIgnored(signal: $0) } }
-        return try watch.run()
+        supervisor.readiness = readiness
+        supervisor.scheduledRun = scheduledRun
+        if forever { supervisor.exitSignals = [SIGINT, SIGTERM].filter { !isIgnored(signal: $0) } }
+        return try supervisor.run()
     }
 }
 
 /// Why jobs are forbidden on this host now; nil if they are not.
-func block(beside socket: String) -> String? {
+func reasonJobIsForbidden(beside socket: String) -> String? {
     guard areJobsBlocked(beside: socket) else { return nil }
     let isOff = (try? LocalDaemon(at: socket).status())?.settings?.jobs == false
     return isOff ? "the cluster has jobs=off" : "this host is not ready"

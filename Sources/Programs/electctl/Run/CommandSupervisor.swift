@@ -18,7 +18,7 @@ import SystemPackage
 // command ends in time even if electd and one of the two processes fail.
 
 /// Runs the command of `electctl run` for one leadership, and ends it before the lease expires.
-struct JobWatch: ~Copyable {
+struct CommandSupervisor: ~Copyable {
     private let command: [[CChar]]
     private let socket: String
     private let record: JobRecord
@@ -105,7 +105,7 @@ struct JobWatch: ~Copyable {
         case .notRenewed:
             throw Failure(.lost, "the lease was not renewed, so the command was ended")
         case .handOver:
-            let why = block(beside: socket) ?? "leadership is handed over"
+            let why = reasonJobIsForbidden(beside: socket) ?? "leadership is handed over"
             throw Failure(.lost, "\(why), so the command was ended")
         case .lost: throw Failure(.lost, "this host no longer leads, so the command was killed")
         case .unguarded:
