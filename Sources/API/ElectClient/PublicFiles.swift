@@ -45,7 +45,10 @@ package struct PublicFiles {
         }
         let page = try trustedPage()
         if !status.isFromDaemon(of: page) { status.membersUntil = 0 }
-        guard status.answer.role != .unsure else { return status }
+        guard status.answer.role != .unsure else {
+            if status.hasOutdatedObservations { status.withdraw(because: .silent) }
+            return status
+        }
         if let page, status.hasLeadership(of: page) {
             // A file of an earlier decree is about to be replaced. Do not extend it, or a daemon
             // that cannot replace it would publish old labels forever.
@@ -99,6 +102,15 @@ extension Status {
         return status
     }
 
+    /// An unsure answer has no expiry. However, a running daemon does not count members as reachable
+    /// if it has heard none of them for two leases. The margin allows for a lengthened lease.
+    fileprivate var hasOutdatedObservations: Bool {
+        guard let lease = settings?.lease,
+            let heard = members.filter(\.reachable).compactMap(\.lastHeard).max()
+        else { return false }
+        return Instant.now() - Instant(heard) > max(Span.milliseconds(lease) * 4, .seconds(10))
+    }
+
     /// Whether the same member has written both files, in the same boot.
     fileprivate func isFromDaemon(of page: LeaseFields?) -> Bool {
         guard let page else { return false }
@@ -115,35 +127,18 @@ extension Status {
 }
 
 extension Electd {
-    /// Asks electd, or derives the reply from its public files if the socket is forbidden.
+    /// Asks electd for the status, or reads its public files if the socket is forbidden.
     ///
     /// A lost connection is tried once more, because systemd keeps the listening socket open while
     /// the daemon restarts.
-    package static func read<Reply>(
-        at socket: String,
-        asking ask: (inout Electd) throws(ClientError) -> Reply,
-        orFromFiles derive: (Status) -> Reply
-    ) throws(ClientError) -> Reply {
+    static func status(at socket: String, timeout: Duration) throws(ClientError) -> Status {
         do throws(ClientError) {
-            var electd = try Electd(socket: socket)
-            do throws(ClientError) { return try ask(&electd) } catch .disconnected {
-                return try ask(&electd)
+            var electd = try Electd(socket: socket, timeout: timeout)
+            do throws(ClientError) { return try electd.status() } catch .disconnected {
+                return try electd.status()
             }
         } catch  where error.isForbidden {
-            return derive(try PublicFiles(beside: socket).status())
-        }
-    }
-
-    /// The status, for any user.
-    package static func status(
-        at socket: String,
-        timeout: Duration = .seconds(5)
-    ) throws(ClientError) -> Status {
-        try read(at: socket) { electd throws(ClientError) in
-            electd.timeout = timeout
-            return try electd.status()
-        } orFromFiles: {
-            $0
+            return try PublicFiles(beside: socket).status()
         }
     }
 }

@@ -60,6 +60,18 @@ struct PublicFilesTests {
         expectUnsure(try read())
     }
 
+    @Test("the quorum of a daemon that died during an election expires too")
+    mutating func diedWhileUnsure() throws {
+        status.answer = Samples.answer(.unsure)
+        status.settings = ClusterSettings()
+        status.settings?.lease = 2_000
+        status.members[1].lastHeard = UInt64(.now())
+        #expect(try read().quorum.reachable == 2)
+        status.members[1].lastHeard = UInt64(.now() - .seconds(11))
+        expectUnsure(try read())
+        #expect(try read().quorum.reachable == 0)
+    }
+
     @Test("a file of an earlier decree is valid only until its own deadline")
     mutating func earlierDecree() throws {
         page.decree += 1
