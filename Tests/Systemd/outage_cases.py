@@ -91,6 +91,7 @@ def rollback_on_one_host(witness):
     with web_service(witness) as (servers, answers):
         roll_back_first(servers, answers)
         standby = servers[-1]
+        standby.run("electctl", "job", "--wait", "--timeout=30s", check=True)
         said = standby.run("electctl", "status").stdout
         assert "one-job.service kept failing" in said, said
         wait = re.search(r"Wait +[45]min[^;]* more;.*'(.*)' ends the wait", said)
