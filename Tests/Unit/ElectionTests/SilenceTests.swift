@@ -1,36 +1,53 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
+import Election
+import GoldenFile
+import Paxos
 import Testing
 
-@testable import Election
+/// A replica after its process stood still, and after it has halted.
+@Suite struct SilenceTests {
+    private let heartbeat = Message.Body.heartbeat(
+        Heartbeat(
+            ballot: VoterFixture.promised,
+            slot: 5,
+            sentAt: Instant(nanoseconds: 55),
+            lease: VoterFixture.lease,
+            leaseLeft: .milliseconds(400)
+        )
+    )
 
-@Suite("how a follower dates the silence of another follower") struct SilenceTests {
-    /// The last sign of life, after heartbeats that list the peer as heard and then as silent.
-    private func aliveAt(direct: Int?, heard: [Int], silent: [Int]) -> Span? {
-        var liveness = Liveness()
-        if let direct { liveness.heard(at: .zero + .seconds(direct)) }
-        for second in heard + silent {
-            let now = Instant.zero + .seconds(second)
-            liveness.describedByLeader(
-                isHeard: heard.contains(second),
-                window: .seconds(4),
-                at: now
-            )
-        }
-        return liveness.aliveAt.map { $0 - Instant.zero }
+    @Test("an expired lease is reported, even if the next heartbeat comes before the timer")
+    func unseenEnd() {
+        var fixture = VoterFixture(.voter)
+        _ = fixture.receive(heartbeat, slot: 5)
+        // The process stands still, and the published answer expires.
+        fixture.host.stall(.milliseconds(600))
+        #expect(fixture.host.answer.standing == .unsure)
+        let effects = fixture.receive(heartbeat, slot: 5)
+        #expect(effects.events == [.unsure, .follows(VoterFixture.asker, epoch: 3)])
     }
 
-    @Test("the silence began one window before the leader noticed it") func crash() {
-        #expect(aliveAt(direct: 1, heard: [63], silent: [64, 65, 99]) == .seconds(60))
+    @Test("a leader that has released and learns of its copy waits for nothing")
+    func silencedAfterRelease() {
+        var fixture = VoterFixture(.voter)
+        fixture.host.step(.asked(.stop))
+        let copied = Refusal(ballot: .zero, promised: .zero, freeIn: .zero, reason: .copied)
+        _ = fixture.receive(.refuse(copied), slot: 5)
+        #expect(fixture.host.replica.deadline == nil)
+        fixture.host.stall(.milliseconds(60_000))
+        #expect(fixture.host.step(.deadline) == Effects())
     }
 
-    @Test("a later message from the peer itself counts") func cleanStop() {
-        #expect(aliveAt(direct: 63, heard: [63], silent: [64, 65]) == .seconds(63))
-    }
-
-    @Test("a host that was cut off or has just started gives no time") func away() {
-        #expect(aliveAt(direct: 1, heard: [10], silent: [64, 65]) == nil)
-        #expect(aliveAt(direct: nil, heard: [], silent: [64, 65]) == nil)
+    @Test("a halted run greets new sessions, and waits for no answer")
+    func greetsInSilence() {
+        var fixture = VoterFixture(.voter)
+        let copied = Refusal(ballot: .zero, promised: .zero, freeIn: .zero, reason: .copied)
+        _ = fixture.receive(.refuse(copied), slot: 5)
+        let greeting = fixture.host.step(.connected(node("new", 9)))
+        #expect(greeting.messages.map(\.to) == [node("new", 9)])
+        #expect(fixture.host.replica.deadline == nil)
+        fixture.host.stall(.milliseconds(60_000))
+        #expect(fixture.host.step(.deadline).messages.isEmpty)
     }
 }
