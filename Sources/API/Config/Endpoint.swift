@@ -116,6 +116,17 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
     }
 }
 
+extension [Endpoint] {
+    /// The addresses separated by spaces, as in electd.conf.
+    package var text: String { map(\.description).joined(separator: " ") }
+
+    /// Whether a daemon that listens on these endpoints gets what is sent to `address`. A DNS name
+    /// is not resolved, so only its port counts.
+    package func receives(at address: Endpoint) -> Bool {
+        contains { address.kind == .name ? $0.port == address.port : $0.overlaps(address) }
+    }
+}
+
 /// Why a text is not an `Endpoint`. Each case has that text.
 public enum EndpointError: Error, Hashable, Sendable, CustomStringConvertible {
     case openBracket(String)

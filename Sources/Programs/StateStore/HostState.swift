@@ -69,6 +69,12 @@ public struct HostState: Sendable {
         return (all.filter(\.role.votes) + all.filter { !$0.role.votes }).flatMap(\.allAddresses)
     }
 
+    /// This host's addresses in the member list, or in the initial list before the cluster exists.
+    /// Nil for a host that has yet to join.
+    public var ownAddresses: [String]? {
+        member?.addresses ?? founders?.entries.first { $0.name == name }?.addresses
+    }
+
     /// Sets an identity file aside if it has no record, which happens when a process is killed
     /// between writing the two files.
     public static func setAsideUnfinished(at path: String) throws(SystemError) {

@@ -3,6 +3,7 @@
 // Some mistakes in the setup keep two hosts apart without an error. So this host examines
 // unexpected datagrams, and reports the cause.
 
+internal import Config
 internal import ElectTypes
 internal import Election
 internal import Linux
@@ -53,6 +54,8 @@ struct Obstacle: Equatable {
 /// time.
 struct SetupMistakes {
     private(set) var obstacle: Obstacle?
+    /// Set if the list of `electctl init` has an address on which this daemon does not listen.
+    var listenMismatch: ListenMismatch?
     var joinNotice = JoinNotice()
     private var ownAddresses: [SocketAddress] = []
     private var incompatible: [NodeID] = []

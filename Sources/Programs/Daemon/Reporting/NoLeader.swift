@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import Config
 internal import Control
 internal import ElectTypes
 internal import Election
@@ -20,9 +21,9 @@ struct NoLeader {
         problem = Problem(kind, isFault: true, message, caveat: caveat, remedy: remedy)
     }
 
-    init(on host: String, _ view: View, _ obstacle: Obstacle?) {
+    init(on host: String, _ view: View, _ obstacle: Obstacle?, _ mismatch: ListenMismatch?) {
         guard let state = view.decree?.state, view.missing.isEmpty else {
-            self = .withoutCluster(view, obstacle)
+            self = .withoutCluster(view, obstacle, mismatch)
             return
         }
         let recovered = view.members.filter(\.isOfOtherCluster).map(\.id.name)
@@ -61,15 +62,26 @@ struct NoLeader {
         return Problem(.noLeader, "the leader is changing", remedy: "ask again in a moment")
     }
 
-    private static func withoutCluster(_ view: View, _ obstacle: Obstacle?) -> NoLeader {
+    private static func withoutCluster(
+        _ view: View,
+        _ obstacle: Obstacle?,
+        _ mismatch: ListenMismatch?
+    ) -> NoLeader {
         let reason = obstacle.map { ": \($0.message)" } ?? ""
         guard view.missing.isEmpty else {
+            let waiting: String =
+                "waiting for \(view.missing.listed), to create the cluster together"
+            let usual: String =
+                "run 'electctl init' there with the same members and cluster key, start electd, "
+                + "and allow UDP between all hosts"
+            // An obstacle was observed, whereas a mismatch may be meant.
+            guard let mismatch, obstacle == nil else {
+                return NoLeader(.genesis, waiting + reason, remedy: obstacle?.remedy ?? usual)
+            }
             return NoLeader(
                 .genesis,
-                "waiting for \(view.missing.listed), to create the cluster together\(reason)",
-                remedy: obstacle?.remedy
-                    ?? "run 'electctl init' there with the same members and cluster key, start "
-                    + "electd, and allow UDP between all hosts"
+                "\(mismatch.message); it is \(waiting)",
+                remedy: "\(mismatch.remedy); if a host is still missing, \(usual)"
             )
         }
         return NoLeader(

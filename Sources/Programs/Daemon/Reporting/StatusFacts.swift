@@ -2,6 +2,7 @@
 
 //      replica, history, keys, job ──▶ StatusFacts ──▶ Status ──▶ socket, files, metrics, journal
 
+internal import Config
 internal import Control
 internal import ElectTypes
 internal import Election
@@ -32,6 +33,7 @@ struct StatusFacts {
     var instance = Instance.default
     var sequence: UInt64 = 0
     var obstacle: Obstacle?
+    var listenMismatch: ListenMismatch?
     /// Whether the last leader has given up its lease early, as in a hand-over.
     var expectsSuccessor = false
     /// The first entry of this epoch in the history.
@@ -47,7 +49,8 @@ extension Status {
     init(_ facts: StatusFacts, at now: Instant) {
         let view = facts.view
         let noLeader =
-            facts.answer.reason == nil ? NoLeader(on: facts.name, view, facts.obstacle) : nil
+            facts.answer.reason == nil
+            ? NoLeader(on: facts.name, view, facts.obstacle, facts.listenMismatch) : nil
         self.init(
             version: Release.version,
             cluster: facts.clusterName,

@@ -22,6 +22,7 @@ extension Node: ControlHost {
         facts.instance = .current
         facts.sequence = reporter.sequence
         facts.obstacle = obstacle(at: now)
+        facts.listenMismatch = mistakes.listenMismatch
         facts.expectsSuccessor = now < reporter.leaderKnownUntil && !job.isStopping
         facts.epochStart = reporter.history.start(of: epoch, by: WallClock.seconds, at: now)
         facts.leaderChange = reporter.history.leaderChange

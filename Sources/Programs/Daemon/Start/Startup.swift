@@ -160,6 +160,10 @@ struct Startup {
             ),
             seed: random.next()
         )
+        if case .bootstrap(let list) = record.origin {
+            let own: [String] = list.entries.first { $0.name == node.name }?.addresses ?? []
+            node.mistakes.listenMismatch = ListenMismatch(published: own, configuration)
+        }
         node.replacedKeys = keys.replaced
         node.skippedMembers = keys.skippedMembers
         node.restoreKeyChangeTime()

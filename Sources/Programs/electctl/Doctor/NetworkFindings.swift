@@ -183,9 +183,7 @@ extension Setup {
         let sockets = listen.compactMap { try? Endpoint($0) }
         return own.filter { !$0.heard }.map(\.address).filter { text in
             guard let address = try? Endpoint(text) else { return false }
-            return !sockets.contains {
-                $0.port == address.port && [address.host, "0.0.0.0", "::"].contains($0.host)
-            }
+            return !sockets.receives(at: address)
         }
     }
 }

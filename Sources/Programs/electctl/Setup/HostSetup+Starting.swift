@@ -20,6 +20,10 @@ extension HostSetup {
     func startAndWait(asking members: [Endpoint] = []) throws(Failure) -> String {
         // Read the files again, because this command may have added Listen= and Address=.
         let written = (try? options.file.read()) ?? configuration
+        // Without files, the operator has just been told which variable to add.
+        if usesFiles || !additions.contains(where: { $0.key == .listen }) {
+            written.warnOfListenMismatch()
+        }
         let stored = (try? written.hostState())?.member?.allAddresses ?? []
         let addresses = written.addresses + stored.compactMap { try? Endpoint("\($0)") }
         for port in ClosedPort.all(listeningOn: written.listen, reachedAt: addresses) {

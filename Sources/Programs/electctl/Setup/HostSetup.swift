@@ -263,8 +263,3 @@ extension Configuration {
         }
     }
 }
-
-extension [Endpoint] {
-    /// The addresses separated by spaces, as in electd.conf.
-    var text: String { map(\.description).joined(separator: " ") }
-}

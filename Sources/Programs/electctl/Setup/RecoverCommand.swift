@@ -62,6 +62,7 @@ struct RecoverCommand: ParsableCommand {
         } else {
             try followRecovered(configuration)
         }
+        configuration.warnOfListenMismatch()
     }
 
     private func begin(at path: String, _ names: [String]) throws(Failure) {
