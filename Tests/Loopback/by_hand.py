@@ -2,10 +2,12 @@
 """Daemons that a person sets up and starts by hand, without root or systemd."""
 
 import re
+import subprocess
 
 import pytest
 
-from harness.electctl import configure, does
+from harness import options
+from harness.electctl import alone, configure, does
 from harness.hosts import LONG_LEASE, Cluster, free_ports
 from harness.paths import PROGRAMS
 from harness.setting_up import new_hosts, run, start
@@ -40,3 +42,37 @@ def create_and_join_with_another_port():
         assert "add 'Listen=127.0.0.1:7401'" in created.stderr and len(created.stdout.split()) == 1, created
         assert "add 'Listen=127.0.0.2:7377'" in run(second, "join --address 127.0.0.2", created.stdout).stderr
         assert "warning" not in run(third, f"join --address {third.endpoint}", created.stdout).stderr
+
+
+@pytest.mark.case
+def configuration_selects_the_daemon():
+    """--config wins over $ELECTD_SOCKET in any position, survives a mistake in the file, and is not a child's option"""
+    with alone(election=LONG_LEASE) as host:
+        file = str(host.configuration)
+
+        def says(*words, status=0):
+            return does(host, *words, ask=False, inside=["env", f"ELECTD_SOCKET={host.directory}/none"], status=status)
+
+        assert says("leader", "--config", file) == says(f"--config={file}", "wait-leader") == "n1"
+        says("set", "--config", file, "n1", "priority=7")
+        assert host.status()["members"][0]["priority"] == 7
+        assert says("run", "--config", file, "echo", "--config", "x") == "--config x"
+        assert f"{host.directory.parent}/cluster.key exists" in says("key", "generate", "--config", file, status=5)
+        assert "either" in says("status", "--config", file, "--socket", str(host.socket), status=2)
+        assert "either" in says("status", "--config", status=2)
+        configure(host, "[Node]", "[Node]\nTypo=1")
+        assert says("leader", "--config", file) == "n1"
+
+
+@pytest.mark.case
+def every_command_takes_a_configuration(tmp_path):
+    """each command that is about a host reads the file of --config, and so reports a mistake in it"""
+    file = tmp_path / "conf"
+    file.write_text("mistake\n")
+    operands = {"create": ["a"], "init": ["--member", "a=127.0.0.1"], "recover": ["--follow"]}
+    # join reads its token first, and the other cases give it --config.
+    left_out = {"", "key", "sandbox", "completion", "recover inspect", "join"}
+    for name in options.commands(f"{PROGRAMS}/electctl").keys() - left_out:
+        words = [f"{PROGRAMS}/electctl", *name.split(), "--config", file, *operands.get(name, [])]
+        done = subprocess.run(words, capture_output=True, text=True, env={"ELECTD_SOCKET": f"{tmp_path}/none"})
+        assert f"{file}:1" in done.stdout + done.stderr, done

@@ -23,6 +23,11 @@ def _commands(command, name=""):
             yield from _commands(below, f"{name} {below['commandName']}".strip())
 
 
+def commands(program):
+    """The visible options of each command of a program."""
+    return dict(_commands(json.loads(subprocess.check_output([program, "--experimental-dump-help"]))["command"]))
+
+
 def _section(page, title):
     return "".join(re.findall(rf"(?ims)^== {title}\n(.*?)(?=^== |\Z)", page))
 
@@ -39,8 +44,7 @@ def differences(program, page, unparsed=()):
 
     The section OPTIONS explains what several commands share, and COMMANDS has a subsection for each command.
     `unparsed` are the options that the program reads before its parser does."""
-    dump = json.loads(subprocess.check_output([program, "--experimental-dump-help"]))
-    real = dict(_commands(dump["command"]))
+    real = commands(program)
     shared = _terms(_section(page, "OPTIONS"))
     parts = re.findall(r"(?ms)^=== ([^\n]*)\n(.*?)(?=^=== |\Z)", _section(page, "COMMANDS"))
     explained = {name: _terms(text) for name, text in parts}

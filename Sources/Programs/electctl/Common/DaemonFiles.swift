@@ -10,6 +10,15 @@ import ElectTypes
 import Linux
 
 extension Configuration {
+    /// The socket of the daemon that reads this file. A valid `Runtime=` is enough, because the
+    /// daemon may be running while another line has a mistake.
+    static func socket(configuredIn file: String) throws(Failure) -> String {
+        do { return try Configuration(readingFrom: file).socket } catch {
+            guard let directory = error.runtimeDirectory else { throw Failure(error) }
+            return RuntimeFile.socket.path(in: directory)
+        }
+    }
+
     /// Whether there is evidence that the socket belongs to another daemon. A different path is not
     /// enough, because `electd --runtime-dir` or a mount may have moved the socket.
     func isForeign(socket other: String) -> Bool {

@@ -13,7 +13,8 @@ import SystemPackage
 struct SocketOption: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "The socket of electd. Default: $ELECTD_SOCKET, or \(Instance.current.socket).",
+            "The socket of electd; --config FILE finds it too. Default: $ELECTD_SOCKET, or "
+                + "\(Instance.current.socket).",
             valueName: "path"
         ),
         completion: .file()

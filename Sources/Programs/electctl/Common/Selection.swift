@@ -9,7 +9,8 @@ import Linux
 /// Which clusters of this host a command line is for. `--instance` and `--all` are handled here, so
 /// that each command only ever works for `Instance.current`.
 struct Selection {
-    /// The command line without those two options.
+    /// The command line without those two options. For a command that only talks to the daemon,
+    /// `--config` has been replaced by the `--socket` that the file implies.
     private(set) var arguments: [String] = []
     private(set) var wantsAll = false
     /// The options that select a cluster, or else the environment variables that do. `init` ensures
@@ -96,6 +97,12 @@ struct Selection {
                 )
                 if option == word { rest.removeFirst() }
             case "--all" where option == word: wantsAll = true
+            case "--config" where Self.needsOnlySocket(arguments):
+                guard !value.isEmpty, !words.prefix(while: { $0 != "--" }).contains(where: isSocket)
+                else { throw Failure(.usage, "give either --config FILE or --socket PATH") }
+                choices.append(Choice(source: source, instance: Instance(reading: value)))
+                arguments += ["--socket", try Configuration.socket(configuredIn: value)]
+                if option == word { rest.removeFirst() }
             case "--socket", "--config":
                 choices.append(Choice(source: source, instance: Instance(reading: value)))
                 arguments.append(word)
@@ -103,6 +110,18 @@ struct Selection {
             }
         }
         arguments += rest
+    }
+
+    private func isSocket(_ word: String) -> Bool { word.prefix { $0 != "=" } == "--socket" }
+
+    /// False for the commands that read the configuration themselves, or that are about no host.
+    private static func needsOnlySocket(_ command: [String]) -> Bool {
+        switch command.first {
+        case "create", "join", "token", "leave", "init", "recover", "check", "doctor": false
+        case "sandbox", "completion", "help", nil: false
+        case "key": command.dropFirst().first == "rotate"
+        default: true
+        }
     }
 
     private mutating func readVariables() throws(Failure) {

@@ -25,15 +25,24 @@ struct KeyCommand: ParsableCommand {
                 "An existing file is never overwritten. Copy the new one to the other hosts."
         )
 
-        @Argument(help: "The file, or - for standard output.", completion: .file())
-        var file = KeyFile.defaultPath
+        @Argument(
+            help: ArgumentHelp(
+                "The file, or - for standard output. Default: \(KeyFile.defaultPath), or Key= "
+                    + "with --config."
+            ),
+            completion: .file()
+        )
+        var file: String?
         @Flag(help: "Print the result as JSON.") var json = false
+        @OptionGroup var host: ConfigurationOption
 
         func run() throws {
+            let file: String =
+                try file ?? (host.config == nil ? KeyFile.defaultPath : host.read().clusterKeyPath)
             do throws(SystemError) {
                 let key = ClusterKey.make()
                 if file != "-" { try key.write(to: FilePath(file)) }
-                printResult(key)
+                printResult(key, in: file)
             } catch {
                 guard error.errno == .fileExists else { throw Failure(error) }
                 throw Failure(
@@ -43,7 +52,7 @@ struct KeyCommand: ParsableCommand {
             }
         }
 
-        private func printResult(_ key: ClusterKey) {
+        private func printResult(_ key: ClusterKey, in file: String) {
             if json {
                 var writer = JSONWriter()
                 writer.object {
