@@ -73,7 +73,10 @@ private func missingGroup(for socket: String) -> String {
     // Root's group would give the user far more than this socket.
     guard id != 0 else { return problem }
     let user = name(of: effectiveUser(), in: "/etc/passwd") ?? "USER"
-    return "\(problem), or add its user with 'usermod -aG \(group) \(user)' and log in again"
+    // Name the packages' second group now, so that nobody has to log in again twice.
+    let both: String =
+        group == "electd" ? " (to make changes too, 'usermod -aG electd,electd-admin \(user)')" : ""
+    return "\(problem), or add its user with 'usermod -aG \(group) \(user)'\(both) and log in again"
 }
 
 /// Looks up a user or a group in its file, because a static program cannot load NSS modules.

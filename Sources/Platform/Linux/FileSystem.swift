@@ -18,6 +18,15 @@ package enum FileSystem {
         accessError(path, R_OK) == .permissionDenied
     }
 
+    /// Whether permissions keep this user from writing to the path, or from creating it if it is
+    /// missing.
+    package static func deniesWriting(_ path: String) -> Bool {
+        let error: Errno? = accessError(path, W_OK)
+        let parent: String = FilePath(path).removingLastComponent().string
+        if error == .noSuchFileOrDirectory, parent != path { return deniesWriting(parent) }
+        return error == .permissionDenied
+    }
+
     package static func isExecutable(_ path: String) -> Bool { accessError(path, X_OK) == nil }
 
     private static func accessError(_ path: String, _ mode: Int32) -> Errno? {

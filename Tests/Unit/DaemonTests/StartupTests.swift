@@ -62,7 +62,12 @@ struct StartupErrorTests {
             (
                 SystemError("bind", "10.0.0.1:7377", .addressInUse), "",
                 "bind 10.0.0.1:7377: Address already in use; another program has that port, see "
-                    + "'ss -lunp'"
+                    + "'ss -lunp'; a second electd needs its own Listen="
+            ),
+            (
+                SystemError("mkdir", "/run/electd", .permissionDenied), "",
+                "mkdir /run/electd: Permission denied; create it for the user that electd runs as, "
+                    + "or name another directory in [Paths]"
             ),
             (
                 SystemError("bind", "10.0.0.9:7377", .addressNotAvailable), "",

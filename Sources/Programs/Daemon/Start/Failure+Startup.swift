@@ -26,11 +26,14 @@ func attempt<Value: ~Copyable>(
 extension SystemError {
     fileprivate var remedy: String? {
         switch (operation, errno) {
-        case (SystemError.bind, .addressInUse): "another program has that port, see 'ss -lunp'"
+        case (SystemError.bind, .addressInUse):
+            "another program has that port, see 'ss -lunp'; a second electd needs its own Listen="
         case (SystemError.bind, .addressNotAvailable): "this host has no such address, see Listen="
         case (SystemError.bind, .operationNotSupportedByDevice):
             "this host has no such interface, or not yet, see Listen="
         case (SystemError.bind, .permissionDenied): "take a port above 1023"
+        case (SystemError.makeDirectory, .permissionDenied):
+            "create it for the user that electd runs as, or name another directory in [Paths]"
         case (_, .permissionDenied), (_, .notPermitted):
             "it must belong to the user that electd runs as"
         case (SystemError.makeDirectory, .noSuchFileOrDirectory):

@@ -11,7 +11,7 @@ struct TransferCommand: ParsableCommand {
         commandName: "transfer",
         abstract: "Hand leadership to another host.",
         discussion: """
-            Run it on any member, as root, as a member of the group electd-admin, or as the user that \
+            Run it on any member, as root, in the groups electd and electd-admin, or as the user that \
             electd runs as.
             """
     )

@@ -50,6 +50,16 @@ struct ConfigurationOption: ParsableArguments {
 
     func read() throws(Failure) -> Configuration {
         let path = try path()
+        // The usual advice, to create a cluster, is wrong beside another daemon, as in a sandbox.
+        if path == nil, Electd.socket != Instance.current.socket, Configuration.variables.isEmpty,
+            FileSystem.lookupError(Configuration.defaultPath) == .noSuchFileOrDirectory
+        {
+            throw Failure(
+                .configuration,
+                "this command needs the configuration of the daemon at \(Electd.socket): name "
+                    + "that file with --config"
+            )
+        }
         do { return try Configuration(readingFrom: path) } catch { throw Failure(error) }
     }
 }

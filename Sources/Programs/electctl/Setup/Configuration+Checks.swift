@@ -3,9 +3,41 @@
 // The checks that the setup commands share.
 
 import Config
+import Control
+import ElectTypes
+import Linux
 import StateStore
 
 extension Configuration {
+    /// Refuses a setup that would fail at a default path, before anything is written. Root is the
+    /// wrong remedy for a daemon with its own file, whose state would then be the service's.
+    func requireWritableDefaults(for file: ConfigurationOption) throws(Failure) {
+        let defaults: [ConfigurationKey] = [
+            clusterKeyPath == instance.keyFile ? .clusterKey : nil,
+            stateDirectory == instance.stateDirectory ? .state : nil,
+            runtimeDirectory == instance.runtimeDirectory ? .runtime : nil,
+        ].compactMap(\.self)
+        var written: [String] = defaults.contains(.state) ? [stateDirectory] : []
+        if defaults.contains(.clusterKey), !FileSystem.exists(KeyFile(nil, self).path) {
+            written.append(clusterKeyPath)
+        }
+        guard let path = written.first(where: FileSystem.deniesWriting) else { return }
+        let problem: String = "this user may not write \(path)"
+        let example: String = "see \"Without systemd\" in electd(8)"
+        guard let own = file.config, own != Self.defaultPath else {
+            throw Failure(
+                .refused,
+                "\(problem); to set up the service, run it as root; for a daemon of your own, "
+                    + example
+            )
+        }
+        let lines: [String] = defaults.map { "\($0.name)= in [\($0.section)]" }
+        throw Failure(
+            .refused,
+            "\(problem), so \(own) needs paths of your own: \(lines.listed); \(example)"
+        )
+    }
+
     /// Warns if electd will not listen where the other hosts look for it. Call this after the state
     /// has been written, because the addresses there take precedence over `Address=`.
     func warnOfListenMismatch() {

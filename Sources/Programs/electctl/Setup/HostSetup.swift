@@ -41,6 +41,7 @@ struct HostSetup: ~Copyable {
         let files = try SetupFiles(path: options.file.path(), cluster: cluster, name: options.name)
         if let objection = files.cloneError { throw Failure(.refused, objection) }
         let found = files.configuration
+        try found.requireWritableDefaults(for: options.file)
         let directory = try Self.acquireLock(beside: found.clusterKeyPath)
         let state = try found.hostState()
         let keys = try found.clusterKeys()

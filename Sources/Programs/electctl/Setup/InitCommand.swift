@@ -48,6 +48,7 @@ struct InitCommand: ParsableCommand {
                 """
             )
         }
+        try configuration.requireWritableDefaults(for: host.file)
         let path = configuration.stateDirectory
         let list = InitialList(
             members.map { .init(name: $0.name, addresses: $0.addresses.map(\.description)) }

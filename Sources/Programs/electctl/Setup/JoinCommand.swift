@@ -156,6 +156,7 @@ struct JoinCommand: ParsableCommand {
     private func giveUpIdentity(for token: inout Token) throws(Failure) -> String? {
         let files = try SetupFiles(path: options.file.path(), cluster: token.cluster)
         let configuration = files.configuration
+        try configuration.requireWritableDefaults(for: options.file)
         let state = try configuration.hostState(evenIfRemoved: true)
         if token.clusterID != nil, let cluster = state?.cluster, cluster.name == token.cluster {
             if let survivor = files.tombstone?.survivor, token.generation <= cluster.generation {
