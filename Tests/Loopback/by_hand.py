@@ -1,16 +1,49 @@
 # SPDX-License-Identifier: Apache-2.0
 """Daemons that a person sets up and starts by hand, without root or systemd."""
 
+import contextlib
+import json
+import os
 import re
+import signal
 import subprocess
+import tempfile
 
 import pytest
 
-from harness import options
+from harness import options, pages
 from harness.electctl import alone, configure, does
 from harness.hosts import LONG_LEASE, Cluster, free_ports
 from harness.paths import PROGRAMS
 from harness.setting_up import new_hosts, run, start
+from harness.waiting import PATIENCE, eventually
+
+
+@pytest.mark.case
+@pytest.mark.example("electd.8", "configure() ")
+def three_daemons_in_a_directory():
+    """the lines of electd(8) make three voters, and the same steps add a fourth host as an observer"""
+    script = pages.example("electd.8", "configure() ")
+    script += "".join(script.splitlines(keepends=True)[-3:]).replace("1 2 3", "3").replace("3", "4")
+    # Other tests run at the same time, so each host takes a reserved port.
+    script = script.replace("740$1", "$((port$1))")
+    variables = {f"port{number}": str(port) for number, port in enumerate(free_ports(4), 1)}
+    variables["PATH"] = f"{PROGRAMS}:{os.environ['PATH']}"
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as directory:
+
+        def roles():
+            words = [f"{PROGRAMS}/electctl", "members", "--json", "--config", f"{directory}/db4/conf"]
+            return sorted(member["role"] for member in json.loads(subprocess.check_output(words))["members"])
+
+        words = ["sh", "-ec", script]
+        with subprocess.Popen(words, cwd=directory, env=variables, stdout=subprocess.PIPE, start_new_session=True) as sh:
+            try:
+                assert sh.wait(3 * PATIENCE) == 0
+                eventually("three vote", lambda: roles() == ["observer", "voter", "voter", "voter"])
+            finally:
+                with contextlib.suppress(ProcessLookupError):
+                    os.killpg(sh.pid, signal.SIGKILL)
+            assert sh.stdout.read() == b"db1\ndb1\n"
 
 
 @pytest.mark.case
