@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """What people read on a terminal and in the journal. Scripts get other output, which scripts.py checks."""
 
+import signal
+
 import pytest
 
 from harness.electctl import does
-from harness.hosts import LONG_LEASE, Cluster
+from harness.hosts import LONG_LEASE, Cluster, bound_socket
 from harness.paths import PROGRAMS
 from harness.waiting import eventually
 
@@ -35,3 +37,39 @@ def a_short_wait_says_why():
             other.kill()
         eventually("no quorum", lambda: "no quorum on this host" in host.electctl("status")[1])
         assert "in time: no quorum on this host" in does(host, "wait-leader", "--timeout", "100ms", status=124)
+
+
+@pytest.mark.case
+def journal_begins_and_ends():
+    """the first line says which daemon this is, and the last line why it has exited"""
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
+        leader = cluster.start()
+        host, removed = cluster.others(leader)
+        assert host.journal.splitlines()[0] == (
+            f"electd: starting electd {host.status()['version']}: host={host.name} cluster=test "
+            f"listen={host.endpoint} address={host.endpoint} socket={host.socket}"
+        )
+        eventually("the removal", lambda: leader.electctl("remove", removed.name, "--force", "--yes")[0] == 0)
+        assert removed.ended() == 77 and removed.journal.endswith("exiting, because this host is no longer a member\n")
+        leader.send(signal.SIGUSR1)
+        assert leader.ended() == 0 and leader.journal.endswith("exiting for a restart\n")
+        host.send(signal.SIGTERM)
+        assert host.ended() == 0 and host.journal.endswith("exiting as requested\n")
+        with bound_socket(int(host.endpoint.split(":")[1])):
+            host.start()
+            assert host.ended() == 1
+        first, *_, again, last = host.journal.splitlines()
+        assert again == first and "another program has that port" in last
+
+
+@pytest.mark.case
+def journal_of_a_waiting_daemon():
+    """a service that only waits for its key has a first and a last line too"""
+    with Cluster(PROGRAMS) as cluster:
+        host = cluster.hosts[0]
+        host.inside = ["env", f"NOTIFY_SOCKET={host.directory}/notify"]
+        host.start()
+        eventually("it answers", lambda: host.electctl("status")[0] == 4)
+        does(host, "key", "generate", "--config", str(host.configuration), ask=False)
+        assert host.ended() == 0 and host.journal.startswith("electd: starting electd ")
+        assert host.journal.endswith("exiting, so that the next start can try again\n")

@@ -22,6 +22,15 @@ struct Lifetime {
 
     var isStopping: Bool { stopBy != nil }
 
+    /// The line with which the log ends.
+    var lastLine: String {
+        switch exit {
+        case .success: isRestarting ? "exiting for a restart" : "exiting as requested"
+        case .removed: "exiting, because this host is no longer a member"
+        default: "exiting because of the error above"
+        }
+    }
+
     /// Makes the daemon exit after this turn. The first exit code is kept unless a failure follows.
     mutating func end(with code: ExitCode) {
         if exit == nil || code == .failure { exit = code }
@@ -89,6 +98,7 @@ extension Node {
     }
 
     func close() {
+        defer { log(.info, lifetime.lastLine) }
         if network.sessions.drops.total > 0 {
             log(.info, "datagrams dropped in this run: \(network.sessions.drops)")
         }

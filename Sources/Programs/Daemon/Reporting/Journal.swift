@@ -94,8 +94,8 @@ extension Event {
     func message(on me: NodeID, command: String? = nil) -> String {
         let subject = command.map { "command '\($0)'" } ?? "a command"
         return switch self {
-        case .started(let slot, let epoch, let promised):
-            "started: decree=\(slot) epoch=\(epoch) promised=\(promised)"
+        case .started(let slot, let epoch, _): "started: decree=\(slot) epoch=\(epoch)"
+        case .stopped: "stopped: this host neither leads nor votes"
         case .decided(let decree):
             "decided decree=\(decree.slot) leader=\(decree.leader) epoch=\(decree.epoch) "
                 + "cause=\(decree.state.cause)"

@@ -31,13 +31,13 @@ final class PrerequisiteWait {
     }
 
     /// Serves the socket until a signal arrives, or `poll` no longer reports the same prerequisite.
-    /// Meanwhile the status files in `runtime` give the same answer.
+    /// Meanwhile the status files in `runtime` give the same answer. Returns the log's last line.
     func run(
         _ signals: consuming SignalSource,
         _ listener: consuming UnixListener,
         runtime: borrowing Directory,
         poll: () -> Prerequisite?
-    ) throws(SystemError) {
+    ) throws(SystemError) -> String {
         let poller = try Poller()
         let control = ControlServer(
             listener: listener,
@@ -53,10 +53,14 @@ final class PrerequisiteWait {
         try? files.write(status(at: .now()), in: runtime)
         manager.ready(status(at: .now()), at: .now())
         var pollAt = Instant.now() + Self.interval
+        var lastLine: String = "exiting, so that the next start can try again"
         while true {
             let timeout = control.hasUnfinishedCalls ? Span.zero : pollAt - .now()
             let ready = try poller.wait(timeout: timeout)
-            if try signals.next() != nil { break }
+            if try signals.next() != nil {
+                lastLine = "exiting as requested"
+                break
+            }
             control.beginTurn()
             for event in ready where event.token >= PollToken.listener { control.handle(event) }
             control.expire(at: .now())
@@ -70,6 +74,7 @@ final class PrerequisiteWait {
         try? files.write(status(at: .now()).last(because: .stopped), in: runtime)
         manager.stopping(within: .zero)
         control.closeAll()
+        return lastLine
     }
 
     private var hasTimedOut: Bool {

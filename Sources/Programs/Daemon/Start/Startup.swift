@@ -20,6 +20,7 @@ struct Startup {
 
     func wait(for missing: Prerequisite) throws(Failure) {
         ignoreSIGPIPE()
+        logFirstLine(nil)
         let signals = try attempt(SignalSource(Server.signalNumbers))
         let runtime = try openRuntimeDirectory()
         let listener = try listen()
@@ -29,7 +30,7 @@ struct Startup {
             let ownBootID = try BootClock.bootID()
             let bootID = (environment.bootID ?? ownBootID).uuid
             let run = PrerequisiteWait(for: missing, configuration, bootID: bootID)
-            try run.run(signals, listener, runtime: runtime) {
+            let end: String = try run.run(signals, listener, runtime: runtime) {
                 // Keep waiting if the configuration is invalid, because it may be half edited.
                 guard let read = try? Configuration(options) else { return missing }
                 return Prerequisite(
@@ -37,9 +38,31 @@ struct Startup {
                     credentialsDirectory: environment.credentialsDirectory
                 )
             }
+            journal.log(.info, end)
         } catch {
             throw .refused(error)
         }
+    }
+
+    /// Says which daemon this is, and where to reach it. What the cluster has agreed on takes
+    /// precedence over the configuration.
+    private func logFirstLine(_ record: Record?) {
+        let agreed: ClusterState? = record?.decided?.state
+        let member: MemberEntry? = record.map {
+            agreed?.member($0.node) ?? configuration.member($0.node, origin: $0.origin)
+        }
+        let published: [String] = member?.addresses ?? configuration.addresses.map(\.description)
+        // Without an address, the members use the one from which this host's packets come.
+        let address: String = published.isEmpty ? "automatic" : published.joined(separator: ",")
+        let listen: String = configuration.listen.map(\.description).joined(separator: ",")
+        let cluster: String = agreed?.name ?? configuration.clusterName
+        var journal = JournalLines(environment)
+        journal.log(
+            .info,
+            "starting electd \(Release.version): host=\(configuration.nodeName) cluster=\(cluster) "
+                + "listen=\(listen) address=\(address) socket=\(configuration.socket)",
+            [JournalField("ELECTD_CLUSTER", cluster)]
+        )
     }
 
     mutating func open(_ settings: RunSettings) throws(Failure) -> Server {
@@ -57,6 +80,7 @@ struct Startup {
             isNameConfigured: configuration.places[.nodeName] != nil
         )
         configuration.nodeName = state.record.node.name
+        logFirstLine(state.record)
         let runtime = try openRuntimeDirectory()
         let listener = try listen()
         do throws(SystemError) {
