@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Times in the format of systemd.time(7): `500ms`, `2s`, `1min 30s`. Numbers with units are added
+// Times like those of systemd.time(7): `500ms`, `.5s`, `1min 30s`. Numbers with units are added
 // up, and a number without a unit counts seconds. The printed form can be read again.
 
 /// Why a text is not a valid time span.
@@ -40,6 +40,7 @@ extension Span {
         if rest.isEmpty { throw .notANumber(text) }
         var total: Int64 = 0
         while !rest.isEmpty {
+            let beginsWord: Bool = text[..<rest.startIndex].last?.isWhitespace ?? true
             let whole = consume(&rest) { $0.isASCII && $0.isWholeNumber }
             var fraction = ""
             if rest.first == "." {
@@ -47,13 +48,14 @@ extension Span {
                 fraction = consume(&rest) { $0.isASCII && $0.isWholeNumber }
                 if fraction.isEmpty { throw .notANumber(text) }
             }
-            if whole.isEmpty { throw .notANumber(text) }
+            // Inside a word, as in `1min.30s`, a leading point is a typing mistake.
+            if whole.isEmpty, fraction.isEmpty || !beginsWord { throw .notANumber(text) }
             rest = rest.drop(while: \.isWhitespace)
             let name = consume(&rest) { $0.isLetter }
             guard let unit = units.first(where: { $0.names.contains(name) }) else {
                 throw .unknownUnit(text)
             }
-            guard let count = Int64(whole) else { throw .tooLong(text) }
+            guard let count = Int64("0" + whole) else { throw .tooLong(text) }
             let (product, productOverflowed) = count.multipliedReportingOverflow(
                 by: unit.nanoseconds
             )

@@ -25,6 +25,15 @@ struct SpanTextTests {
         #expect(try Span(timeSpan: text).exactText == text)
     }
 
+    @Test("the zero before a point is optional, except inside a word")
+    func leadingPoint() throws {
+        #expect(try Span(timeSpan: ".5s") == .milliseconds(500))
+        #expect(try Span(timeSpan: "1min .25") == .milliseconds(60_250))
+        for text in [".", ".s", "1.5.5s", "1min.30s"] {
+            #expect(throws: TimeSpanError.notANumber(text)) { try Span(timeSpan: text) }
+        }
+    }
+
     @Test("the extremes do not overflow")
     func extremes() {
         #expect(Span(nanoseconds: .min).roundedText == "0s")
