@@ -36,7 +36,9 @@ def three_daemons_in_a_directory():
             return sorted(member["role"] for member in json.loads(subprocess.check_output(words))["members"])
 
         words = ["sh", "-ec", script]
-        with subprocess.Popen(words, cwd=directory, env=variables, stdout=subprocess.PIPE, start_new_session=True) as sh:
+        with subprocess.Popen(
+            words, cwd=directory, env=variables, stdout=subprocess.PIPE, start_new_session=True
+        ) as sh:
             try:
                 assert sh.wait(3 * PATIENCE) == 0
                 eventually("three vote", lambda: roles() == ["observer", "voter", "voter", "voter"])
@@ -109,3 +111,15 @@ def every_command_takes_a_configuration(tmp_path):
         words = [f"{PROGRAMS}/electctl", *name.split(), "--config", file, *operands.get(name, [])]
         done = subprocess.run(words, capture_output=True, text=True, env={"ELECTD_SOCKET": f"{tmp_path}/none"})
         assert f"{file}:1" in done.stdout + done.stderr, done
+
+
+@pytest.mark.case
+def doctor_finds_dropped_backslashes():
+    """the doctor names each line in which quotes drop a backslash before a letter, and no other line"""
+    dropped = [r"""Command="printf 'a\tb' ; true" """, "[Node]", r'Label=a="C:\temp"']
+    kept = [r'Label=b="C:\\temp"', r'Label=c="\""', "[Ready]", r"Command=printf 'a\n'", r'Command="printf" "a\n"']
+    with Cluster(PROGRAMS) as cluster:
+        host = cluster.hosts[0]
+        configure(host, "[Cluster]", "\n".join(["[Ready]", *dropped, *kept, "[Cluster]"]))
+        said = does(host, "doctor", "--config", str(host.configuration), status=69)
+        assert re.findall(r"remark: \S+:(\d+): inside quotes", said) == ["2", "4"], said

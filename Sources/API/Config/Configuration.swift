@@ -54,6 +54,8 @@ public struct Configuration: Hashable, Sendable {
     public var moveAfter = Span.zero
     /// The line that last set each key. Keys that no file sets are missing.
     public internal(set) var places: [ConfigurationKey: ConfigurationLocation] = [:]
+    /// The lines in which quotes turn a sequence such as `\n` into a plain letter.
+    package internal(set) var droppedBackslashes: [ConfigurationLocation] = []
 
     package let instance: Instance
 

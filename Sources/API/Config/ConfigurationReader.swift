@@ -66,6 +66,9 @@ struct ConfigurationReader {
                 continue
             }
             configuration.places[key] = assignment.value.isEmpty ? nil : assignment.place
+            if dropsBackslash(key, assignment.value) {
+                configuration.droppedBackslashes.append(assignment.place)
+            }
             do {
                 try set(key, assignment.value)
             } catch {
@@ -74,6 +77,18 @@ struct ConfigurationReader {
         }
         // These problems are all in one file, so their line numbers order them.
         problems[first...].sort { $0.place.line < $1.place.line }
+    }
+
+    /// Whether the value means the same without its backslashes before letters. Each kind of key
+    /// has its own rules for quotes, so this reads the value both ways.
+    private func dropsBackslash(_ key: ConfigurationKey, _ text: String) -> Bool {
+        func meaning(of value: String) -> Configuration? {
+            var reader: ConfigurationReader = .init(of: configuration.instance)
+            do { try reader.set(key, value) } catch { return nil }
+            return reader.configuration
+        }
+        let plain: String = withoutLetterEscapes(text)
+        return plain != text && meaning(of: plain) == meaning(of: text)
     }
 
     private mutating func set(_ key: ConfigurationKey, _ text: String) throws(OperatorValueError) {

@@ -184,6 +184,18 @@ private func quotation(
     throw OperatorValueError("has an opening quote without a closing one")
 }
 
+/// Removes each backslash that precedes a letter, unless another backslash escapes it.
+func withoutLetterEscapes(_ text: String) -> String {
+    var result: String = ""
+    var isEscaped: Bool = false
+    for character in text {
+        if isEscaped, character.isLetter { result.removeLast() }
+        result.append(character)
+        isEscaped = !isEscaped && character == "\\"
+    }
+    return result
+}
+
 func trimmed(_ text: Substring) -> Substring {
     var text = text.drop(while: isBlank)
     while let last = text.last, isBlank(last) { text.removeLast() }

@@ -47,6 +47,13 @@ private func examine(_ file: Configuration, status: Status?) -> Examination {
                 + "members that were given to 'electctl init'"
         )
     }
+    for place in file.droppedBackslashes {
+        findings.addRemark(
+            "configuration-backslash",
+            "\(place): inside quotes, a backslash before a letter is dropped, so \\n means n",
+            remedy: "write two backslashes to keep one, or remove the backslash"
+        )
+    }
     var role = file.role.rawValue
     if let status, let own = status.members.first(where: { $0.name == status.selfName }) {
         role = own.role.rawValue
