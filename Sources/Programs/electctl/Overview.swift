@@ -17,7 +17,7 @@ extension Electctl {
           leave               Take this host out of its cluster
         Scripts:
           run -- PROGRAM      Run a program only while this host leads
-          leader              Print the leader's name or address, or --watch it
+          leader              Print the leader's name; also --print host, --watch
           is-leader           Exit with 0 if this host leads, 3 if not, 4 if unsure
           wait-leader         Wait until there is a leader, and print its name
           lock NAME -- CMD    Run a command on one host at a time

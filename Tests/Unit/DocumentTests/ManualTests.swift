@@ -38,6 +38,14 @@ struct ManualTests {
         expectSame(page: Set(keys), code: ConfigurationKey.allCases.map(\.rawValue))
     }
 
+    @Test("each key that 'electctl settings' prints is explained")
+    func settings() throws {
+        let terms = try Page("man/electctl.1.adoc").terms
+        for setting in Setting.allCases {
+            #expect(terms.contains { $0.hasPrefix("\(setting.name)=") }, "\(setting.name)")
+        }
+    }
+
     @Test("the entry of a key states its default")
     func defaults() throws {
         let options = try Page("man/electd.conf.5.adoc").section("== OPTIONS")
