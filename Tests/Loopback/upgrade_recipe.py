@@ -115,7 +115,7 @@ def only_a_dead_script_loses_its_lock(host):
 @pytest.mark.case
 def the_recipe_and_the_procedure_take_turns():
     """a host that is patched by hand and one that upgrades itself use the same lock"""
-    [name] = re.findall(r"`electctl lock (\S+)`", pages.read("electd-operations.7"))
+    [name] = re.findall(r"(?m)^electctl lock (\S+)", pages.read("electd-operations.7"))
     with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
         leader = cluster.start()
         assert status_of_upgrade(cluster.others(leader)[0]) == 0

@@ -22,9 +22,10 @@ from harness.waiting import eventually
 
 OPERATIONS = pages.read("electd-operations.7", "autoscaling", "ansible")
 UPGRADE = (ROOT / "UPGRADING.md").read_text()
-STOP, START = pages.example("electd-operations.7", "electctl ok-to-stop ").splitlines()
+BEFORE = pages.example("electd-operations.7", "electctl lock upgrade")
+AFTER = pages.example("electd-operations.7", "systemctl start ")
+LOCK, STOP, START, VERIFY, UNLOCK = re.sub(r" &&( +#.*)?\n", "\n", BEFORE + AFTER).splitlines()
 SWITCH_ON = "electctl --all wait-leader && electctl --all set jobs=on"
-VERIFY = "electctl --all transfer --verify db2"
 FAILED = 1
 NO = 3
 REFUSED = 5
@@ -35,7 +36,8 @@ default_only = pytest.mark.skipif(bool(named.INSTANCE), reason="needs the defaul
 
 def run(machine, printed, extra="", given=None, exits=0):
     """Runs a command of the manual, with the `extra` words that the text leaves to the reader."""
-    assert printed in (STOP, START) or f"`{printed}`" in (OPERATIONS + UPGRADE).replace("+", ""), printed
+    is_step = printed in (BEFORE, AFTER, LOCK, STOP, START, VERIFY, UNLOCK)
+    assert is_step or f"`{printed}`" in (OPERATIONS + UPGRADE).replace("+", ""), printed
     executed.add(printed)
     done = machine.run("sh", "-c", f"cd /root; {printed} {extra}", given=given or "")
     assert exits is None or done.returncode == exits, f"{machine.name}: {printed}: {done.stdout}{done.stderr}"
@@ -66,14 +68,14 @@ def doctor(machine):
 def patch(site):
     db1, db2, db3 = site.members
     for machine in (db2, db3, db1):
-        run(machine, "electctl lock upgrade")
+        run(machine, LOCK)
         run(machine, STOP)
         machine.reboot()
         run(machine, START)
         if machine is db2:
             run(machine, VERIFY)
-        run(db3 if machine is db1 else db1, "electctl lock upgrade", "--no-wait", exits=NO)
-        run(machine, "electctl unlock upgrade")
+        run(db3 if machine is db1 else db1, LOCK, "--no-wait", exits=NO)
+        run(machine, UNLOCK)
         assert status(site.server())["quorum"]["reachable"] == 3
 
 
@@ -128,11 +130,30 @@ def move_the_leader(site):
 
 
 @pytest.mark.case
-@pytest.mark.example("electd-operations.7", "electctl ok-to-stop ")
+@pytest.mark.example("electd-operations.7", "electctl lock upgrade", "systemctl start ")
 def patch_each_host(site):
     with site.watched("stop, reboot and start each host", starts=1):
         patch(site)
     assert site.server().name == "db2"
+
+
+@pytest.mark.case
+@default_only
+def patch_upgrades_electd(site):
+    """The package starts the daemon that the procedure has stopped, and that host even takes the job."""
+    db1, db2, _ = site.members
+    with site.watched("patch electd itself", starts=3):
+        run(db2, BEFORE)
+        shell(db2, "dpkg --install /root/electd_*.deb")
+        wait_ready(db2)
+        shell(db1, "electctl transfer --wait db2 && electctl job --wait")
+        run(db2, "systemctl is-active electd")
+        run(db2, BEFORE)
+        assert not db2.is_active("electd")
+        db2.reboot()
+        run(db1, LOCK, "--no-wait", exits=NO)
+        run(db2, AFTER)
+    assert "locks" not in status(db2)
 
 
 @pytest.mark.case
