@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Counts how often lost datagrams and silent links end a job of `electctl run`.
+"""Counts how often lost datagrams and silent links end a job of `electctl run`, and times Paxos under loss.
 
   make loss MINUTES=10 AGAINST=directory/with/other/programs
 
@@ -11,16 +11,19 @@ with a star.
 import concurrent.futures
 import dataclasses
 import random
+import statistics
 import sys
 import time
 
-from harness.electctl import lease_of
-from harness.machine import need
+from harness.electctl import does, lease_of
+from harness.hosts import Cluster
+from harness.machine import Network, need
 from harness.outages import job_on_three_hosts, lose, silence
 from harness.paths import PROGRAMS
 
 SILENCES = 20
 SET_UP = 2.0
+ROUNDS = 15
 
 
 @dataclasses.dataclass(frozen=True)
@@ -70,6 +73,32 @@ def play(row: Row, programs: str, seconds: float) -> tuple[int, str]:
         return ended, f"{ended} ({len(set(starts)) - 1})" + f", lease now {lease} ms" * (lease != row.lease)
 
 
+def time_decrees(percent: int) -> str:
+    """Times a change on the leader, and then a failover from SIGKILL until a survivor names the next leader."""
+    changes: list[float] = []
+    failovers: list[float] = []
+    election = "Lease=2s\nHeartbeat=200ms"
+    with Network(3, 4) as network, Cluster(PROGRAMS, network.endpoints, network.inside, election) as cluster:
+        cluster.start()
+        lose(network, percent)
+        for number in range(ROUNDS):
+            # A restarted voter holds off for a lease, and the kill should fall anywhere between two heartbeats.
+            time.sleep(random.uniform(3, 3.2))
+            leader = cluster.agreed()
+            began = time.monotonic()
+            does(leader, "set", leader.name, f"label=round={number}", inside=[])
+            changes.append(time.monotonic() - began)
+            time.sleep(random.uniform(0.5, 0.7))
+            epoch = leader.page().epoch
+            began = time.monotonic()
+            leader.kill()
+            does(cluster.others(leader)[0], "wait-leader", "--after", str(epoch), inside=[])
+            failovers.append(time.monotonic() - began)
+            leader.start()
+            cluster.agreed(above=epoch)
+    return "".join(f"{f'{statistics.median(times):.3f} ({max(times):.3f})':28}" for times in (changes, failovers))
+
+
 def main() -> int:
     minutes, columns = float(sys.argv[1]), [PROGRAMS, *sys.argv[2:]]
     need("ip", "nft")
@@ -79,6 +108,9 @@ def main() -> int:
         table = {row: [pool.submit(play, row, programs, 60 * minutes) for programs in columns] for row in ROWS}
         for row, cells in table.items():
             print(f"{row!s:48}" + " ".join(f"{cell.result()[1]:28}" for cell in cells).rstrip(), flush=True)
+    print(f"\n{f'seconds: median (worst) of {ROUNDS}':48}{'a change':28}a failover")
+    for percent in (0, 10, 30):
+        print(f"{f'lease 2000 ms, {percent} % loss':48}{time_decrees(percent)}".rstrip(), flush=True)
     return int(any(row.must_survive and cells[0].result()[0] for row, cells in table.items()))
 
 
