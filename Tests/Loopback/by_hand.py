@@ -123,3 +123,15 @@ def doctor_finds_dropped_backslashes():
         configure(host, "[Cluster]", "\n".join(["[Ready]", *dropped, *kept, "[Cluster]"]))
         said = does(host, "doctor", "--config", str(host.configuration), status=69)
         assert re.findall(r"remark: \S+:(\d+): inside quotes", said) == ["2", "4"], said
+
+
+@pytest.mark.case
+def init_with_another_address():
+    """Address= is published although the list is right, so init warns about it, and later the doctor names the line"""
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
+        host, other, _ = cluster.hosts
+        configure(host, "[Node]\n", f"[Node]\nAddress={other.endpoint}\n")
+        assert f"add 'Listen={other.endpoint}'" in host.init(cluster.members[:1])[1]
+        host.start()
+        does(host, "wait-leader")
+        assert f"add 'Listen={other.endpoint}'" in does(host, "doctor", status=1)

@@ -88,8 +88,9 @@ struct NoLeader {
             .noDecree,
             "no cluster yet: no member has admitted this host\(reason)",
             remedy: obstacle?.remedy
-                ?? "check that the members run and that their firewalls allow electd's UDP port, or "
-                + "run 'electctl join' with a current token"
+                ?? "check with 'electctl doctor' on the members that they run, listen at their "
+                + "addresses and are allowed UDP by the firewall, or run 'electctl join' with a "
+                + "current token"
         )
     }
 

@@ -44,6 +44,7 @@ struct AddressSnapshot {
                 "address-outdated",
                 "the cluster has the address \(address) for this host, but electd does not listen there",
                 remedy: advice(toSetAddressOf: selfName)
+                    + ", or add 'Listen=\(address)' to [Node] and restart electd"
             )
         }
         for host in absent {

@@ -39,9 +39,13 @@ extension Configuration {
     }
 
     /// Warns if electd will not listen where the other hosts look for it. Call this after the state
-    /// has been written, because the addresses there take precedence over `Address=`.
+    /// has been written. `Address=` counts only until this host is a member.
     func warnOfListenMismatch() {
-        let published: [String] = (try? hostState())?.ownAddresses ?? addresses.map(\.description)
+        let state: HostState? = try? hostState()
+        var published: [String] = state?.ownAddresses ?? []
+        if state?.member == nil {
+            published = published + addresses.map(\.description).filter { !published.contains($0) }
+        }
         guard let mismatch = ListenMismatch(published: published, self) else { return }
         standardError("warning: \(mismatch.message); \(mismatch.remedy)")
     }

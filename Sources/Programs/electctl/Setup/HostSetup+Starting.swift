@@ -71,8 +71,8 @@ extension HostSetup {
         // A member does not reply to a wrong key, so this host cannot tell the causes apart.
         return """
             no member answers at \(members.text): a firewall may block that UDP port, electd may be \
-            stopped there, or the token is out of date ('electctl token' on a member prints the \
-            current one)
+            stopped or listen elsewhere ('electctl doctor' there tells), or the token is out of date \
+            ('electctl token' on a member prints the current one)
             """
     }
 }
