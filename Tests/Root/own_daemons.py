@@ -27,6 +27,8 @@ def setup_names_the_missing_paths():
         assert "own: State= in [Paths], Runtime=" in run(host, "create demo", status=5).stderr
         assert "write State=" in run(host, "create demo --state-dir state", status=2).stderr
         assert os.listdir(host.directory) == ["electd.conf"]
+        host.configuration.write_text(f"[Cluster]\nKey={host.directory}/key\n[Paths]\nState={host.state}\n")
+        assert "warning: this user may not write /run/electd" in run(host, "join", token).stderr
         assert "as root; for a daemon of your own" in does(host, "create", "demo", ask=False, status=5)
         assert "take --config" in does(host, "token", status=2)
         host.inside += ["env", f"ELECTD_SOCKET={host.socket}"]

@@ -197,7 +197,7 @@ struct ConfigurationReader {
         if configuration.places[.clusterName] == nil, configuration.clusterName.isEmpty {
             report(
                 top,
-                "the name of the cluster is missing: add Name= to [Cluster], the same on all hosts"
+                "the name of the cluster is missing: run 'electctl create' or 'join', or add Name= to [Cluster]"
             )
         }
         if configuration.nodeName.isEmpty {

@@ -95,13 +95,13 @@ extension Electctl {
         if words.first == "lock", message.firstRange(of: "nexpected argument") != nil {
             return " (put '--' before the command, as in 'electctl lock deploy -- make')"
         }
-        if message.hasPrefix("Unknown option '--socket'") {
-            return " (commands that work on a daemon's files take --config FILE)"
-        }
-        if ["--state-dir", "--runtime-dir"].contains(where: {
-            message.hasPrefix("Unknown option '\($0)'")
-        }) {
-            return " (write State= and Runtime= in [Paths] of the file that --config names)"
+        if Selection.fileCommands.contains(words.first ?? ""), message.hasPrefix("Unknown option") {
+            switch message.split(separator: "'").dropFirst().first {
+            case "--socket": return " (commands that work on a daemon's files take --config FILE)"
+            case "--state-dir", "--runtime-dir":
+                return " (write State= and Runtime= in [Paths] of the file that --config names)"
+            default: break
+            }
         }
         guard let verb = words.first, let option = likelyOptions[verb],
             let start = message.firstRange(of: "nexpected argument '")?.upperBound,

@@ -182,7 +182,7 @@ struct ConfigurationTests {
     @Test("a removed cluster name is missing")
     func noClusterName() {
         let missing =
-            "electd.conf: the name of the cluster is missing: add Name= to [Cluster], the same on all hosts"
+            "electd.conf: the name of the cluster is missing: run 'electctl create' or 'join', or add Name= to [Cluster]"
         for text in ["[Cluster]\nName=\n", "[Cluster]\nName=one\nName=\n"] {
             #expect(problems(text) == [missing])
         }
@@ -211,7 +211,7 @@ struct ConfigurationTests {
                 "electd.conf:3: unknown section [Nodes]; the sections are [Cluster], [Node], [Election], [Ready], [Paths] and [Switch]",
                 "electd.conf:6: Priority= '1001' must be a whole number from 0 to 1000",
                 "electd.conf:7: 'nonsense' is neither a [Section] nor a Key=value",
-                "electd.conf: the name of the cluster is missing: add Name= to [Cluster], the same on all hosts",
+                "electd.conf: the name of the cluster is missing: run 'electctl create' or 'join', or add Name= to [Cluster]",
             ]
         )
     }

@@ -18,7 +18,7 @@ struct FileCommandTests {
             try electctl("init --member db1=10.0.0.1 --config \(file)") == """
                 electctl: \(file):2: unknown key Nmae= in [Cluster]; its keys are Name, Key and Join
                 \(file):3: Key= 'y' must be an absolute path, which begins with a slash
-                \(file): the name of the cluster is missing: add Name= to [Cluster], the same on all hosts
+                \(file): the name of the cluster is missing: run 'electctl create' or 'join', or add Name= to [Cluster]
                 exit 78
 
                 """

@@ -114,10 +114,15 @@ struct Selection {
 
     private func isSocket(_ word: String) -> Bool { word.prefix { $0 != "=" } == "--socket" }
 
-    /// False for the commands that read the configuration themselves, or that are about no host.
+    /// The commands that read the configuration themselves.
+    static let fileCommands: [String] = [
+        "create", "join", "token", "leave", "init", "recover", "check", "doctor",
+    ]
+
+    /// False for `fileCommands`, and for the commands that are about no host.
     private static func needsOnlySocket(_ command: [String]) -> Bool {
         switch command.first {
-        case "create", "join", "token", "leave", "init", "recover", "check", "doctor": false
+        case let name? where fileCommands.contains(name): false
         case "sandbox", "completion", "help", nil: false
         case "key": command.dropFirst().first == "rotate"
         default: true

@@ -38,6 +38,18 @@ extension Configuration {
         )
     }
 
+    /// Warns if a daemon with its own state could not use the default runtime directory. That is no
+    /// error, because a supervisor may create the directory later.
+    func warnOfDefaultRuntime() {
+        guard stateDirectory != instance.stateDirectory, places[.runtime] == nil,
+            FileSystem.deniesWriting(runtimeDirectory)
+        else { return }
+        standardError(
+            "warning: this user may not write \(runtimeDirectory); name a directory of your own "
+                + "with Runtime= in [Paths]"
+        )
+    }
+
     /// Warns if electd will not listen where the other hosts look for it. Call this after the state
     /// has been written. `Address=` counts only until this host is a member.
     func warnOfListenMismatch() {

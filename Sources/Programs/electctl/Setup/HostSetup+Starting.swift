@@ -20,6 +20,7 @@ extension HostSetup {
     func startAndWait(asking members: [Endpoint] = []) throws(Failure) -> String {
         // Read the files again, because this command may have added Listen= and Address=.
         let written = (try? options.file.read()) ?? configuration
+        written.warnOfDefaultRuntime()
         // Without files, the operator has just been told which variable to add.
         if usesFiles || !additions.contains(where: { $0.key == .listen }) {
             written.warnOfListenMismatch()
@@ -38,10 +39,9 @@ extension HostSetup {
             // Restart a daemon that is no member yet: it may have the key of an earlier attempt.
             try service.systemctl(state?.member == nil ? "restart" : "start")
         } else if (try? daemon.status(orFromFiles: false)) == nil {
-            let command = "electd" + (options.file.config.map { " --config \($0)" } ?? "")
-            return
-                "\(name) is prepared: start '\(command)', and repeat this command to see how many "
-                + "hosts may fail"
+            let option: String = options.file.config.map { " --config \($0)" } ?? ""
+            return "\(name) is prepared: start 'electd\(option)', and then see "
+                + "'electctl status\(option)'"
         }
         let daemon = daemon
         let wait = LocalDaemon.Wait(goal: "for the cluster", reportsChanges: true)

@@ -58,6 +58,7 @@ struct InitCommand: ParsableCommand {
         if founding.isNew, host.stateDir == nil { try Service(reading: host.file)?.claim(path) }
         let key = configuration.clusterKeyPath
         let isKeyNew = try makeClusterKey(key)
+        configuration.warnOfDefaultRuntime()
         configuration.warnOfListenMismatch()
         let remarks = (founding.isNew ? UnchosenDefault.all(in: configuration) : []).map {
             "\($0.finding.message); before you start electd, write \($0.recommendedLines) on each host"

@@ -87,7 +87,9 @@ struct CreateCommand: ParsableCommand {
         // Write the key last, so that an interrupted command never leaves a key without state.
         try host.write(keys: [.make()])
         let outcome = try host.startAndWait()
-        standardError("run 'electctl join' on each other host, and paste this secret token:")
+        let step: String =
+            isOutputTerminal ? "paste this secret token:" : "give it the secret token"
+        standardError("run 'electctl join' on each other host, and \(step)")
         standardOutput(try Token(of: host.configuration).text)
         standardError(outcome)
     }
