@@ -179,7 +179,8 @@ def a_signal_during_the_claim_ends_the_caller(hosts):
 @pytest.mark.case
 @pytest.mark.parametrize(
     ("name", "action", "code"),
-    [("TERM", "-", 128 + signal.SIGTERM), ("TERM", "'exit 1'", 1), ("TERM", "'exit 0'", 0), ("USR1", "'exit 0'", 0)],
+    [("TERM", "-", 128 + signal.SIGTERM), ("TERM", "'exit 1'", 1)]
+    + [(name, "'exit 0'", 0) for name in ("TERM", "USR1", "WINCH")],
 )
 def the_child_of_a_killed_script_keeps_the_lock(host, name, action, code):
     """a signal ends only the shell, so its child keeps the lock and gets the next signal; a daemon keeps no lock"""

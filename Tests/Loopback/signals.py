@@ -42,6 +42,10 @@ def take_terminal():
     fcntl.ioctl(0, termios.TIOCSCTTY, 0)
 
 
+def recorder_of(electctl):
+    return next(int(line.split()[0]) for line in electctl.stdout if line.endswith(b"is ready\n"))
+
+
 def arrivals(electctl):
     """The signals that the command has received since the last call."""
     electctl.send_signal(LAST)
@@ -60,7 +64,7 @@ def each_signal_arrives_once(host, command, setting):
         options = {} if setting == "no terminal" else {"stdin": terminal, "preexec_fn": take_terminal}
         words = [*command.split(), "--", sys.executable, "-uc", RECORDER, setting]
         electctl = stack.enter_context(started(host, *words, **options))
-        recorder = next(int(line.split()[0]) for line in electctl.stdout if line.endswith(b"is ready\n"))
+        recorder = recorder_of(electctl)
         assert arrivals(electctl) == []
         for number in SIGNALS:
             for send in (os.kill, os.killpg):
@@ -72,6 +76,19 @@ def each_signal_arrives_once(host, command, setting):
         os.kill(recorder, signal.SIGKILL)
         assert result(electctl)[0] == 128 + signal.SIGKILL
     assert "locks" not in status(host)
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("command", COMMANDS)
+def under_nohup(host, command):
+    """only `run` passes on a signal that its caller ignores, because SIGHUP tells a service to reload"""
+    words = [*command.split(), "--", sys.executable, "-uc", RECORDER, ""]
+    with started(host, *words, inside=["nohup"]) as electctl:
+        recorder = recorder_of(electctl)
+        electctl.send_signal(signal.SIGHUP)
+        assert arrivals(electctl) == ([signal.SIGHUP] if command == "run" else [])
+        os.kill(recorder, signal.SIGKILL)
+        result(electctl)
 
 
 @pytest.mark.case

@@ -16,8 +16,9 @@ final class SignalForwarder {
     private let harmless: [Int32]
     private var group: GroupSignals?
     private var firstInterruption: Int32?
-    /// The requests to end that have arrived during `runToEnd`.
-    private(set) var forwardedInterruptions: Set<Int32> = []
+    /// The signals that may have cut the command of `runToEnd` short: the requests to end, and all
+    /// that electctl has sent. A resized window or `fg` is neither.
+    private(set) var disturbances: Set<Int32> = []
 
     /// Job control signals such as SIGTSTP are not forwarded, because the shell expects them to stop
     /// electctl itself. The numbers from 34 on are the real-time signals.
@@ -72,17 +73,22 @@ final class SignalForwarder {
     func recordEnd(of process: Int32) { group?.recordEnd(of: process) }
 
     /// Sends the signal to the command, unless the command has received it already.
-    func forward(_ received: Signal, to process: Int32) {
-        guard received.signal != SIGCHLD else { return }
+    ///
+    /// - Returns: whether it was sent.
+    @discardableResult
+    func forward(_ received: Signal, to process: Int32) -> Bool {
+        guard received.signal != SIGCHLD else { return false }
         // The terminal sends the signal for a key such as Ctrl-C to the whole group.
         let isKey = received.isFromKernel && [SIGINT, SIGQUIT, SIGWINCH].contains(received.signal)
         let wasSentToGroup = group?.wasSentToGroup(received.signal) == true || isKey
-        if wasSentToGroup, ProcessStatus.group(of: process) == CurrentProcess.group { return }
+        if wasSentToGroup, ProcessStatus.group(of: process) == CurrentProcess.group { return false }
         Signals.send(received.signal, to: process)
+        return true
     }
 
     /// Forwards signals to the process that `start` creates, and returns its exit status. Other
-    /// children that end meanwhile are reaped.
+    /// children that end meanwhile are reaped. Signals that the caller ignores, as nohup(1) does,
+    /// are dropped.
     func runToEnd(_ start: () throws(SystemError) -> Int32) throws(SystemError) -> Int32 {
         watchGroup()
         defer { stopWatchingGroup() }
@@ -90,8 +96,10 @@ final class SignalForwarder {
         while true {
             sleep()
             while let received = try next() {
-                forward(received, to: process)
-                if interrupts(received.signal) { forwardedInterruptions.insert(received.signal) }
+                if isIgnored(signal: received.signal) { continue }
+                if forward(received, to: process) || interrupts(received.signal) {
+                    disturbances.insert(received.signal)
+                }
             }
             while let change = try Children.next() {
                 guard let status = change.status else { continue }
@@ -104,6 +112,6 @@ final class SignalForwarder {
     /// Whether the command has died of a SIGINT that electctl got too. Then electctl must die of it
     /// as well; see `die(of:)`.
     func wasEndedByControlC(status: Int32) -> Bool {
-        status == 128 + SIGINT && forwardedInterruptions.contains(SIGINT)
+        status == 128 + SIGINT && disturbances.contains(SIGINT)
     }
 }

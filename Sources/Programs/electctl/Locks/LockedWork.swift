@@ -20,7 +20,7 @@ struct LockedWork {
         }
         // A command that handles the signal can exit with any status. Even a mere request for
         // progress counts, because it interrupts the `wait` of a shell script.
-        let hadSignal = !signals.forwardedInterruptions.isEmpty || signals.interruption != nil
+        let hadSignal = !signals.disturbances.isEmpty || signals.interruption != nil
         if Self.statusesOfSignals.contains(status) || hadSignal {
             try waitForOrphans(except: inherited)
         }
