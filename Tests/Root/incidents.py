@@ -125,8 +125,11 @@ def all_daemons_dead():
     root, user = users()
     with Cluster(PROGRAMS, election=EXPIRING_LEASE) as cluster:
         before = cluster.start().status()
-        for host in cluster.hosts:
+        *first, last = cluster.hosts
+        for host in first:
             host.kill()
+        all_say([last], "^Quorum +none: 1 of 3 voters reachable")
+        last.kill()
         for host in cluster.hosts:
             assert "electd is not running" in page(host, root)
             says(host, user, "^Quorum +unknown", None, "status")
@@ -136,3 +139,4 @@ def all_daemons_dead():
             assert after["quorum"] == {"needed": 2, "reachable": 0, "voters": 3}
             changed = {key for key, value in before.items() if type(after[key]) is not type(value)}
             assert changed == {"leader", "leader_address"}
+            assert all(old.keys() <= new.keys() for old, new in zip(before["members"], after["members"]))

@@ -36,7 +36,6 @@ extension Status {
         quorum.reachable = 0
         for index in members.indices {
             members[index].isOutdated = true
-            members[index].silentSince = nil
             if members[index].name != selfName { members[index].reachable = false }
         }
     }

@@ -54,6 +54,9 @@ public struct Status: Hashable, Sendable, Decodable {
     public var members: [Member]
     /// Until when `members` is current, on `CLOCK_BOOTTIME` in nanoseconds; nil before release 0.3.0.
     public var membersUntil: UInt64?
+    /// An unsure answer has no lease that could expire. Instead, a running daemon replaces its status
+    /// before this time, on the same clock. Nil if there is a leader.
+    package var refreshBy: UInt64?
     /// The settings as they were set; nil without a decree, and before release 0.3.0.
     public var settings: ClusterSettings?
     /// The end of the pause on `CLOCK_BOOTTIME`, in nanoseconds; 0 if there is none.
@@ -146,6 +149,7 @@ public struct Status: Hashable, Sendable, Decodable {
         quorum = try object.decode(Quorum.self, forKey: .quorum)
         members = try object.decode([Member].self, forKey: .members)
         membersUntil = try object.decodeIfPresent(UInt64.self, forKey: .membersUntil)
+        refreshBy = try object.decodeIfPresent(UInt64.self, forKey: .refreshBy)
         settings = try object.decodeIfPresent(ClusterSettings.self, forKey: .settings)
         pausedUntil = try object.decode(UInt64.self, forKey: .pausedUntil)
         withoutNewKey = try object.decodeIfPresent([String].self, forKey: .withoutNewKey) ?? []
@@ -180,6 +184,7 @@ public struct Status: Hashable, Sendable, Decodable {
         case epochSince = "epoch_since"
         case missedElection = "missed_election"
         case membersUntil = "members_until_boottime_ns"
+        case refreshBy = "refresh_by_boottime_ns"
         case pausedUntil = "paused_until_boottime_ns"
         case inOtherCluster = "in_other_cluster"
         case prerequisite
@@ -236,6 +241,7 @@ extension Status: JSONWritable {
             }
             writer.field("members", members)
             if let membersUntil { writer.field("members_until_boottime_ns", moment: membersUntil) }
+            if let refreshBy { writer.field("refresh_by_boottime_ns", refreshBy) }
             if let settings { writer.field("settings") { settings.write(to: &$0) } }
             writer.field("paused_until_boottime_ns", pausedUntil)
             if !withoutNewKey.isEmpty {

@@ -46,7 +46,10 @@ package struct PublicFiles {
         let page = try trustedPage()
         if !status.isFromDaemon(of: page) { status.membersUntil = 0 }
         guard status.answer.role != .unsure else {
-            if status.hasOutdatedObservations { status.withdraw(because: .silent) }
+            // Only a page shows that the daemon has the same clock.
+            if page != nil, status.refreshBy ?? .max <= UInt64(.now()) {
+                status.withdraw(because: .silent)
+            }
             return status
         }
         if let page, status.hasLeadership(of: page) {
@@ -100,15 +103,6 @@ extension Status {
         }
         status.withdraw(because: .silent)
         return status
-    }
-
-    /// An unsure answer has no expiry. However, a running daemon does not count members as reachable
-    /// if it has heard none of them for two leases. The margin allows for a lengthened lease.
-    fileprivate var hasOutdatedObservations: Bool {
-        guard let lease = settings?.lease,
-            let heard = members.filter(\.reachable).compactMap(\.lastHeard).max()
-        else { return false }
-        return Instant.now() - Instant(heard) > max(Span.milliseconds(lease) * 4, .seconds(10))
     }
 
     /// Whether the same member has written both files, in the same boot.

@@ -119,6 +119,7 @@ class Status:
     last_outage: Outage | None = None
     diagnosis: Diagnosis | None = None
     epoch_since: str | None = None
+    refresh_by_boottime_ns: int | None = None
     missed_election: bool | None = None
 
 

@@ -58,6 +58,7 @@ struct StatusTests {
         status.epochSince = status.since
         status.missedElection = true
         status.membersUntil = 1
+        status.refreshBy = 1
         status.settings = ClusterSettings()
         status.withoutNewKey = ["db3"]
         status.inOtherCluster = ["db3"]

@@ -63,11 +63,9 @@ struct PublicFilesTests {
     @Test("the quorum of a daemon that died during an election expires too")
     mutating func diedWhileUnsure() throws {
         status.answer = Samples.answer(.unsure)
-        status.settings = ClusterSettings()
-        status.settings?.lease = 2_000
-        status.members[1].lastHeard = UInt64(.now())
+        status.refreshBy = UInt64(.now() + .seconds(600))
         #expect(try read().quorum.reachable == 2)
-        status.members[1].lastHeard = UInt64(.now() - .seconds(11))
+        status.refreshBy = UInt64(.now())
         expectUnsure(try read())
         #expect(try read().quorum.reachable == 0)
     }

@@ -73,6 +73,7 @@ extension Status {
         epochSince = facts.epochStart?.time
         missedElection = facts.epochStart?.wasLearnedLate ?? false
         membersUntil = UInt64(view.membersUntil)
+        refreshBy = noLeader == nil ? nil : UInt64(facts.refreshDeadline(at: now))
         settings = facts.settings
         locks = facts.agreed?.locks ?? []
         applicants = view.applicants
@@ -109,6 +110,14 @@ extension StatusFacts {
             members[index].silentSince = seen.silentSince.map(UInt64.init)
         }
         return members
+    }
+
+    /// The files are refreshed several times in a lease. The time moves in whole seconds, so that it
+    /// does not make each of those refreshes a write.
+    fileprivate func refreshDeadline(at now: Instant) -> Instant {
+        let lease: Span = (view.decree?.state.settings ?? Settings()).lease
+        let uptime: Span = now - Instant.zero
+        return Instant.zero + Span.seconds(uptime.wholeSeconds + 3) + lease
     }
 
     fileprivate var settings: ClusterSettings? {
