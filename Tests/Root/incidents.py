@@ -4,6 +4,7 @@
 import contextlib
 import json
 import re
+import signal
 import subprocess
 import time
 
@@ -91,6 +92,19 @@ def a_crash_a_hand_over_and_a_return():
             restart(host)
             all_say([victim], rf"^Leader +{follower.name}, epoch")
             all_say(left, elected, election)
+
+
+@pytest.mark.case
+def a_hand_over_while_a_host_is_frozen():
+    """the messages that have waited for a frozen host do not make it date the election to its return"""
+    with Cluster(PROGRAMS, election=EXPIRING_LEASE) as cluster:
+        leader = cluster.start()
+        successor, victim = cluster.others(leader)
+        victim.send(signal.SIGSTOP)
+        hand_over(leader, successor)
+        let_time_pass()
+        victim.send(signal.SIGCONT)
+        all_say([victim], rf"^Leader +{successor.name}, epoch")
 
 
 @pytest.mark.case

@@ -29,6 +29,9 @@ struct History: ~Copyable {
     private var newest: HistoryEntry?
     /// Until when `newest` is known to have been the newest decree of the cluster.
     private var currentUntil: Instant?
+    /// Until when messages may have waited in the socket, because this process was frozen.
+    private var backlogUntil = Instant.zero
+    private var turnBegan = Instant.never
     private var linesInFile = 0
     private var needsRewriting = false
     private var hasLostLines = false
@@ -36,6 +39,7 @@ struct History: ~Copyable {
 
     /// How many entries are kept. The file is cut to this number when it has twice as many.
     static let count = 1024
+    private static let stall = Span.seconds(1)
 
     init(in path: String) throws(SystemError) {
         let file = HistoryFile(try Directory.open(path))
@@ -102,8 +106,16 @@ struct History: ~Copyable {
 
     /// Notes that no decree after `slot` was chosen long before `time`. The leader's heartbeats show
     /// that, and so does a request to accept the next decree.
-    mutating func confirm(_ slot: Slot, until time: Instant) {
-        if slot == newest?.decree ?? 0 { currentUntil = max(currentUntil ?? time, time) }
+    mutating func confirm(_ slot: Slot, until time: Instant, at now: Instant) {
+        if now - turnBegan > Self.stall { beginTurn(due: turnBegan, at: now) }
+        guard slot == newest?.decree ?? 0, now >= backlogUntil else { return }
+        currentUntil = max(currentUntil ?? time, time)
+    }
+
+    /// Notes a turn of the event loop, so that a stall before or during it is noticed.
+    mutating func beginTurn(due: Instant, at now: Instant) {
+        turnBegan = now
+        if now - due > Self.stall { backlogUntil = now + Self.stall }
     }
 
     /// Whether this host only catches up with a decree that it learns now. A decree carries no time,

@@ -91,7 +91,7 @@ extension Node {
             reporter.leaderKnownUntil = answer.validUntil
             reporter.successorDue = nil
             let listEnd = replica.inspect { $0.membersUntil }
-            reporter.history.confirm(answer.decree?.slot ?? 0, until: listEnd)
+            reporter.history.confirm(answer.decree?.slot ?? 0, until: listEnd, at: now)
         }
         reporter.renewals.observe(answer, renewedAt: renewedAt, at: now)
         guard reporter.publisher.announce(answer, renewedAt: renewedAt, at: now) else {
@@ -207,5 +207,6 @@ extension Node {
     func recordWake(due: Instant) {
         let now = Instant.now()
         if now >= due { reporter.lateness.record(now - due) }
+        reporter.history.beginTurn(due: due, at: now)
     }
 }
