@@ -180,7 +180,7 @@ extension JobState.Outlook {
         case .stays: "it stays there without MoveAfter="
         case .noneReady: "no other host is ready"
         case .takesTurns:
-            "no other host is ready, but any that only waits after a failure is tried in turn"
+            "no other host is ready; hosts on which the job failed earlier will be retried in turn"
         case .noSuccessor: "no other host can take over"
         }
     }

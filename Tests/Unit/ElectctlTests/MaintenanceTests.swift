@@ -137,6 +137,14 @@ struct MaintenanceTests {
         return try electctl("\(arguments) --socket '\(daemon.socket)'")
     }
 
+    @Test("a host with a full /run is not back, unless it has no job to start")
+    func fullRuntime() {
+        var full = survey { $0.status.runtimeError = "/run/electd" }
+        #expect(full.isBack() == .no("db1 cannot write to /run/electd"))
+        full.isJobDeclared = false
+        #expect(full.isBack() == MaintenanceCheck.healthy.isBack())
+    }
+
     @Test("the exit status is the answer, and drain only warns")
     func commands() throws {
         let degraded = survey { $0.probes[2].answered = false }

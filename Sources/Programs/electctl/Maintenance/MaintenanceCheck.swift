@@ -75,11 +75,14 @@ struct MaintenanceCheck {
         guard let own = status.members.first(where: { $0.name == name }) else {
             return .no("\(name) is not a member yet")
         }
-        guard own.up, answers(own), reaches(leader, own) else {
+        guard own.condition == .answering, answers(own), reaches(leader, own) else {
             return .no("the leader does not count \(name) as up yet")
         }
         if own.role == .voter, own.priority > 0, status.unready.contains(name) {
             return .no("\(name) is not ready: \(status.unreadyReasons.joined(separator: "; "))")
+        }
+        if own.mayLead, isJobDeclared, let error = status.runtimeError {
+            return .no("\(name) cannot write to \(error)")
         }
         // The leader is upgraded last, so waiting for a report from an old one would never end.
         if status.job?.cause != .olderLeader, let problem = jobProblem(on: leader) {
@@ -154,7 +157,7 @@ struct MaintenanceCheck {
 
     /// Why electd would prefer any healthy standby to this one; nil if it would not.
     private func reasonToSkip(_ standby: Member) -> String? {
-        if !standby.up || !answers(standby) { return "is down" }
+        if standby.condition != .answering || !answers(standby) { return "is down" }
         if !standby.mayLead { return standby.drained ? "is drained" : "has priority 0" }
         if status.withoutJob.contains(standby.name) { return "lacks the job" }
         return status.unready.contains(standby.name) ? "is not ready" : nil

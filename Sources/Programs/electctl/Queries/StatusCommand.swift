@@ -196,16 +196,19 @@ extension Status {
     private func wait(at now: UInt64) -> [String] {
         if let readyAt, let readyCommand = readyCommand?.printable {
             // The wait protects only a job that works. For one that fails, the hosts take turns.
-            let isTriedInTurn =
-                [.failed, .starting].contains(job?.kind) && answer.role == .follower
-                && pausedUntil <= now && members.contains { $0.name == selfName && $0.mayLead }
+            let mayBeTried =
+                answer.role == .follower && pausedUntil <= now
+                && members.contains { $0.name == selfName && $0.mayLead }
+            let left = "\(brief(max(readyAt, now), minus: now)) more"
             let length =
-                isTriedInTurn
-                ? "only for its turn, if the leader gives up and no host is ready"
-                : "\(brief(max(readyAt, now), minus: now)) more"
+                switch mayBeTried ? job?.kind : nil {
+                case .failed: "only for its turn, if the leader gives up and no host is ready"
+                case .starting: "\(left), or only for its turn if this start fails"
+                default: left
+                }
             return ["Wait     \(length); if the cause is repaired, '\(readyCommand)' ends the wait"]
         }
-        let isMarkedDown = members.contains { $0.name == selfName && !$0.up }
+        let isMarkedDown = members.contains { $0.name == selfName && $0.condition == .returning }
         guard isMarkedDown, answer.role(at: now) == .follower else { return [] }
         // The status does not say whether the leader hears this host, so name both causes.
         return [
