@@ -23,6 +23,7 @@ struct World {
     var links: [NarrowLink]
     var decreeTrial: DecreeTrial?
     var returnTrial: ReturnTrial?
+    var sickness: Sickness?
 
     var faultDice: Dice
     var netDice: Dice
@@ -80,6 +81,7 @@ struct World {
     @CheckRecord var mustRefuse: NodeID?
     /// How often a job was ended although its host stayed the leader.
     var jobsEnded = 0
+    var jobsStarted = 0
     let setup: JobSetup
     var installation: Installation
     @CheckRecord var jobWatch = JobWatch()
@@ -205,6 +207,8 @@ struct World {
 
     mutating func run() {
         while violation == nil, !isOver, let next = queue.next() { happen(next.event, at: next.at) }
+        awaitNormal()
+        if plan.profile == .sick { playSickness() }
     }
 
     mutating func happen(_ event: PlannedEvent, at moment: Moment) {
@@ -229,7 +233,7 @@ struct World {
         case .retry(let session, let tries): retry(session, tries)
         case .poll: poll()
         case .job(let part, let host): turn(of: part, on: host)
-        case .watchJob: watchJob()
+        case .watchJob: if !isOver { watchJob() }
         case .control(let step): giveBackControl(step)
         case .request(let request): arrive(request)
         case .fault(let fault): if calmSince == nil { strike(fault) }

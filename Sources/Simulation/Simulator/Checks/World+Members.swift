@@ -101,7 +101,7 @@ extension World {
         let until = process.inspect { $0.membersUntil }
         guard until != process.membersUntil else { return }
         process.membersUntil = until
-        guard histories.count == 1, plan.links.isEmpty, until > local(host),
+        guard histories.count == 1, plan.links.isEmpty, plan.profile != .sick, until > local(host),
             ![Fault.delay, .overtake, .pause, .halfPause, .halfAction, .replay]
                 .contains(where: plan.has)
         else { return }

@@ -123,6 +123,7 @@ package enum Profile: String, CaseIterable, Sendable {
     case narrow
     case passing
     case jobs
+    case sick
 
     var isSealed: Bool { self == .session || self == .clones || self == .narrow }
 
@@ -152,6 +153,7 @@ package enum Profile: String, CaseIterable, Sendable {
         case .jobs:
             [.loss, .cut, .crash, .power, .pause, .halfStep, .drift].filter { _ in dice.one(in: 4) }
                 + ([.transfer, .stop] + Fault.ofJobs).filter { _ in dice.one(in: 2) }
+        case .sick: [.loss, .cut, .crash, .pause, .transfer, .stop].filter { _ in dice.one(in: 3) }
         case .narrow:
             [.loss, .cut, .crash, .power, .pause, .transfer, .stop].filter { _ in dice.one(in: 4) }
         }

@@ -147,7 +147,7 @@ extension World {
         process.operation = DiskOperation(kind: kind, write: write, ticket: tickets)
         if let write { hosts[host].drive.write(write) }
         diskDice = diskLanes.next(host)
-        var time = diskDice.pick(plan.sync)
+        var time = diskDice.pick(plan.sync) + (sickness?.syncDelay(on: host) ?? 0)
         var fails = false
         if calmSince == nil {
             if plan.has(.slowSync), diskDice.one(in: 20),

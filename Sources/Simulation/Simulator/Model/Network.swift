@@ -83,7 +83,10 @@ extension World {
         packet.target = place
         netDice = netLanes.next(packet.from * plan.hosts + packet.to)
         if cuts[packet.from][packet.to] > 0 { return lost(packet) }
-        guard calmSince == nil else { return carry(packet, for: netDice.pick(plan.delay)) }
+        if sickness?.drops(packet) == true { return lost(packet) }
+        guard calmSince == nil else {
+            return carry(packet, for: netDice.pick(plan.delay) + (sickness?.delay(of: packet) ?? 0))
+        }
         if netDice.chance(ppm: plan.lossPPM), strikes(.loss, on: packet.from, packet.text) {
             return
         }

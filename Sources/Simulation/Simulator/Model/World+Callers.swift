@@ -67,6 +67,7 @@ extension World {
             if process.isPaused { return queue.plan(.caller(step), at: now + plan.lease) }
             self.step(host, .asked(.abandon(id)))
         case .writeLabel(let count, let period):
+            guard !isOver else { return }
             queue.plan(.caller(.writeLabel(count: count + 1, period: period)), at: now + period)
             guard let leader else { return }
             let label = Label(key: "position", value: "\(count)")

@@ -64,7 +64,8 @@ package struct Plan: Sendable {
         var wide = Dice(seed: seed, 9)
         // The longest decree needs the labels of 15 hosts.
         let isLongest = profile == .narrow && wide.one(in: 10)
-        founders = nodes ?? (isLongest ? 15 : profile == .narrow ? max(any, 3) : any)
+        founders =
+            nodes ?? (isLongest ? 15 : [.narrow, .sick].contains(profile) ? max(any, 3) : any)
         links = profile == .narrow ? NarrowLink.some(hosts: founders, &wide) : []
         let labels = isLongest ? MemberEntry.labelLimit : wide.below(MemberEntry.labelLimit + 1)
         // With all faults at once, half of the worlds would otherwise end without a majority.
@@ -78,7 +79,7 @@ package struct Plan: Sendable {
         let leases = profile == .jobs ? [500, 2000, 2000, 2000, 10_000] : [20, 50, 100, 500, 500]
         let drawnLease =
             isTight || [.narrow, .passing].contains(profile) ? 500 : dice.choose(leases) ?? 500
-        let isCreated = jobFeatures.contains(.createdSettings)
+        let isCreated = jobFeatures.contains(.createdSettings) || profile == .sick
         let lease = isCreated ? 2000 : drawnLease
         let rho = isTight ? 50_000 : dice.choose([100, 1000, 1000, 10_000]) ?? 1000
         var settings = Settings(
@@ -91,7 +92,7 @@ package struct Plan: Sendable {
         if profile == .passing { settings.maxVoters = wide.choose([3, 5, 5, 7]) ?? 5 }
         self.settings = settings
         var slowest = isTight ? 400_000 : Int64(lease) * 1_000_000 / 20
-        if profile == .jobs { slowest = min(slowest, 5_000_000) }
+        if [.jobs, .sick].contains(profile) { slowest = min(slowest, 5_000_000) }
         if profile == .far { slowest = Int64(lease) * 1_000_000 * dice.pick(1...3) }
         let delayFrom = dice.pickLog(20_000...slowest / 2)
         delay = delayFrom...dice.pickLog(delayFrom...slowest)
@@ -113,6 +114,7 @@ package struct Plan: Sendable {
         var odd = Dice(seed: seed, 2)
         ordinary = (0..<founders).map { index in
             var member = MemberEntry(id: .nobody)
+            if profile == .sick { return member }
             // The first host can always lead.
             if index > 0, odd.one(in: 8) { member.role = .witness }
             if index > 0, odd.one(in: 10) { member.role = .observer }
@@ -193,7 +195,12 @@ package struct Plan: Sendable {
     func has(_ fault: Fault) -> Bool { bits[fault.rawValue] }
 
     /// Whether leaders run a job. In the other half of the worlds a hand-over waits for nothing.
-    var hasJobs: Bool { !seed.isMultiple(of: 2) || profile == .narrow || profile == .jobs }
+    var hasJobs: Bool {
+        !seed.isMultiple(of: 2) || profile == .narrow || profile == .jobs || profile == .sick
+    }
+
+    /// Whether a job that is asked to stop first changes a label, and waits for the result.
+    var stopsWithCommand: Bool { profile == .sick && seed.isMultiple(of: 3) }
 
     var lease: Int64 { settings.lease.nanoseconds }
 

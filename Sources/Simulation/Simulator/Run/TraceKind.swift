@@ -49,6 +49,7 @@ struct TraceKind {
     static let followsRecovery = TraceKind(42)
     static let absence = TraceKind(43)
     static let newHost = TraceKind(44)
+    static let sickness = TraceKind(45)
     static let jobChange = TraceKind(49)
     static let manualStop = TraceKind(50)
     static let defect = TraceKind(51)

@@ -13,7 +13,7 @@ extension World {
         for from in cuts.indices {
             for to in cuts.indices { cuts[from][to] = 0 }
         }
-        leaveSomeOut()
+        if plan.profile != .sick { leaveSomeOut() }
         bringHome()
         for host in hosts.indices {
             if host >= plan.members, hosts[host].stateOwner == host { continue }
@@ -127,6 +127,20 @@ extension World {
             waive(.notIdle)
         }
         beginReturnTrial()
+    }
+
+    /// Leaves the cluster idle until it is back to normal, which may take ten minutes on a slow clock.
+    /// That is many times the length of a world, so outside the profile `sick` only a sample waits.
+    mutating func awaitNormal() {
+        guard violation == nil, histories.count == 1, !hasCopies, isElectable, abnormality != nil
+        else { return }
+        let isSampled =
+            plan.seed.isMultiple(of: 25) && plan.settings.heartbeat >= .milliseconds(100)
+        let waits = plan.profile == .sick || (isSampled && traceWriter == nil)
+        if waive(.longRecovery, if: !waits) { return }
+        let end = now + 720 * Self.second
+        while violation == nil, abnormality != nil, now < end { _ = pass(plan.lease) }
+        clusterReturnsToNormal()
     }
 
     mutating func count(_ host: Int, _ bytes: Int, to node: NodeID) {

@@ -62,6 +62,8 @@ final class Machine {
     var isCommandRunning = false
     /// When the command exits after SIGTERM.
     var exitAt: Instant?
+    /// The request whose result the stopping command waits for, and the run of the daemon that has it.
+    var lastRequest: (id: RequestID, run: UInt64)?
     /// When the command of a bad release fails.
     var crashAt = Instant.never
     /// Whether the holder of the virtual IP is connected to the daemon.
@@ -210,6 +212,7 @@ extension World {
             "the job starts under epoch \(decree.epoch)"
         )
         if !setup.usesUnits, machine.decree?.epoch == decree.epoch { jobsEnded += 1 }
+        jobsStarted += 1
         machine.decree = decree
         jobsNeverOverlap(host)
     }

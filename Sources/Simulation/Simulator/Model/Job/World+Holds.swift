@@ -209,12 +209,36 @@ extension World {
                 // With the faults of jobs, a command may ignore SIGTERM.
                 let ignores = plan.has(.unit) && jobDice.one(in: 2)
                 machine.exitAt = ignores ? .never : clock + plan.settings.lease / 6
+                if plan.stopsWithCommand { sendLastRequest(on: host) }
+            }
+            if awaitsLastRequest(on: host) {
+                machine.exitAt = clock + plan.settings.lease / 6
             }
             planCrash(of: machine, at: clock)
             let end = min(killAt, machine.exitAt ?? clock, machine.crashAt)
             if clock < end { return rest(.program, on: host, until: end) }
             endProgram(host)
         }
+    }
+
+    /// The stopping command changes a label, as it would to release a lock.
+    private mutating func sendLastRequest(on host: Int) {
+        guard let process = hosts[host].process, process.isStarted, !process.isPaused else {
+            return
+        }
+        let label = Label(key: "stops", value: "\(jobsStarted)")
+        let change = MemberChange(labels: [label], labelKeys: [label.key])
+        let ask = Ask(
+            id: RequestID(jobDice.next()),
+            command: .set(name: hosts[host].node.name, change)
+        )
+        hosts[host].machine.lastRequest = (ask.id, process.run)
+        give(.command(ask), to: host)
+    }
+
+    private func awaitsLastRequest(on host: Int) -> Bool {
+        guard let (id, run) = hosts[host].machine.lastRequest else { return false }
+        return hosts[host].process?.run == run && commands[id]?.result == nil
     }
 
     /// The command of a bad release soon exits, even if it ignores SIGTERM. Otherwise the first move

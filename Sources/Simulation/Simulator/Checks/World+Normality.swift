@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Paxos
+
+// Trouble must neither keep disturbing the job, nor leave marks once it has passed.
+
+extension World {
+    /// What still distinguishes this cluster from one that never had a fault; nil if nothing does.
+    var abnormality: String? {
+        guard let state = history.newest?.state else { return nil }
+        // In the profile `far`, the network stays too slow for the configured lease.
+        if state.settings.configuredLeaseMilliseconds != nil, plan.profile != .far {
+            return "the lease is still \(state.settings.lease)"
+        }
+        for host in hosts where !host.staysDown {
+            guard let process = host.process, let member = state.member(host.node) else { continue }
+            if !member.isUp { return "\(host.node) still counts as down" }
+            if process.inspect({ $0.hasOpenCommands }) {
+                return "a command still waits on \(host.node)"
+            }
+        }
+        return nil
+    }
+
+    func clusterReturnsToNormal() {
+        if let abnormality { violate("clusterReturnsToNormal", abnormality) }
+    }
+
+    func sickHostStopsFewJobs(_ host: Int, restarts: Int, allowed: Int) {
+        guard restarts > allowed else { return }
+        violate(
+            "sickHostStopsFewJobs",
+            "the job has restarted \(restarts) times, although only \(hosts[host].node) is sick"
+        )
+    }
+
+    func sickClusterMovesOneRound(moves: Int) {
+        guard moves >= hosts.count else { return }
+        violate("sickClusterMovesOneRound", "\(moves) moves among \(hosts.count) sick hosts")
+    }
+
+    /// Called when a transfer from this host has had enough time.
+    func stoppingJobIsServed(on host: Int) {
+        guard leads(host) else { return }
+        violate("stoppingJobIsServed", "\(hosts[host].node) and its job wait for each other")
+    }
+}
