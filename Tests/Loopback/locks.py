@@ -358,3 +358,15 @@ def removing_a_holder_says_so(hosts, command):
             said = does(member, "leave", "--force", "--yes", "--config", str(member.configuration), ask=False)
     assert f"{member.name} held the lock deploy, which is now free" in said
     does(leader, "lock", "deploy", "--no-wait")
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("command", ["transfer", "drain"])
+def hand_over_of_a_job_with_a_lock(hosts: list, command: str) -> None:
+    """a job can release its lock while a hand-over waits for it"""
+    leader = hosts[0]
+    with started(leader, "run", "--no-wait", "--", f"{PROGRAMS}/electctl", "lock", "report", "--", "sleep", "600"):
+        eventually("the job has the lock", lambda: holders(leader))
+        does(leader, command)
+        eventually("the lock is free", lambda: not holders(leader))
+        assert status(leader)["leader"] != leader.name

@@ -54,6 +54,64 @@ import Testing
         #expect(position != nil)
     }
 
+    @Test(
+        "labels pass a command that waits for the job, and other commands do not",
+        arguments: ["transfer", "transfer n2", "drain n1"]
+    )
+    func passing(command: String) {
+        stage.run("held n1", "ask n2 \(command)", "advance 10ms", "ask n2 set max-voters=5")
+        for value in UInt64(0)..<30 {
+            writeLabels(value..<value + 1)
+            #expect(position == "\(value)" && stage["n1"].replica?.handsOver == true)
+        }
+        #expect(stage.newest?.settings.maxVoters != 5)
+        stage.run("letgo n1", "advance 1s")
+        #expect(stage.leader == "n2" && stage.newest?.settings.maxVoters == 5)
+        #expect(!stage.tells("refused"))
+    }
+
+    @Test("once the job has ended, the hand-over goes first, and each label follows once, in order")
+    func handOverFirst() {
+        stage.run("held n1", "ask n1 transfer n2", "advance 10ms")
+        writeLabels(0..<4, every: "0ms")
+        stage.run("advance 2ms", "letgo n1", "advance 2s")
+        let states = stage.decrees.values.map(\.state).sorted { $0.slot < $1.slot }.dropFirst()
+        let steps = states.map {
+            "\($0.leader) \($0.member(named: "n3")?.labels.first?.value ?? "")"
+        }
+        #expect(steps == ["n1 0", "n2 0", "n2 1", "n2 2", "n2 3"])
+    }
+
+    @Test("a label passes even a full queue, but no older command that writes the same label")
+    func sameLabel() {
+        stage.run("held n1")
+        for _ in 0..<15 { stage.run("ask n1 transfer n2") }
+        let old = MemberChange(priority: 7, labels: [Label(key: "position", value: "old")])
+        stage.step(
+            stage["n3"],
+            .asked(.command(Ask(id: RequestID(999), command: .set(name: "n3", old))))
+        )
+        writeLabels(0..<1)
+        let other = MemberChange(labels: [Label(key: "a", value: "b")])
+        stage.step(
+            stage["n2"],
+            .asked(.command(Ask(id: RequestID(998), command: .set(name: "n2", other))))
+        )
+        stage.run("advance 200ms")
+        #expect(position == nil && stage.newest?.member(named: "n2")?.labels.count == 1)
+        stage.run("calloff n1", "advance 1s")
+        #expect(position == "0" && stage.newest?.member(named: "n3")?.priority == 7)
+    }
+
+    @Test("a lost change of a label is sent again, although its host also waits for a transfer")
+    func lostLabel() {
+        stage.run("held n1", "ask n3 transfer n2", "advance 10ms", "cut n3>n1")
+        writeLabels(0..<1, every: "1ms")
+        stage.run("heal")
+        writeLabels(1..<2, every: "300ms")
+        #expect(stage["n3"].replica?.commands.all.map(\.ask.command) == [.transfer(to: "n2")])
+    }
+
     @Test("a joining host gets its vote")
     func promotion() {
         stage.run(

@@ -42,6 +42,21 @@ extension Command {
         }
     }
 
+    /// Whether the command changes nothing but labels, which include the claims to locks.
+    var changesOnlyLabels: Bool {
+        guard case .set(_, let change) = self else { return false }
+        return change == MemberChange(labels: change.labels, labelKeys: change.labelKeys)
+    }
+
+    /// Whether both commands may write the same label, so that their order matters.
+    func sharesLabel(with other: Command) -> Bool {
+        guard case .set(let name, let own) = self, case .set(name, let theirs) = other,
+            own.labels != nil, theirs.labels != nil
+        else { return false }
+        let keys = own.labelKeys + theirs.labelKeys
+        return keys.isEmpty || keys.contains { own.replaces($0) && theirs.replaces($0) }
+    }
+
     private static func objection(to name: String) -> String? {
         name.utf8.count > HostName.lengthLimit ? HostName.objection(to: name) : nil
     }
@@ -85,6 +100,10 @@ public struct MemberChange: Hashable, Sendable {
         self.addresses = addresses
         self.labels = labels
         self.labelKeys = labelKeys
+    }
+
+    fileprivate func replaces(_ key: String) -> Bool {
+        labelKeys.isEmpty ? !key.hasPrefix(LockLabel.prefix) : labelKeys.contains(key)
     }
 
     func labels(after old: [Label]) -> [Label] {

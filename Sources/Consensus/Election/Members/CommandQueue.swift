@@ -56,7 +56,10 @@ struct CommandQueue: Hashable, Sendable {
     static let verdictsLimit = 64
 
     mutating func add(_ queued: QueuedCommand, until end: Instant) -> Bool {
-        guard waiting.count < Self.waitingLimit else { return false }
+        // Changes of labels have a limit of their own, so that repeated transfers cannot keep them out.
+        let isLabelChange = queued.ask.command.changesOnlyLabels
+        let count = waiting.count { $0.ask.command.changesOnlyLabels == isLabelChange }
+        guard count < Self.waitingLimit else { return false }
         waiting.append(queued)
         waiting[waiting.count - 1].deadline = end
         return true
@@ -90,8 +93,32 @@ struct CommandQueue: Hashable, Sendable {
         if verdicts.count > Self.verdictsLimit { forgottenUntil = verdicts.removeFirst().time }
     }
 
-    mutating func next() -> QueuedCommand? {
-        proposed == nil && !waiting.isEmpty ? waiting.removeFirst() : nil
+    /// Takes the command whose turn it is, which is normally the oldest one.
+    ///
+    /// A job may need to change a label or release a lock before it can stop. So while a command
+    /// waits for the job, such changes pass it. Once the job has ended, that command goes first.
+    mutating func next(during handover: Handover = .idle, isHeld: Bool = false) -> QueuedCommand? {
+        guard proposed == nil, !waiting.isEmpty else { return nil }
+        guard let waiter = index(awaiting: handover) else { return waiting.removeFirst() }
+        return waiting.remove(at: isHeld ? firstLabelChange ?? waiter : waiter)
+    }
+
+    /// The first change of labels that may pass, because no older command would overwrite it later.
+    var firstLabelChange: Int? {
+        let commands = waiting.map(\.ask.command)
+        return commands.indices.first { index in
+            commands[index].changesOnlyLabels
+                && !commands[..<index].contains(where: commands[index].sharesLabel)
+        }
+    }
+
+    private func index(awaiting handover: Handover) -> Int? {
+        waiting.firstIndex { handover.waiters.contains(.command($0.id)) }
+    }
+
+    /// Sets the deadline of the command that has begun this hand-over, if there is one.
+    mutating func setDeadline(of handover: Handover, until end: Instant) {
+        if let index = index(awaiting: handover) { waiting[index].deadline = end }
     }
 
     mutating func putBack(_ queued: QueuedCommand) { waiting.insert(queued, at: 0) }

@@ -127,11 +127,17 @@ extension Replica {
     }
 
     /// Restarts retransmission with the oldest unanswered command. `Retransmission` holds only one
-    /// request of each kind, so commands must take turns.
+    /// request of each kind, so commands must take turns. Changes of labels go first, because
+    /// the leader answers them even while an older command waits for the job.
     private mutating func retransmitOldest() {
         stopResending(.ask)
-        let oldest = commands.all.first { $0.stage == .sent && $0.transmission?.leader != me }
+        let sent = commands.all.filter { $0.stage == .sent && $0.transmission?.leader != me }
+        let oldest = sent.first { $0.ask.command.changesOnlyLabels } ?? sent.first
         guard !isHalted, let oldest, let leader = oldest.transmission?.leader else { return }
+        // The command that was passed may have been lost too.
+        if let passed = sent.first, passed.id != oldest.id, passed.transmission?.leader == leader {
+            send(to: leader, .ask(passed.message))
+        }
         ask(leader, .ask, .ask(oldest.message), at: lastStep)
     }
 

@@ -97,7 +97,7 @@ extension Replica {
         // A leader calls this at every step, and usually no command waits.
         guard !queue.waiting.isEmpty, let decided = learner.decided, leaseEnd(at: now) != nil
         else { return nil }
-        while let queued = queue.next() {
+        while let queued = queue.next(during: handover, isHeld: leader.isHeld) {
             // While the command waited, a proposal of an earlier ballot may have carried it out.
             if let slot = commandLog.slot(of: queued.id) {
                 reply(to: queued, .done(slot: slot))
@@ -115,7 +115,8 @@ extension Replica {
                     // The command's timeout begins only when the programs have ended.
                     queue.putBack(queued, until: now + settings.commandTimeout)
                     handover.endJob(for: .command(queued.id))
-                    return nil
+                    if handover.waiters.isEmpty || queue.firstLabelChange == nil { return nil }
+                    continue
                 }
                 state.cause = queued.isStop ? .stop : state.cause
                 if queued.ask.command == .remove(name: queued.from.name) { state.cause = .left }
@@ -179,8 +180,9 @@ extension Replica {
     }
 
     mutating func answerProposedCommand(_ decree: Decree, at now: Instant) {
-        // Give a stopping leader more time, because its successor must first confirm this decree.
+        // Give a hand-over more time, because its successor must first confirm this decree.
         queue.setStopDeadline(until: now + settings.stopTimeout)
+        queue.setDeadline(of: handover, until: now + settings.commandTimeout)
         guard let queued = queue.settle(by: decree) else { return }
         maintenance.beginTurn(until: now + settings.commandTimeout)
         reply(to: queued, .done(slot: decree.slot))
