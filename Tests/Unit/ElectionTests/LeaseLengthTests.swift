@@ -57,6 +57,14 @@ struct LeaseLengthTests {
         #expect(try settings(stage).lease == .milliseconds(500))
     }
 
+    @Test("a slow disk does not lengthen a lease that is renewed in time")
+    func slowDisk() throws {
+        let stage = Stage("founded n1 n2 n3")
+        stage.run("sync 400ms", "ask n1 set max-voters=5", "advance 3s", "sync 1ms", "advance 12s")
+        #expect(try settings(stage).maxVoters == 5)
+        #expect(try settings(stage).lease == .milliseconds(500) && stage.newest?.epoch == 1)
+    }
+
     @Test("an explicit down-after grows with the lease, and returns with it")
     func downAfter() throws {
         let stage = Stage()

@@ -137,9 +137,9 @@ extension Replica {
     ) -> Bool {
         if state.settings == decided.state.settings {
             let configured = state.settings.withConfiguredLease ?? state.settings
-            let needs = leaseNeeds()
-            // Judge the end of a burst of joins by round trips alone. Sync times are not measured
-            // again until the next decree, so they still reflect the burst.
+            // Renewals touch no disk, so only round trips count. An idle cluster never syncs, and
+            // would keep a long lease forever because of a disk that was slow once.
+            let needs = leaseNeeds(trip: voterTrip(), sync: .zero)
             if configured.heartbeat * 2 + needs.trip * 2 > configured.lease {
                 leader.joins.recordSlowNetwork(at: now)
             }

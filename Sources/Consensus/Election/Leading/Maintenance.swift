@@ -18,9 +18,9 @@ struct Maintenance: Hashable, Sendable {
     private var livenessChangedAt: Instant?
     /// When a learned address was last written into a decree.
     private var addressLearnedAt: Instant?
-    /// When the network or the disks were last too slow for the lease that was set.
+    /// When the network was last too slow for the lease that was set.
     private var tooSlowAt = Instant.zero
-    /// When the network and the disks were last fast enough for the lease in force.
+    /// When the network was last fast enough for the lease in force.
     private var fastEnoughAt = Instant.zero
     /// The back-off after an automatic hand-over was aborted; `handoverRetryAt` is its end. Without
     /// it, the job would be stopped and started again and again.
