@@ -132,6 +132,30 @@ def failing_job_reaches_the_third_host():
 
 
 @pytest.mark.case
+def stalling_leader_gives_way() -> None:
+    """a leader that keeps stalling for less than its lease restarts the unit at most three times"""
+    fleet.ready()
+    afresh()
+    sick = fleet.ready()
+    lease = status(sick)["settings"]["lease_ms"] / 1000
+
+    def starts() -> int:
+        return sum(fleet.job_lines(machine).count("start") for machine in fleet.machines)
+
+    before = starts()
+    stall = f"kill -STOP $pid; sleep {lease * 0.75}; kill -CONT $pid; sleep {lease * 1.25}"
+    try:
+        for _ in range(10):
+            everywhere(f"pid=$(systemctl show -P MainPID electd); {stall}", [sick])
+        print(f"  restarts: {starts() - before}")
+        successor = fleet.ready()
+        assert successor is not sick and starts() - before <= 3
+        assert "missed renewals" in successor.run("electctl", "history").stdout
+    finally:
+        afresh()
+
+
+@pytest.mark.case
 def unready_without_systemd():
     """a follower whose systemd hangs is not ready"""
     follower = fleet.others(fleet.ready())[0]

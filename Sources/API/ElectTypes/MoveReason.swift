@@ -6,6 +6,8 @@ public enum MoveReason: Hashable, Sendable {
     case priority
     case noJob
     case lostUnit
+    /// The leader keeps renewing its lease too late.
+    case missedRenewals
     /// The leader is not ready, for the given reason.
     case unready(String)
     /// The leader is not ready because its host will reboot. Its job has not failed.
@@ -22,6 +24,7 @@ public enum MoveReason: Hashable, Sendable {
         case .priority: "priority"
         case .noJob: "no job"
         case .lostUnit: "lost unit"
+        case .missedRenewals: "missed renewals"
         case .unready(let detail): detail.isEmpty ? "unready" : "unready: \(detail)"
         case .shutdown: Self.unready(Self.shutdownDetail).text
         case .steppedDown(let detail): detail.isEmpty ? "abdicated" : "abdicated: \(detail)"
@@ -32,7 +35,8 @@ public enum MoveReason: Hashable, Sendable {
     package init(text: String) {
         let detail = String(text.drop { $0 != ":" }.dropFirst(2))
         let known: [Self] = [
-            .priority, .noJob, .lostUnit, .shutdown, .unready(detail), .steppedDown(detail),
+            .priority, .noJob, .lostUnit, .missedRenewals, .shutdown, .unready(detail),
+            .steppedDown(detail),
         ]
         self = known.first { $0.text == text } ?? .other(text)
     }

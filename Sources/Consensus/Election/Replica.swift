@@ -21,6 +21,7 @@ public struct Replica<Hash: DigestFunction, Policy: LeaderPolicy>: Hashable, Sen
     var phase = Phase.resting
     var candidate = Candidate()
     var leader = Leader()
+    var misses = MissedRenewals()
     var handover = Handover.idle
     var founding = Founding()
     var peers: [Peer] = []
@@ -75,6 +76,7 @@ public struct Replica<Hash: DigestFunction, Policy: LeaderPolicy>: Hashable, Sen
         outgoing.begin()
         lastStep = now
         checkForFreeze(at: now)
+        checkForMiss(at: now)
         // If the lease expired since the last step, report that first. This input may start a new
         // lease, and watchers must see both changes.
         if publishing.deadline <= now { announce(at: now) }
@@ -224,6 +226,7 @@ public struct Replica<Hash: DigestFunction, Policy: LeaderPolicy>: Hashable, Sen
             if case .ceased(_, .expired) = event { leaseRanOut(at: now) }
             if case .leads(let epoch) = event { beginLeading(epoch: epoch, at: now) }
         }
+        trackRenewals(in: answer, at: now)
     }
 
     // Starting, writing the record, and halting.

@@ -220,6 +220,7 @@ extension Ack {
         row.put(units: [hasJob])
         if let tableVersion { row.put(Tag.tableVersion, number: tableVersion) }
         if isRecovering { row.put(Tag.recovering, true) }
+        if isSuspect { row.put(Tag.suspect, true) }
     }
 
     init(from row: inout FieldReader) throws(FieldError) {
@@ -237,6 +238,7 @@ extension Ack {
         )
         tableVersion = try row.optional(Tag.tableVersion)?.boundedNumber()
         isRecovering = try row.optional(Tag.recovering)?.flag() ?? false
+        isSuspect = try row.optional(Tag.suspect)?.flag() ?? false
     }
 }
 

@@ -60,6 +60,7 @@ package struct JobHost {
         facts.timers = timerRuns
         facts.switchConnection = surroundings.switchConnection
         facts.survivableOutage = outageTolerance(under: answer.decree?.state.settings ?? Settings())
+        facts.stopGuard = stopGuard
         facts.moveAfter = moveAfter
         facts.missingPart = control.missingPart(
             virtualIP: placement.missingVirtualIP,

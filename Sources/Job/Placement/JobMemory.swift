@@ -194,7 +194,7 @@ extension JobMemory.Origin {
         case .priority, nil: self = .priority
         case .unready: self = .unreadyLeader
         case .lostUnit: self = .lostUnit
-        case .noJob, .shutdown, .steppedDown, .other: self = .failover
+        case .noJob, .missedRenewals, .shutdown, .steppedDown, .other: self = .failover
         }
     }
 }

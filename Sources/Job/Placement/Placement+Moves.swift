@@ -44,7 +44,7 @@ extension Placement {
     /// serves clients is not interrupted for another attempt within this time.
     private static var lostUnitRetryInterval: Span { .seconds(600) }
 
-    /// Returns nil if this leader should stay. electd(7) lists the four rules.
+    /// Returns nil if this leader should stay. electd(7) lists the five rules.
     package func move(from leader: LeaderReport, among candidates: [NodeID]) -> Move? {
         let heard = candidates.map { self[$0] }.filter { $0.readyFor != nil }
         if let host = hostWithJob(among: heard, leader) {
@@ -54,6 +54,9 @@ extension Placement {
             return healthierHost(among: heard, leader).map {
                 Move(successor: $0.id, reason: .unready(why))
             }
+        }
+        if self[me].shouldGiveWay, let host = trustedHost(among: candidates.map { self[$0] }) {
+            return Move(successor: host, reason: .missedRenewals)
         }
         // After an aborted move, a lost unit or a priority does not justify interrupting the job
         // again in this epoch.
@@ -83,7 +86,7 @@ extension Placement {
         return givesUp ? .moves : .stays
     }
 
-    // The four rules.
+    // The five rules.
 
     private func hostWithJob(among hosts: [HostReport], _ leader: LeaderReport) -> HostReport? {
         let hasUnits = self[me].hasJob == true
@@ -122,6 +125,17 @@ extension Placement {
         return preferringJob(heldBack) + hosts.filter { isLessBroken($0, than: self[me]) }
     }
 
+    /// The successor of a leader that keeps missing its renewals. A host with only some of the
+    /// leader's units will not do, because the rule for a lost unit would bring the job straight back.
+    private func trustedHost(among hosts: [HostReport]) -> NodeID? {
+        let trusted = hosts.filter { host in
+            host.isReady && host.isUp && !host.isSuspect && !lacksJob(host)
+                && !self[me].restores(self[me].units, missingOn: host)
+        }
+        let fewest = trusted.map(\.failedHandovers).min()
+        return best(among: trusted.filter { $0.failedHandovers == fewest }.map(\.id))
+    }
+
     private func hostWithLostUnit(among hosts: [HostReport], _ leader: LeaderReport) -> HostReport?
     {
         // A move would start a job that an operator has stopped.
@@ -144,7 +158,7 @@ extension Placement {
         guard let delay = leader.preemptAfter else { return nil }
         let job = self[me].units + leader.memory.lostUnits
         return ready.first { host in
-            outranksLeader(host) && isSteady(host, for: delay, leader)
+            !host.isSuspect && outranksLeader(host) && isSteady(host, for: delay, leader)
                 && !hosts.contains { $0.mayLead && $0.restores(job, missingOn: host) }
         }
     }

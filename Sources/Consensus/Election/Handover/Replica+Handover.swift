@@ -32,6 +32,7 @@ extension Replica {
         // An operator whose `transfer` hangs tends to repeat it. If each repetition got its own
         // attempt, the job would stay down until the last one had failed.
         queue.recordAbortedHandover(why)
+        misses.stopGivingWay()
         handover.abort()
     }
 
@@ -129,7 +130,9 @@ extension Replica {
     ) -> Bool {
         handover.withdraw(.leader)
         guard let move = dueMove(by: decided, at: now) else { return false }
-        guard !leader.isHeld else {
+        // The job may take minutes to stop, and the reason must last until it has.
+        if move.reason == .missedRenewals { misses.keepGivingWay(settings, at: now) }
+        guard !leader.isHeld, !awaitsAcksAfterMiss(by: decided, at: now) else {
             handover.endJob(for: .leader)
             return false
         }

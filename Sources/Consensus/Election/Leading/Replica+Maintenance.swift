@@ -89,6 +89,13 @@ extension Replica {
         if updateLiveness(&state, at: now) { return state }
         if let state = newMembers(state, after: decided, at: now) { return state }
         if let state = forgetMember(state, after: decided, at: now) { return state }
+        if misses.shouldGiveWay(at: now) {
+            // A longer lease is the last resort, because a healthy successor does not need it.
+            var moved = state
+            moved.settings = decided.state.settings
+            if preempt(&moved, after: decided, at: now) { return moved }
+            if handover.waiters.contains(.leader) { return nil }
+        }
         let isChanged =
             updateLearnedAddresses(&state, after: decided, at: now) || endPause(&state, at: now)
             || adaptLease(&state, after: decided, at: now)

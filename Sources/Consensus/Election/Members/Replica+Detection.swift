@@ -25,6 +25,9 @@ extension Replica {
             of: node,
             session: session
         )
+        if let run = peer(node)?.copyDetector.run, run != hello.run, isElector(node) {
+            misses.voterRestarted(settings, at: now)
+        }
         if peer(node)?.copyDetector.run != hello.run { sentTable.startOver(for: node) }
         let isCopy = withPeer(node) {
             $0.greeted(hello, session: session, quarantine: quarantine, at: now)

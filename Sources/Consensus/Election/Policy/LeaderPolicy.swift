@@ -27,6 +27,7 @@ public protocol LeaderPolicy: Hashable, Sendable {
     mutating func observe(_ state: JobState, on leader: NodeID, at now: Instant)
 
     /// Whether `move` has anything to do. If not, an idle leader need not gather the reports.
+    /// A leader with `HostReport.shouldGiveWay` asks for a move in any case.
     func considersMove(_ own: LocalJob, _ settings: Settings) -> Bool
 
     /// The hand-over that this leader should make now, if any. It is asked at each heartbeat.

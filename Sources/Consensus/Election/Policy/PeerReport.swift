@@ -10,6 +10,8 @@ struct PeerReport: Hashable, Sendable {
     private(set) var isReady = true
     /// The peer's `LocalJob.isRecovering`, as reported in its last ack.
     private(set) var isRecovering = false
+    /// Whether the peer's last ack said that it is suspect; see `MissedRenewals`.
+    private(set) var isSuspect = false
     /// Whether the peer has leader units, from the same sources as `isReady`. Nil if that is
     /// unknown, for example because the peer runs an older release.
     private(set) var hasJob: Bool?
@@ -34,6 +36,7 @@ struct PeerReport: Hashable, Sendable {
         isReady = ack.isReady
         hasJob = ack.hasJob
         isRecovering = ack.isRecovering
+        isSuspect = ack.isSuspect
     }
 
     mutating func read(_ entry: Heartbeat.TableEntry, of heartbeat: Heartbeat) {

@@ -13,7 +13,9 @@ extension Replica {
 
     /// The hand-over that this leader should make now, if any.
     mutating func dueMove(by decided: Decree, at now: Instant) -> Move? {
-        guard policy.considersMove(report.local, settings) else { return nil }
+        guard misses.shouldGiveWay(at: now) || policy.considersMove(report.local, settings) else {
+            return nil
+        }
         let reports = reports()
         return policy.move(
             to: candidatesForMove(by: decided, reports, at: now),

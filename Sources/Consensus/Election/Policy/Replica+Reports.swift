@@ -114,6 +114,8 @@ extension Replica {
             host.hasJob = report.local.hasJob
             host.units = report.inventory.lists[.units]
             host.failures = report.local.failures
+            host.isSuspect = misses.isSuspect(at: lastStep)
+            host.shouldGiveWay = misses.shouldGiveWay(at: lastStep)
         } else if let index = index(of: member.id) {
             peers[index].fill(&host, withLists: member.role.votes, at: lastStep)
         }
@@ -126,6 +128,7 @@ extension Peer {
     fileprivate func fill(_ host: inout HostReport, withLists: Bool, at now: Instant) {
         host.isReady = report.isReady
         host.isRecovering = report.isRecovering && !report.isReady
+        host.isSuspect = report.isSuspect
         host.hasJob = report.hasJob
         if withLists {
             host.units = report.inventory.lists[.units]

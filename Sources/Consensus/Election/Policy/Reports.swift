@@ -30,6 +30,10 @@ package struct HostReport: Hashable, Sendable {
     package var isReady = true
     /// Whether it passes its checks, and is unready only because of an earlier failure.
     package var isRecovering = false
+    /// Whether it has recently missed two renewals of its lease as the leader.
+    package var isSuspect = false
+    /// Whether it is suspect, and has just missed a renewal. A host knows this only of itself.
+    package var shouldGiveWay = false
     package var failures = Failures()
     /// Whether it has leader units; nil if it has not been heard, or runs release 0.2.0 or older.
     package var hasJob: Bool?

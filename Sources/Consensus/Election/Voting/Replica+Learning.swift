@@ -51,6 +51,9 @@ extension Replica {
         } else if isExpected {
             removed()
         }
+        if decree.leader == me, decree.state.reason == MoveReason.priority.text {
+            misses.nominatedForPriority()
+        }
         if decree.leader == me { candidate.nominated() } else { endRelease(at: now) }
     }
 

@@ -142,6 +142,7 @@ extension Replica {
             hasJob: report.local.hasJob
         )
         ack.isRecovering = report.local.isRecovering
+        ack.isSuspect = misses.isSuspect(at: now)
         ack.tableVersion = heardTable.version(under: heartbeat.ballot)
         send(to: node, .ack(ack), after: after)
     }

@@ -34,6 +34,7 @@ extension JobControl {
         package var switchConnection: UInt64?
         /// The longest network outage that the job survives.
         package var survivableOutage = Span.zero
+        package var stopGuard: Span?
         package var moveAfter = Span.zero
         /// See `JobControl.missingPart`. It changes only the reported state, and never where the
         /// job runs.

@@ -231,6 +231,7 @@ package struct JobControl {
             $0.failures = failures
             $0.units = facts.files.leaderUnits
             $0.timers = facts.timers
+            $0.stopGuard = facts.files.hasJob ? facts.stopGuard : nil
         }
     }
 

@@ -32,6 +32,7 @@ extension HistoryEntry {
         case .priority: "it has a higher priority"
         case .noJob: "the previous leader lacked the job"
         case .lostUnit: "the previous leader lacked a part of the job"
+        case .missedRenewals: "the previous leader kept renewing its lease too late"
         case .unready(let detail): "the previous leader was not ready" + Self.clause(detail)
         case .shutdown: "the previous leader was shutting down"
         case .steppedDown(let detail): "the previous leader stepped down" + Self.clause(detail)

@@ -16,6 +16,9 @@ extension World {
         for host in hosts where !host.staysDown {
             guard let process = host.process, let member = state.member(host.node) else { continue }
             if !member.isUp { return "\(host.node) still counts as down" }
+            if process.inspect({ $0.isSuspect(at: local(host.index)) }), plan.profile != .far {
+                return "\(host.node) is still suspect"
+            }
             if process.inspect({ $0.hasOpenCommands }) {
                 return "a command still waits on \(host.node)"
             }

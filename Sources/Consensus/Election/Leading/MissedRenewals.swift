@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Paxos
+
+/// Finds out whether this host is a sick leader: one that keeps renewing its lease so late that the
+/// job is stopped, but perhaps never so late that the voters elect another host.
+///
+///     renewed ── the job's time is up ──▶ missing ── renewed, or another host leads ──▶ a miss
+///
+/// A miss is counted only when it is over, because a voter may turn out to have restarted. The
+/// result is a hint for the `LeaderPolicy`, and no grant depends on it.
+struct MissedRenewals: Hashable, Sendable {
+    /// The newest renewal: when it was requested, when it arrived, and the end of the lease.
+    private var sentAt = Instant.zero
+    private(set) var arrivedAt = Instant.zero
+    private var validUntil = Instant.zero
+    /// When the job is stopped unless another renewal arrives.
+    private(set) var dueAt = Instant.never
+    private var isMissing = false
+    /// Whether this host was made the leader for its priority, and has not got its first lease yet.
+    private var isNominated = false
+    /// When the last misses ended, oldest first. Three are kept, because the last may be excused.
+    private(set) var times: [Instant] = []
+    /// Until when a hand-over costs little, because the job has just been stopped anyway.
+    private var handsOverUntil = Instant.zero
+
+    /// Two misses within this time make the host suspect, for the same time.
+    private static var memory: Span { .seconds(600) }
+
+    func isSuspect(at now: Instant) -> Bool {
+        guard let last = times.last, let previous = times.dropLast().last else { return false }
+        return last - previous <= Self.memory && now - last < Self.memory
+    }
+
+    func shouldGiveWay(at now: Instant) -> Bool { now < handsOverUntil && isSuspect(at: now) }
+
+    func isRenewal(sentAt: Instant, validUntil: Instant) -> Bool {
+        sentAt != self.sentAt || validUntil != self.validUntil
+    }
+
+    mutating func renewed(
+        sentAt: Instant,
+        validUntil: Instant,
+        _ warning: JobEnd.Warning,
+        _ settings: Settings,
+        at now: Instant
+    ) {
+        // Allow only the time in which a successor can confirm the newest decree.
+        if isMissing { handsOverUntil = now + settings.commandTimeout + (now - sentAt) * 2 }
+        isNominated = false
+        endMiss(at: now)
+        self.sentAt = sentAt
+        self.validUntil = validUntil
+        arrivedAt = now
+        dueAt = JobEnd(writtenAt: now, validUntil: validUntil, warning).stopAt
+    }
+
+    /// Called once `dueAt` has passed. After a stall, an old ack may renew the lease for only a
+    /// moment, so a miss within a heartbeat of the last one belongs to that one.
+    mutating func overdue(isOwnFault: Bool, _ settings: Settings) {
+        isMissing = isOwnFault && times.last.map { dueAt - $0 >= settings.heartbeat } ?? true
+        expectNoRenewal()
+    }
+
+    mutating func expectNoRenewal() { dueAt = .never }
+
+    /// A first lease that never comes is a miss too. Otherwise a priority would keep sending the job
+    /// to a host that is too sick to begin.
+    mutating func nominatedForPriority() { isNominated = true }
+
+    mutating func otherHostLeads(at now: Instant) {
+        endMiss(at: now)
+        stopGivingWay()
+    }
+
+    /// Excuses a miss that is under way or has just ended.
+    mutating func voterRestarted(_ settings: Settings, at now: Instant) {
+        if let last = times.last, now - last < settings.lease {
+            times.removeLast()
+            stopGivingWay()
+        }
+        isMissing = false
+        isNominated = false
+        expectNoRenewal()
+    }
+
+    mutating func keepGivingWay(_ settings: Settings, at now: Instant) {
+        handsOverUntil = now + settings.livenessWindow
+    }
+
+    mutating func stopGivingWay() { handsOverUntil = .zero }
+
+    private mutating func endMiss(at now: Instant) {
+        if isMissing || isNominated { times = times.suffix(2) + [now] }
+        isNominated = false
+        isMissing = false
+    }
+}
+
+extension Replica {
+    /// Whether this host has recently missed two renewals of its lease as the leader.
+    package func isSuspect(at now: Instant) -> Bool { misses.isSuspect(at: now) }
+
+    package var lastMissedRenewal: Instant? { misses.times.last }
+
+    /// Notices that the renewal is overdue. This host is blamed only if the other voters that
+    /// answered before form a quorum, because otherwise one sick follower would explain the miss too.
+    mutating func checkForMiss(at now: Instant) {
+        guard misses.dueAt <= now else { return }
+        let since = misses.arrivedAt - usualLease
+        let isOwnFault = renewingVoters.isMet { voter in
+            guard voter != me, let granted = leader.renewal.lastGranted(by: voter) else {
+                return false
+            }
+            return granted >= since && peer(voter)?.liveness.hasStopped == false
+        }
+        misses.overdue(isOwnFault: isOwnFault, settings)
+    }
+
+    mutating func trackRenewals(in answer: Answer, at now: Instant) {
+        if answer.standing == .follower { misses.otherHostLeads(at: now) }
+        guard answer.standing == .leader else { return misses.expectNoRenewal() }
+        guard misses.isRenewal(sentAt: renewedAt, validUntil: answer.validUntil) else { return }
+        let warning = JobEnd.Warning(stopGuard: report.local.stopGuard)
+        misses.renewed(sentAt: renewedAt, validUntil: answer.validUntil, warning, settings, at: now)
+        // Begin the hand-over in this step, so that the job does not start here once more.
+        if misses.shouldGiveWay(at: now) { maintenance.scheduleCheck(at: now) }
+    }
+
+    /// Whether a better successor may be about to answer. A miss ends with the first acks that form a
+    /// majority, and the fastest voter need not be the best one.
+    func awaitsAcksAfterMiss(by decided: Decree, at now: Instant) -> Bool {
+        guard let last = misses.times.last, now - last < settings.heartbeat else { return false }
+        return Succession.successors(of: decided).contains {
+            peer($0)?.liveness.isReporting(within: settings.freshnessWindow, at: now) == false
+        }
+    }
+}
