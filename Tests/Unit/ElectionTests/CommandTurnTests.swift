@@ -44,6 +44,23 @@ import Testing
         #expect(stage.leader == "n2")
     }
 
+    @Test(
+        "a crash just after a command begins the hand-over, which a hung successor cannot prolong",
+        arguments: [false, true]
+    )
+    func crashAfterCommand(isSuccessorHung: Bool) {
+        if isSuccessorHung { stage.run("unready n3", "disk n2 slow", "advance 200ms") }
+        writeLabels(0..<1)
+        stage.updateJob(stage["n1"]) {
+            $0.unreadyReason = "app has exited"
+            $0.isIdle = true
+        }
+        #expect(stage["n1"].replica?.handsOver == true)
+        stage.run("advance 500ms")
+        #expect(stage.leader == (isSuccessorHung ? "n1" : "n2"))
+        #expect(stage["n1"].replica?.handsOver == false)
+    }
+
     @Test("a command does not abort the hand-over while the job is stopping")
     func stoppingJob() {
         stage.run("held n1", "unready n1", "advance 200ms")

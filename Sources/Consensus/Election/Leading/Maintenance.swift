@@ -10,7 +10,8 @@ struct Maintenance: Hashable, Sendable {
     private(set) var since = Instant.zero
     /// When to check for automatic changes, if that should not wait for the next heartbeat.
     private(set) var due = Instant.never
-    /// Set after a command's decree, while automatic changes have their turn before the next command.
+    /// Set while automatic changes have their turn before the next command: after a command's decree,
+    /// and when this host has become unready.
     private(set) var turnEndsAt: Instant?
     /// Whether that turn has begun to wait for the members to confirm the newest decree.
     private(set) var isTurnWaiting = false

@@ -40,6 +40,9 @@ extension Replica {
         }
         if now < turnEnd, awaitsConfirmations(of: decided, at: now) {
             maintenance.waitInTurn(until: turnEnd)
+            // Begin the hand-over now if that interrupts nothing. A program in a crash loop could
+            // otherwise make this host ready again just before each confirmation.
+            if !report.isReady, report.local.isIdle { handover.endJob(for: .leader) }
             return nil
         }
         maintenance.takeTurn(at: now)

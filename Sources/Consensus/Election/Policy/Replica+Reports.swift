@@ -85,6 +85,12 @@ extension Replica {
         // check for a hand-over now instead of at the next heartbeat.
         let isDown = !report.isReady || handover.waiters.contains(.leader)
         if isDown, local.mayAffectHandover(since: old) { maintenance.scheduleCheck(at: now) }
+        // The successors may only have yet to confirm the last decree, and a turn waits for that.
+        if !report.isReady, old.unreadyReason == nil, maintenance.turnEndsAt == nil,
+            let decided = learner.decided, dueMove(by: decided, at: now) == nil
+        {
+            maintenance.beginTurn(until: now + settings.commandTimeout)
+        }
     }
 
     /// What is known about each voter. `withObservers` is for commands, which can promote an
