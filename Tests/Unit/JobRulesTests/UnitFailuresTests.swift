@@ -185,9 +185,13 @@ import Testing
         #expect(unready.isEmpty == hasOwnRestart)
     }
 
-    @Test("starts that time out count, however long they take; one slow start does not")
+    @Test("a start that times out counts from its beginning; a slow start does not")
     func timeouts() {
-        #expect(unready { UnitState(active: .activating, restarts: UInt64($0 / 90)) }.first == 180)
+        #expect(unready { UnitState(active: .activating, restarts: UInt64($0 / 90)) }.first == 90)
+        let crashAfterSlowStart = unready {
+            UnitState(active: $0 < 90 ? .activating : .active, restarts: $0 < 95 ? 0 : 1)
+        }
+        #expect(crashAfterSlowStart.isEmpty)
         #expect(unready { _ in UnitState(active: .activating) }.isEmpty)
     }
 }

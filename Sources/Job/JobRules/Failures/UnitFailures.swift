@@ -18,6 +18,8 @@ package struct UnitFailures {
     private let moveAfter: Span
     private var gate: OpenGate?
     private var restarts: [UnitName: UInt64] = [:]
+    /// When each start that is under way was first seen.
+    private var starts: [UnitName: Instant] = [:]
     /// The current series of failures: the unit that failed last, when the series began, and when
     /// it is forgotten unless another failure follows.
     private var series: (unit: UnitName, since: Instant, until: Instant)?
@@ -69,6 +71,7 @@ package struct UnitFailures {
         if seen.files.gates[.leader] != gate {
             gate = seen.files.gates[.leader]
             restarts = [:]
+            starts = [:]
             series = nil
             healthySince = nil
             runsAgain = false
@@ -77,7 +80,10 @@ package struct UnitFailures {
         // Keep the blame until all units have stopped, because becoming ready earlier would abort
         // the hand-over.
         if gate == nil, seen.files.listed == nil { blamedAttempt = nil }
-        if gate != nil, seen.isCurrent { count(seen, at: now) }
+        if gate != nil, seen.isCurrent {
+            count(seen, at: now)
+            recordStarts(seen, at: now)
+        }
         backoffLeft = nil
         guard let verdict, !runsAgain else { return nil }
         guard blamedAttempt == nil else { return verdict.reason }
@@ -107,7 +113,8 @@ package struct UnitFailures {
         recordHealth(seen, hasFailed: failure != nil, at: now)
         if failure == nil { blamedAttempt = nil }
         if let failure {
-            let since = series?.since ?? now
+            // A start that fails, for example by a timeout, has kept the job down since it began.
+            let since = series?.since ?? starts[failure.unit] ?? now
             // Every unit is briefly "not started" after the gate opens, so that state does not
             // extend the series.
             let until = failure.isNotStarted ? series?.until ?? now : now + repairWindow
@@ -133,6 +140,14 @@ package struct UnitFailures {
                 let later = now + repairWindow
                 series?.until = later
             }
+        }
+    }
+
+    private mutating func recordStarts(_ seen: Observation, at now: Instant) {
+        // A task is `activating` for as long as it works, which is no downtime.
+        for unit in seen.set.leader.expected.sorted() where !seen.set[unit].isTask {
+            if seen[unit].isStarting { starts[unit] = starts[unit] ?? now }
+            if seen[unit].active.isUp || seen[unit].isDown { starts[unit] = nil }
         }
     }
 
