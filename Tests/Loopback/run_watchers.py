@@ -96,10 +96,27 @@ def suspended(process):
 
 
 @pytest.mark.case
+def watchers_reconnect_late() -> None:
+    """a restarted electd waits longer for holders that it knows of, so they still learn that the job must stop"""
+    with Checked("Program=app\nStrict=yes", election="Lease=60s\nHeartbeat=100ms") as cluster:
+        leader = cluster.start()
+        call(leader, "SetReady", name="app", ready=True, for_ms=60_000)
+        eventually("the job may run", lambda: not status(leader).get("unready_reasons"))
+        with started(leader, "run", "--no-wait", "--", *JOB) as electctl:
+            guard, command, child = map(int, electctl.stdout.readline().split())
+            with suspended(electctl.pid), suspended(guard):
+                restart(leader)
+                call(leader, "SetReady", name="app", ready=False, for_ms=60_000)
+                time.sleep(2 * RECONNECT)
+            eventually("the command is stopped", lambda: has_ended(command))
+            os.kill(child, signal.SIGKILL)
+
+
+@pytest.mark.case
 def watchers_reconnect_too_late():
     """a hold that a restarted electd has not granted gets no notice, so the lease page must end the command"""
     # Neither a timer for the lease nor, with --no-wait, one for readiness wakes a watcher during the test.
-    with Checked("Program=app\nStrict=yes", election="Lease=60s\nHeartbeat=100ms") as cluster:
+    with Checked("Program=app\nStrict=yes", election="Lease=60s\nHeartbeat=100ms\n[Node]\nHoldLimit=1s") as cluster:
         leader = cluster.start()
         other = cluster.others(leader)[0]
         call(leader, "SetReady", name="app", ready=True, for_ms=60_000)

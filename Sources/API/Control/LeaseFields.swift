@@ -51,6 +51,8 @@ public enum LeasePageLayout {
     /// The two fields of an `AddressNote`, 8 bytes each. Only the daemon reads them.
     package static let addressEndOffset = 256
     package static let addressDigestOffset = 264
+    /// How many calls of Hold are granted, 8 bytes. Only the daemon reads it.
+    package static let holderCountOffset = 272
 
     public static let nameLength = 64
     /// Where the 64-bit words that the sequence lock protects begin, just after the answer.

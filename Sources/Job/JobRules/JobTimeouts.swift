@@ -9,7 +9,8 @@ package enum JobTimeout {
     /// anyway, and a host on which they block the job becomes unready.
     package static let killedUnits = Span.seconds(5)
 
-    /// How long a restarted daemon waits for its programs, which try to connect every 100 ms.
+    /// How long a restarted daemon waits for its programs, which try to connect every 100 ms. It
+    /// waits longer only while it knows that one is missing; see `FormerPrograms`.
     package static let reconnect = Span.seconds(1)
 
     /// A program that takes this long to let go is named in the status and the journal.

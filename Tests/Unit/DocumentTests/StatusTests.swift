@@ -156,6 +156,7 @@ struct StatusTests {
             "lost page end": LeasePageLayout.lostPageEndOffset,
             "address end": LeasePageLayout.addressEndOffset,
             "address digest": LeasePageLayout.addressDigestOffset,
+            "holder count": LeasePageLayout.holderCountOffset,
         ]
         let rows = try Page("docs/lease-page.adoc").part("lease").rows.dropFirst()
         expectSame(

@@ -46,6 +46,29 @@ import Testing
         expectStop(after: min(max(1, end), 3))
     }
 
+    @Test(
+        "a missing holder is awaited until the old lease ends, for HoldLimit= at most",
+        arguments: [(9, 9), (60, 20)]
+    )
+    func missingHolder(lease: Int, wait: Int) {
+        stop(after: PreviousProcess(leaseEnd: host.now + .seconds(lease), holderCount: 1))
+        #expect(host.jobs.holderCount == 1, "another restart must wait too")
+        expectStop(after: wait)
+        #expect(host.jobs.holderCount == 0)
+    }
+
+    @Test("a holder that reconnects late is asked to let go, and ends the wait")
+    func lateHolder() {
+        host.facts.leadership = .here(.init(epoch: 1, writtenAt: host.now, validUntil: .never))
+        stop(after: PreviousProcess(leaseEnd: host.now + .seconds(9), holderCount: 1))
+        host.pass(3000)
+        let letGo = HoldUpdate(state: .letGo, epoch: 1, letGoBy: host.now + .seconds(20))
+        #expect(host.change { $0.jobs.hold(7) }.contains(.reply(letGo, to: 7)))
+        #expect(host.requests == [])
+        host.change { $0.jobs.close(7) }
+        #expect(host.requests == ["stop"])
+    }
+
     private func expectStop(after wait: Int) {
         host.pass(wait * 1000 - 1)
         #expect(host.requests == [] && host.jobs.local.isHeld)

@@ -70,6 +70,12 @@ package struct JobControl {
     /// The connections of all programs that have asked to hold the leadership.
     package var connections: [UInt64] { claims.map(\.connection) }
 
+    /// How many calls of Hold the next daemon should wait for after a restart. The shell must store
+    /// this before it performs the effects of a step.
+    package var holderCount: Int { max(grantedHolds, former.expected?.count ?? 0) }
+
+    private var grantedHolds: Int { claims.count { $0.method == .hold && $0.delaysHandover } }
+
     package var isStopping: Bool { shutdown != nil }
 
     /// The failure that this host would report as the leader, because it lacks a part of the job.
@@ -110,6 +116,9 @@ package struct JobControl {
     ) {
         guard block != .stopped else { return }
         if run.leaseEnd != nil { former.reconnectBy = now + reconnectTimeout }
+        if let end = run.leaseEnd, run.holderCount > 0 {
+            former.expected = (run.holderCount, min(end, now + holdLimit))
+        }
         // `HoldLimit=` caps the wait for KeepHold callers, but not for readers of a deleted lease
         // page, which may still tell them that this host leads.
         let end = max(min(run.promisedUntil, now + holdLimit), run.lostPageEndsBy)
@@ -176,7 +185,7 @@ package struct JobControl {
     /// Applies the rules in order, and returns the effects of the first one that has any. The
     /// caller must perform them, gather the facts again, and repeat until the result is empty.
     package mutating func step(_ facts: Facts, at now: Instant) -> [Effect] {
-        former.expire(facts.leadership, at: now)
+        former.expire(facts.leadership, holds: grantedHolds, at: now)
         addresses.expire(facts.leadership, at: now)
         readiness.update(facts, staysLeader: facts.lease != nil && !wantsHandover(facts), at: now)
         return announceHold(facts) ?? writeFiles(facts, at: now) ?? announceReadiness(facts)
@@ -355,7 +364,7 @@ package struct JobControl {
         let commands = holders.compactMap { oneOff[$0.connection] }
         job.areHoldersOneOff = job.hasHolder && commands.count == holders.count
         job.isHolderStopping = job.hasHolder && !stoppingWork.isEmpty
-        job.awaitsHolders = former.reconnectBy != nil
+        job.awaitsHolders = former.mayReconnect
         job.silence = readiness.switchLiveness.unavailableReason
         job.block = readiness.isBlocked ? readiness.reasons.first : nil
         hasSeenHolder = hasSeenHolder || job.hasHolder
@@ -399,13 +408,13 @@ package struct JobControl {
     private func wantsHandover(_ facts: Facts) -> Bool { facts.election.handsOver || isStopping }
 
     private func handsOver(_ facts: Facts) -> Bool {
-        wantsHandover(facts) && former.reconnectBy == nil
+        wantsHandover(facts) && !former.mayReconnect
     }
 
     private func isBlocked(_ facts: Facts) -> Bool { readiness.isBlocked || facts.election.isOff }
 
     private func mustEnd(_ facts: Facts) -> Bool {
-        (wantsHandover(facts) || isBlocked(facts)) && former.reconnectBy == nil
+        (wantsHandover(facts) || isBlocked(facts)) && !former.mayReconnect
     }
 
     /// Whether electd-switch cannot be expected to stop the units. If it has died, it has until its

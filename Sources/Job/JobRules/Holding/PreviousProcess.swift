@@ -14,17 +14,21 @@ package struct PreviousProcess {
     /// if the runtime directory was removed after a crash, and the daemon cannot withdraw it.
     let lostPageEndsBy: Instant
     let addresses: AddressNote
+    /// The last `JobControl.holderCount`.
+    let holderCount: Int
 
     package init(
         leaseEnd: Instant? = nil,
         promisedUntil: Instant = .zero,
         lostPageEndsBy: Instant = .zero,
-        addresses: AddressNote = AddressNote()
+        addresses: AddressNote = AddressNote(),
+        holderCount: Int = 0
     ) {
         self.leaseEnd = leaseEnd
         self.promisedUntil = promisedUntil
         self.lostPageEndsBy = lostPageEndsBy
         self.addresses = addresses
+        self.holderCount = holderCount
     }
 }
 
@@ -33,14 +37,24 @@ struct FormerPrograms {
     /// The deadline for programs that use Hold to reconnect. No program is asked to let go before
     /// then, because a disconnected program would miss the request.
     var reconnectBy: Instant?
+    /// How many holds there were, and the later deadline that applies until as many are back.
+    var expected: (count: Int, until: Instant)?
     /// When to stop waiting for programs that work on without reconnecting: those that use
     /// KeepHold, and those that still read a deleted lease page.
     var workEndsBy: Instant?
 
-    var mayWork: Bool { reconnectBy != nil || workEndsBy != nil }
-    var deadline: Instant { min(reconnectBy ?? .never, workEndsBy ?? .never) }
+    var mayReconnect: Bool { reconnectBy != nil || expected != nil }
 
-    mutating func expire(_ leadership: JobControl.Leadership, at now: Instant) {
+    var mayWork: Bool { mayReconnect || workEndsBy != nil }
+    var deadline: Instant {
+        min(reconnectBy ?? .never, expected?.until ?? .never, workEndsBy ?? .never)
+    }
+
+    mutating func expire(_ leadership: JobControl.Leadership, holds: Int, at now: Instant) {
+        if let (count, until) = expected, holds >= count || until <= now || leadership == .elsewhere
+        {
+            expected = nil
+        }
         if reconnectBy ?? .never <= now { reconnectBy = nil }
         if workEndsBy ?? .never <= now || leadership == .elsewhere { workEndsBy = nil }
     }

@@ -65,7 +65,8 @@ final class JobService {
                 leaseEnd: node.leads ? node.reporter.publisher.published.validUntil : nil,
                 promisedUntil: node.reporter.publisher.page.promisedUntil,
                 lostPageEndsBy: node.reporter.publisher.page.lostPageEndsBy,
-                addresses: node.reporter.publisher.page.addresses
+                addresses: node.reporter.publisher.page.addresses,
+                holderCount: node.reporter.publisher.page.holderCount
             )
             host.control.resume(run, longestLease: longest, at: .now())
         }
@@ -113,6 +114,7 @@ final class JobService {
             let surroundings = surroundings(at: now)
             let effects = node.replica.inspect { host.step($0, surroundings, at: now) }
             files.save(timerRuns: host.timerRuns, in: node.reporter.publisher.directory)
+            node.reporter.publisher.page.holderCount = host.control.holderCount
             if effects.isEmpty { return }
             for effect in effects { perform(effect) }
         }

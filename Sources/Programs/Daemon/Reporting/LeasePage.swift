@@ -159,6 +159,12 @@ struct LeasePage: ~Copyable {
         }
     }
 
+    /// See `JobControl.holderCount`.
+    var holderCount: Int {
+        get { Int(clamping: mapping.load64(at: LeasePageLayout.holderCountOffset, .relaxed)) }
+        set { mapping.store64(UInt64(newValue), at: LeasePageLayout.holderCountOffset, .relaxed) }
+    }
+
     /// See `PreviousProcess.lostPageEndsBy`.
     var lostPageEndsBy: Instant {
         Instant(mapping.load64(at: LeasePageLayout.lostPageEndOffset, .relaxed))

@@ -44,6 +44,7 @@ final class Machine {
     var promisedUntil: Instant?
     var lostPageEndsBy = Instant.zero
     var addressNote = AddressNote()
+    var holderCount = 0
     var timerRuns: [Inventory.Item] = []
     var block: JobBlock?
     var stopRequest: StopRequest?

@@ -29,7 +29,8 @@ extension World {
                 leaseEnd: process.inherited,
                 promisedUntil: machine.promisedUntil ?? .zero,
                 lostPageEndsBy: machine.lostPageEndsBy,
-                addresses: machine.addressNote
+                addresses: machine.addressNote,
+                holderCount: machine.holderCount
             )
             process.job.control.resume(
                 run,
@@ -80,6 +81,7 @@ extension World {
             let surroundings = surroundings(host, process)
             let effects = process.inspect { process.job.step($0, surroundings, at: local(host)) }
             hosts[host].machine.timerRuns = process.job.timerRuns
+            hosts[host].machine.holderCount = process.job.control.holderCount
             if effects.isEmpty {
                 if !process.job.control.local.isHeld { handOverWaitsForJob(host) }
                 return rest(.daemon, on: host, until: process.job.control.deadline)
