@@ -7,10 +7,10 @@ import subprocess
 import pytest
 
 from harness.electctl import does
-from harness.hosts import Cluster, free_ports
+from harness.hosts import LONG_LEASE, Cluster, free_ports
 from harness.injection import injecting
 from harness.paths import PROGRAMS
-from harness.waiting import PATIENCE
+from harness.waiting import PATIENCE, eventually
 
 EIO = "Input/output error"
 RECOVER = "recover --yes --keep n1"
@@ -163,3 +163,25 @@ def failed_rotation_loses_no_key(cluster):
     assert "cluster.key.next" in does(host, "key", "rotate", status=5)
     does(host, "key", "rotate", "--force")
     assert contents(cluster.directory) == {"cluster.key": new}
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("fault", ["error=EIO", "delay_enter=4s"])
+def ok_to_stop_tests_the_disks(fault: str) -> None:
+    """`ok-to-stop` does not count an idle voter whose syncs fail or hang, and makes no decree to find that out"""
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
+        leader = cluster.start()
+        standby = cluster.others(leader)[0]
+        does(leader, "ok-to-stop", "--wait")
+        before = (standby.state / "record").read_bytes()
+        with subprocess.Popen([*injecting(f"fsync,fdatasync:{fault}"), "-fp", str(standby.process.pid)]) as tracer:
+            try:
+                eventually(
+                    "a refusal", lambda: tracer.poll() or f"disk of {standby.name}" in leader.electctl("ok-to-stop")[1]
+                )
+                if tracer.poll():
+                    pytest.skip("needs the permission to trace a running process")
+            finally:
+                tracer.terminate()
+        does(leader, "ok-to-stop", "--wait")
+        assert (standby.state / "record").read_bytes() == before

@@ -213,6 +213,8 @@ public struct MeasuredHost: Hashable, Sendable, Decodable, JSONWritable {
     public var addresses: [MeasuredAddress]?
     /// The slot of a decree that this member lacks, although another has had it for a second.
     public var missingDecree: UInt64?
+    /// Whether a test write to its disk has just succeeded; nil for an observer or an older release.
+    public var canWrite: Bool?
 
     public init(
         name: String,
@@ -233,6 +235,7 @@ public struct MeasuredHost: Hashable, Sendable, Decodable, JSONWritable {
     private enum CodingKeys: String, CodingKey {
         case name, answered, release, ways, addresses
         case missingDecree = "missing_decree"
+        case canWrite = "can_write"
         case clockPPM = "clock_ppm"
         case clockErrorPPM = "clock_error_ppm"
     }
@@ -247,6 +250,7 @@ public struct MeasuredHost: Hashable, Sendable, Decodable, JSONWritable {
             writer.field("ways", ways)
             if let addresses { writer.field("addresses", addresses) }
             if let missingDecree { writer.field("missing_decree", missingDecree) }
+            if let canWrite { writer.field("can_write", canWrite) }
         }
     }
 }

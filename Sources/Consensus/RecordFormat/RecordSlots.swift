@@ -47,6 +47,11 @@ public struct RecordSlots<Hash: RecordHash>: Hashable, Sendable {
         max(held(.a) ?? RecordID(0), held(.b) ?? RecordID(0))
     }
 
+    /// The copy that is overwritten next, so nothing depends on it.
+    package var spare: RecordSide {
+        (held(.a) ?? RecordID(0)) <= (held(.b) ?? RecordID(0)) ? .a : .b
+    }
+
     /// Returns the write that stores a new record over the older copy. The record's number must be
     /// `stored` plus 1, because only one record is written at a time.
     public mutating func next(_ record: Record) -> RecordWrite {
@@ -54,9 +59,8 @@ public struct RecordSlots<Hash: RecordHash>: Hashable, Sendable {
             record.id.number == stored.number + 1,
             "record \(record.id) after \(stored): \(self)"
         )
-        let isOlder = (held(.a) ?? RecordID(0)) <= (held(.b) ?? RecordID(0))
         newest = RecordCopy.bytes(of: record, Hash.self)
-        return begin(isOlder ? .a : .b, record.id)
+        return begin(spare, record.id)
     }
 
     /// Returns the write that brings the second copy up to date. Nil if both copies hold the newest

@@ -33,6 +33,8 @@ public struct ProbeReply: Hashable, Sendable {
     public var trips: [Trip]
     /// The newest slot on the disk of the replying host; nil from a release before 0.3.0.
     public var durableSlot: Slot?
+    /// Whether the replying voter has just written to its disk; nil from a release up to 0.6.0.
+    public var canWrite: Bool?
 
     public struct Trip: Hashable, Sendable {
         public var node: NodeID
@@ -94,6 +96,7 @@ extension ProbeReply {
             for trip in trips {
                 row.put(Tag.trip, number: UInt64(max(0, trip.span.nanoseconds)), of: trip.node)
             }
+            if let canWrite { row.put(Tag.canWrite, canWrite) }
         }
     }
 
@@ -103,6 +106,7 @@ extension ProbeReply {
         clock = try row.required(Tag.clock).instant()
         release = try row.optional(Tag.release)?.text(atMost: Self.releaseLimit) ?? ""
         trips = try row.list(Tag.trip, atMost: ClusterState.memberLimit, Field.trip)
+        canWrite = try row.optional(Tag.canWrite)?.flag()
     }
 }
 

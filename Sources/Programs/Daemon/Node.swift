@@ -176,6 +176,10 @@ final class Node {
             if reporter.history.recordWriteFailure() {
                 warn("\(error): cannot write the history; everything else keeps running")
             }
+        case .diskTest:
+            warn(
+                "\(error): a test write has failed, so this host may be unable to vote; check the disk"
+            )
         // `FileWatcher` collects its own warnings.
         case .fileCheck: break
         }

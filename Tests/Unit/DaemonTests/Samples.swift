@@ -100,6 +100,11 @@ final class TestDisk: RecordDestination {
         if let failure { throw failure }
     }
 
+    func test() throws(SystemError) {
+        gate.withLock { _ in }
+        if let failure = state.withLock({ $0.failure }) { throw failure }
+    }
+
     func mirror() throws(SystemError) {
         let failure = state.withLock { state in
             state.mirrored += 1

@@ -41,6 +41,15 @@ struct MaintenanceTests {
     @Test("any one host of a healthy cluster may be stopped", arguments: ["db1", "db2", "db3"])
     func healthy(name: String) { #expect(isYes(MaintenanceCheck.healthy.mayStop(name))) }
 
+    @Test("a voter that cannot write does not count, but may itself be stopped")
+    func hungDisk() {
+        let check = survey { $0.probes[2].canWrite = false }
+        #expect(
+            check.mayStop("db1").reason.hasSuffix("repair the slow or failing disk of db3 first")
+        )
+        #expect(!isYes(check.mayStop("db2")) && isYes(check.mayStop("db3")))
+    }
+
     @Test("a voter counts only if it answers now and stores decrees", arguments: ["db1", "db2"])
     func quorum(name: String) {
         let no = Verdict.no("1 voter would be left, and a quorum needs 2; bring back db3 first")

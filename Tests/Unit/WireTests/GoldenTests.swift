@@ -103,6 +103,7 @@ extension Layout {
         84: Line("ended pause", .number), 85: Line("table version", .number),
         93: Line("recovering", .number),
         94: Line("suspect", .number),
+        95: Line("can write", .number),
         86: Line("changed since", .number), 87: Line("table entry", .opaque),
         90: Line("topic", .number), 91: Line("list version", .number), 92: Line("item", .row(item)),
     ])

@@ -16,6 +16,8 @@ protocol RecordDestination: AnyObject, Sendable {
 
     /// Writes the last record over the other copy too, and syncs it.
     func mirror() throws(SystemError)
+    /// Writes and syncs without changing anything, to show that the disk works.
+    func test() throws(SystemError)
 }
 
 /// Writes records on the worker thread, one at a time. The second copy follows after a delay, so
@@ -26,7 +28,7 @@ protocol RecordDestination: AnyObject, Sendable {
 struct RecordWriter: ~Copyable {
     /// Work on the disk that no record depends on. The daemon continues if it fails.
     enum BackgroundTask: UInt64, CaseIterable {
-        case history, clusterKeys, addressBook, outlivedSurvivors, leaveRequest, fileCheck
+        case history, clusterKeys, addressBook, outlivedSurvivors, leaveRequest, fileCheck, diskTest
 
         /// The task's ID for the worker thread. IDs count down from the maximum, so that they
         /// cannot collide with writes of records, which use the record's number.
@@ -48,8 +50,14 @@ struct RecordWriter: ~Copyable {
     private var recordInProgress: RecordID?
     private var mirrorAt: Instant?
     private(set) var syncs = Measurements()
+    /// When the test of the disk that is under way began, and when the last one that passed ended.
+    private var testingSince: Instant?
+    private var passedTestAt: Instant?
+    private var testError: SystemError?
 
     static let mirrorDelay = Span.milliseconds(15)
+    private static let testLimit = Span.seconds(1)
+    private static let testInterval = Span.milliseconds(500)
     private static let mirrorID: UInt64 = 0
 
     init(to destination: any RecordDestination) throws(SystemError) {
@@ -59,7 +67,11 @@ struct RecordWriter: ~Copyable {
 
     var descriptor: FileDescriptor { worker.descriptor }
 
-    var busySince: Instant? { worker.busySince }
+    /// A test that hangs counts only once a record waits behind it, so that a question cannot end a leader.
+    var busySince: Instant? {
+        guard let since = worker.busySince else { return nil }
+        return isBusy || since < testingSince ?? .never ? since : nil
+    }
 
     var isBusy: Bool { recordInProgress != nil }
 
@@ -86,6 +98,24 @@ struct RecordWriter: ~Copyable {
         worker.submit(id: Self.mirrorID) { () throws(SystemError) in try destination.mirror() }
     }
 
+    /// Begins a test of the disk. An idle cluster never writes, so it would not notice one that hangs.
+    mutating func testDisk(at now: Instant) {
+        guard testingSince == nil, !hasPassedTest(since: now - Self.testInterval) else { return }
+        testingSince = now
+        let destination = destination
+        submit(.diskTest) { () throws(SystemError) in try destination.test() }
+    }
+
+    /// Returns whether the result differs from the last one, so that an error is reported only once.
+    private mutating func finishTest(_ completion: Completion) -> Bool {
+        testingSince = nil
+        if completion.error == nil, completion.duration <= Self.testLimit { passedTestAt = .now() }
+        defer { testError = completion.error }
+        return testError != completion.error
+    }
+
+    func hasPassedTest(since time: Instant) -> Bool { passedTestAt.map { $0 >= time } ?? false }
+
     /// Queues a background task for the worker thread, behind the writes that are already waiting.
     func submit(_ task: BackgroundTask, _ work: @escaping Worker.Work) {
         worker.submit(id: task.workID, work)
@@ -95,6 +125,7 @@ struct RecordWriter: ~Copyable {
         var outcomes: [Outcome] = []
         for completion in worker.completions() {
             if let task = BackgroundTask(workID: completion.id) {
+                if task == .diskTest, !finishTest(completion) { continue }
                 if let error = completion.error {
                     outcomes.append(.backgroundTaskFailed(task, error))
                 }
@@ -126,6 +157,15 @@ final class RecordFile: RecordDestination {
         let write = slots.withLock { $0.next(record) }
         try file.perform(write)
         slots.withLock { $0.done(write) }
+    }
+
+    /// Rewrites the first sector of the spare copy. Like a vote, and unlike a new file, that needs
+    /// no free space. The daemon may survive a failure here, because the next record replaces this
+    /// same copy as a whole.
+    func test() throws(SystemError) {
+        let offset = slots.withLock { $0.spare.offset }
+        try file.write(file.read(at: offset, count: 512), at: offset)
+        try file.sync()
     }
 
     func mirror() throws(SystemError) {

@@ -151,7 +151,7 @@ struct PeerMeasurements {
                 return MeasuredHost(name: node.name, answered: false)
             }
             let rate = Self.rate(peer.first, peer.last)
-            return MeasuredHost(
+            var host = MeasuredHost(
                 name: node.name,
                 answered: true,
                 release: peer.reply.release,
@@ -159,6 +159,8 @@ struct PeerMeasurements {
                 clockErrorPPM: rate?.error,
                 ways: ways(peer.reply.trips)
             )
+            host.canWrite = peer.reply.canWrite
+            return host
         }
     }
 
@@ -192,6 +194,7 @@ extension Node {
             network.send(probe.encoded, to: member.id, at: now)
         }
         guard probe.requestsMeasurement else { return }
+        testDisk(at: now)
         for (bytes, node, address) in measurements.addresses.probes(at: .now()) {
             network.send(bytes, to: node, only: address, at: now)
         }
@@ -203,8 +206,21 @@ extension Node {
         }
         var reply = measurements.reply(to: probe, at: now)
         reply.durableSlot = decree.slot
+        reply.canWrite = canWrite(at: now)
         network.send(reply.encoded, to: node, at: now)
-        if probe.requestsMeasurement { _ = measurements.begin(own: false, at: now) }
+        guard probe.requestsMeasurement else { return }
+        _ = measurements.begin(own: false, at: now)
+        testDisk(at: now)
+    }
+
+    private var isVoter: Bool { reporter.publisher.published.decree?.quorum.contains(me) ?? false }
+
+    private func testDisk(at now: Instant) {
+        if isVoter { writer.testDisk(at: now) }
+    }
+
+    private func canWrite(at now: Instant) -> Bool? {
+        isVoter ? writer.hasPassedTest(since: now - PeerMeasurements.ownSpan) : nil
     }
 
     func heard(_ reply: ProbeReply, of node: NodeID, at now: Instant) {
@@ -242,6 +258,7 @@ extension Node {
             let isOwn = member.id == me
             let slot = isOwn ? decree?.slot : nil
             hosts[index].missingDecree = measurements.slot(missedBy: member.id, own: slot)
+            if isOwn { hosts[index].canWrite = canWrite(at: now) }
             guard !isOwn else { continue }
             hosts[index].addresses = measurements.addresses.results(for: member) {
                 network.sessions.hasAnswered(member.id.key, at: $0)

@@ -256,6 +256,13 @@ struct PathSnapshot {
                     + "its MTU; 'tracepath' shows the MTU"
             )
         }
+        if host.canWrite == false {
+            findings.addFault(
+                "slow-disk",
+                "a test write on \(name) has failed or taken over a second, so it may be unable to vote",
+                remedy: "check the disk of its state directory"
+            )
+        }
         if let decree = host.missingDecree {
             findings.addFault(
                 "way-behind",

@@ -21,13 +21,11 @@ struct MaintenanceCheck {
         guard let leader else { return .unknown("this host knows no leader: \(status.text)") }
         if status.awaitsReadmission { return .unknown(readmission) }
         let others = status.members.filter { $0.role != .observer && $0.name != name }
-        let voters = others.filter(answers)
+        let voters = others.filter { answers($0) && canWrite($0) }
         guard voters.count >= status.quorum.needed else {
-            let silent = others.filter { !answers($0) }.map(\.name).joined(separator: ", ")
-            let remedy = silent.isEmpty ? "add more voters" : "bring back \(silent)"
             return .no(
                 "\(counted(voters.count, "voter")) would be left, and a quorum needs "
-                    + "\(status.quorum.needed); \(remedy) first"
+                    + "\(status.quorum.needed); \(remedy(for: others)) first"
             )
         }
 
@@ -121,6 +119,18 @@ struct MaintenanceCheck {
         return member.condition.answers && probe.missingDecree == nil
     }
 
+    /// Whether the member could store a vote now. An older release does not say, and is trusted.
+    private func canWrite(_ member: Member) -> Bool { probe(of: member)?.canWrite ?? true }
+
+    /// What would let these voters form a quorum.
+    private func remedy(for voters: [Member]) -> String {
+        let silent = voters.filter { !answers($0) }.map(\.name)
+        if !silent.isEmpty { return "bring back \(silent.listed)" }
+        let stuck = voters.filter { !canWrite($0) }.map(\.name)
+        return stuck.isEmpty
+            ? "add more voters" : "repair the slow or failing disk of \(stuck.listed)"
+    }
+
     private func reaches(_ member: Member, _ other: Member) -> Bool {
         guard let probe = probe(of: member) else { return false }
         return member.name == other.name || probe.ways.contains { $0.to == other.name }
@@ -169,6 +179,7 @@ struct MaintenanceCheck {
         succeeding leader: Member,
         among voters: [Member]
     ) -> String? {
+        if !canWrite(standby) { return "has a slow or failing disk" }
         if !reachesQuorum(standby, among: voters) { return "reaches too few of the other voters" }
         return status.lostUnits(from: leader.name, to: standby.name).map { "lacks \($0)" }
     }
