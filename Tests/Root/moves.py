@@ -5,10 +5,12 @@ import time
 
 import pytest
 
-from harness.hosts import Cluster
+from harness.electctl import does
+from harness.hosts import LONG_LEASE, Cluster
 from harness.machine import Network, need
 from harness.membership import knows_leader
 from harness.paths import PROGRAMS
+from harness.socket_calls import status
 from harness.waiting import eventually
 
 
@@ -74,3 +76,24 @@ def names_follow_late() -> None:
         time.sleep(2)
         write_names()
         eventually("a leader", lambda: all(map(knows_leader, cluster.hosts)), within=10)
+
+
+@pytest.mark.case
+@pytest.mark.ci
+def applications_get_the_new_address() -> None:
+    """all hosts publish the new address of a renumbered leader, until its listed address answers again"""
+    with Network(3, 4) as network, Cluster(PROGRAMS, network.endpoints, network.inside, LONG_LEASE) as cluster:
+        start_on_any_address(cluster)
+        leader = cluster.agreed()
+        index = cluster.hosts.index(leader)
+        old = network.addresses[index]
+
+        def published() -> set[str]:
+            printed = {does(host, "leader", "--print", "host").strip() for host in cluster.hosts}
+            return printed | {status(host)["leader_address"].partition(":")[0] for host in cluster.hosts}
+
+        network.take_address(index)
+        for address in (old + "0", old):
+            network.addresses[index] = address
+            network.give_address(index)
+            eventually(f"applications get {address}", lambda wanted=address: published() == {wanted})

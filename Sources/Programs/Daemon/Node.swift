@@ -28,6 +28,7 @@ final class Node {
     var mistakes = SetupMistakes()
     var measurements = PeerMeasurements()
     var missedHeartbeats = MissedHeartbeats()
+    var movedMembers = MovedMembers()
     var lifetime = Lifetime()
     /// The SHA-256 of the cluster keys that were replaced.
     var replacedKeys: [[UInt8]] = []
@@ -281,6 +282,7 @@ final class Node {
             me: me
         )
         for objection in network.connect(to: wanted, at: now) { warn(objection) }
+        movedMembers.update(replica.answer(at: now).decree?.state.members ?? [], at: now)
         handle(network.takePendingEvents(), at: now)
     }
 
@@ -336,7 +338,7 @@ final class Node {
             } fire: { [unowned self] in
                 endForHungDisk(at: $0)
             },
-            probeTimer, reminderTimer, publisherTimer, job.timer, stopTimer,
+            probeTimer, reminderTimer, movedMembersTimer, publisherTimer, job.timer, stopTimer,
         ]
     }
 

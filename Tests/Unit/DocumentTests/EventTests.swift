@@ -47,7 +47,7 @@ struct EventTests {
     @Test("each kind of event has its row in the guide to monitoring")
     func kinds() throws {
         // The daemon and the clients make these without an event of the replica.
-        let others = ["snapshot", "gap", "withdrawn", "no_quorum", "readiness", "job"]
+        let others = ["snapshot", "gap", "withdrawn", "no_quorum", "readiness", "job", "address"]
         let rows = try Page("docs/monitoring.adoc").keys(of: "kinds")
         expectSame(page: rows, code: events.map(\.kind) + others)
     }

@@ -248,6 +248,12 @@ struct Network: ~Copyable {
 
     var listening: [String] { sockets.listening.map(\.description) }
 
+    func listens(at address: SocketAddress) -> Bool {
+        let any: SocketAddress =
+            address.isIPv4 ? .anyIPv4(port: address.port) : .anyIPv6(port: address.port)
+        return sockets.listening.contains { $0 == address || $0 == any } && address.isOfThisHost
+    }
+
     var deadline: Instant? {
         earlier(earlier(sessions.deadline, addressBook.deadline), sockets.deadline)
     }

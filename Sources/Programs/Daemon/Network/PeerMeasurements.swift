@@ -225,7 +225,8 @@ extension Node {
 
     func heard(_ reply: ProbeReply, of node: NodeID, at now: Instant) {
         guard replica.answer(at: now).decree?.state.member(node) != nil,
-            !measurements.addresses.markIfAnswered(reply, from: node)
+            !measurements.addresses.markIfAnswered(reply, from: node),
+            !movedMembers.markIfAnswered(reply, from: node)
         else { return }
         measurements.heard(reply, from: node, at: now)
     }

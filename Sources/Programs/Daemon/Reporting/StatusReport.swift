@@ -15,6 +15,8 @@ struct StatusReport {
     let bootID: String
     /// Reads the wall clock in Unix seconds. Tests replace it.
     var wallClock = { WallClock.seconds }
+    /// The members whose learned address comes first; see `MovedMembers`.
+    var movedMembers: [NodeID] = [] { didSet { known = nil } }
     private var last: CachedAnswer?
     private var known: CachedDecree?
 
@@ -50,7 +52,7 @@ struct StatusReport {
         return LeaderReply(
             role: answer.standing.role,
             leader: leader?.id.name,
-            leaderAddress: leader?.allAddresses.first,
+            leaderAddress: leader.flatMap { addresses(of: $0).first },
             leaderLabels: leader?.userLabels ?? Labels(),
             epoch: decree?.epoch ?? 0,
             decree: decree?.slot ?? 0,
@@ -61,6 +63,11 @@ struct StatusReport {
 
     /// The facts that the replica gives. The caller adds those of the daemon's other parts.
     mutating func facts(_ answer: Answer, _ view: View, at now: Instant) -> StatusFacts {
+        // `movedMembers` may have changed the leader's address.
+        if known == nil, last?.key == AnswerKey(answer) {
+            let reply = leader(answer)
+            last?.reply = reply
+        }
         var cached = cachedAnswer(answer, at: now)
         cached.reply.validUntil = UInt64(answer.validUntil)
         return StatusFacts(
@@ -91,6 +98,13 @@ struct StatusReport {
         return new
     }
 
+    private func addresses(of member: MemberEntry) -> [String] {
+        guard let learned = member.learnedAddress, movedMembers.contains(member.id) else {
+            return member.allAddresses
+        }
+        return [learned] + member.addresses
+    }
+
     private mutating func facts(of decree: Decree) -> CachedDecree {
         if let known, known.decree === decree { return known }
         let new = CachedDecree(
@@ -101,7 +115,7 @@ struct StatusReport {
                     name: member.id.name,
                     role: member.role.onSocket,
                     up: member.isUp,
-                    addresses: member.allAddresses,
+                    addresses: addresses(of: member),
                     labels: member.userLabels,
                     priority: Int(member.priority),
                     drained: member.isDrained,
