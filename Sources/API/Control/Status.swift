@@ -89,6 +89,8 @@ public struct Status: Hashable, Sendable, Decodable {
     package var runs: [ScheduledRun] = []
     /// The runs that were interrupted and have not been repeated, such as "backup.service on db1".
     package var interruptedRuns: [String] = []
+    /// Whether this host has recently missed two renewals of its lease as the leader.
+    package var isSuspect = false
     /// The last outage since the daemon's start.
     public var lastOutage: Outage?
     /// The claims to locks, which `members` does not show among the labels.
@@ -165,6 +167,7 @@ public struct Status: Hashable, Sendable, Decodable {
         missingUnits = try object.decodeIfPresent([MissingUnit].self, forKey: .missingUnits) ?? []
         runs = try object.decodeIfPresent([ScheduledRun].self, forKey: .runs) ?? []
         interruptedRuns = try object.decodeIfPresent([String].self, forKey: .interruptedRuns) ?? []
+        isSuspect = try object.decodeIfPresent(Bool.self, forKey: .isSuspect) ?? false
         lastOutage = try object.decodeIfPresent(Outage.self, forKey: .lastOutage)
         locks = try object.decodeIfPresent([LockClaim].self, forKey: .locks) ?? []
         applicants = try object.decodeIfPresent([String].self, forKey: .applicants) ?? []
@@ -195,6 +198,7 @@ public struct Status: Hashable, Sendable, Decodable {
         case readyCommand = "ready_command"
         case job, runs, locks, applicants, diagnosis
         case interruptedRuns = "interrupted_runs"
+        case isSuspect = "suspect"
         case withoutJob = "without_job"
         case missingUnits = "missing_units"
         case lastOutage = "last_outage"
@@ -259,6 +263,7 @@ extension Status: JSONWritable {
             if !missingUnits.isEmpty { writer.field("missing_units", missingUnits) }
             if !runs.isEmpty { writer.field("runs", runs) }
             if !interruptedRuns.isEmpty { writer.field("interrupted_runs", interruptedRuns) }
+            if isSuspect { writer.field("suspect", true) }
             if let lastOutage { writer.field("last_outage", lastOutage.write) }
             if !locks.isEmpty { writer.field("locks", locks) }
             if !applicants.isEmpty { writer.field("applicants", applicants) }

@@ -73,6 +73,7 @@ struct StatusTests {
         status.missingUnits = [MissingUnit(unit: "app.service", hosts: ["db3"])]
         status.runs = [ScheduledRun(name: "backup.service", id: 1)]
         status.interruptedRuns = ["backup.service on db1"]
+        status.isSuspect = true
         status.lastOutage = outage
         status.locks = [LockClaim(key: "electd.lock.a.1", value: "", on: "db3")].compactMap(\.self)
         status.applicants = ["db4"]

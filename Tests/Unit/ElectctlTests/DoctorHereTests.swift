@@ -105,8 +105,14 @@ struct DoctorHereTests {
             return timing.examineRenewals(stopGuard: nil)?.findings.map(\.remedy) ?? []
         }
         #expect(steps(milliseconds: 92).isEmpty)
-        #expect(steps(milliseconds: 93).first?.hasPrefix("run 'electctl set lease=1s'") == true)
-        #expect(steps(milliseconds: 400).first?.hasPrefix("run 'electctl set lease=2s'") == true)
+        #expect(
+            steps(milliseconds: 93).first?.contains("if all hosts do, run 'electctl set lease=1s'")
+                == true
+        )
+        #expect(
+            steps(milliseconds: 400).first?.contains("if all hosts do, run 'electctl set lease=2s'")
+                == true
+        )
     }
 
     @Test(

@@ -21,6 +21,7 @@ package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
         case runtimeUnwritable = "runtime-unwritable"
         case paused = "cluster-paused"
         case notReady = "members-not-ready"
+        case suspect = "missed-renewals"
         case jobNotInstalled = "job-not-installed"
         case noFailover = "cluster-no-failover"
         case unitMissing = "job-unit-missing"
@@ -33,7 +34,7 @@ package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
                 .jobStopped, .jobAbsent, .jobUnknown, .jobStarting, .jobStopping, .jobOff:
                 .service
             case .voterDown, .paused, .notReady, .jobNotInstalled, .noFailover: .failover
-            case .runtimeUnwritable: .failover
+            case .runtimeUnwritable, .suspect: .failover
             case .unitMissing, .runInterrupted, .applicant: .information
             }
         }

@@ -28,7 +28,9 @@ extension Status {
             return [noLeader ?? unexplainedNoLeader, split].compactMap(\.self)
         }
         let service = [notAdmitted, split, jobProblem(at: now, showsTimes: showsTimes)]
-        let failover = [runtimeUnwritable, pause(at: now), notReady, jobNotInstalled, noFailover]
+        let failover = [
+            runtimeUnwritable, pause(at: now), notReady, suspect, jobNotInstalled, noFailover,
+        ]
         let groups: [[Problem]] = [
             service.compactMap(\.self), downVoters, failover.compactMap(\.self),
             missingUnits.map(\.problem), interruptions, newApplicants,
@@ -157,6 +159,19 @@ extension Status {
             .notReady,
             "\(names.subject("is", "are")) not ready to lead",
             remedy: "'electctl status' \(place) says why"
+        )
+    }
+
+    private var suspect: Problem? {
+        guard isSuspect else { return nil }
+        let outlook =
+            answer.role == .leader
+            ? "it hands over after the next miss, if failover is not paused and a healthy host is ready"
+            : "for ten minutes, its priority does not bring the leadership back"
+        return Problem(
+            .suspect,
+            "\(selfName) has repeatedly renewed its lease too late",
+            remedy: "find out why \(selfName) or its network stalls; \(outlook)"
         )
     }
 

@@ -17,6 +17,8 @@ struct Reporter: ~Copyable {
     var commands = OpenCommands()
     var lateness = Measurements()
     var renewals = RenewalDelays()
+    /// The last missed renewal that was logged.
+    var loggedMiss = Instant.zero
     /// The longest lease that this host ever granted (R7, hold-off after a start).
     var longestGrant = Span.zero
     var sequence: UInt64 = 0
@@ -94,6 +96,12 @@ extension Node {
             reporter.history.confirm(answer.decree?.slot ?? 0, until: listEnd, at: now)
         }
         reporter.renewals.observe(answer, renewedAt: renewedAt, at: now)
+        if let miss = replica.inspect({ $0.lastMissedRenewal }), miss > reporter.loggedMiss {
+            reporter.loggedMiss = miss
+            warn(
+                "missed a renewal of the lease: this host, the network or the other voters have stalled"
+            )
+        }
         guard reporter.publisher.announce(answer, renewedAt: renewedAt, at: now) else {
             if reporter.publisher.published != before { reporter.hasNewAnswer = true }
             return

@@ -36,6 +36,7 @@ struct StatusFacts {
     var listenMismatch: ListenMismatch?
     /// Whether the last leader has given up its lease early, as in a hand-over.
     var expectsSuccessor = false
+    var isSuspect = false
     /// The first entry of this epoch in the history.
     var epochStart: HistoryEntry?
     var leaderChange: HistoryEntry?
@@ -74,6 +75,7 @@ extension Status {
         missedElection = facts.epochStart?.wasLearnedLate ?? false
         membersUntil = UInt64(view.membersUntil)
         refreshBy = noLeader == nil ? nil : UInt64(facts.refreshDeadline(at: now))
+        isSuspect = facts.isSuspect
         settings = facts.settings
         locks = facts.agreed?.locks ?? []
         applicants = view.applicants

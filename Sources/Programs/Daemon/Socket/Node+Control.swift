@@ -28,6 +28,7 @@ extension Node: ControlHost {
         facts.leaderChange = reporter.history.leaderChange
         facts.withoutNewKey = withoutNewKey(of: view.decree?.state.members ?? [])
         facts.runtimeError = reporter.publisher.writeFailure
+        facts.isSuspect = replica.inspect { $0.isSuspect(at: now) }
         facts.job = job.statusFacts(at: now)
         return Status(facts, at: now)
     }

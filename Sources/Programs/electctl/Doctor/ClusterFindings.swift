@@ -16,7 +16,7 @@ extension Problem {
     var group: String {
         switch kind {
         case .noQuorum: "ways"
-        case .notReady, .runtimeUnwritable: "ready"
+        case .notReady, .runtimeUnwritable, .suspect: "ready"
         case .notAdmitted, .noLeader, .split, .voterDown, .paused, .noFailover, .applicant: "leader"
         case .jobCannotMove, .jobFailed, .jobStopped, .jobAbsent, .jobUnknown, .jobStarting,
             .jobStopping, .jobOff, .jobNotInstalled, .unitMissing, .runInterrupted:
