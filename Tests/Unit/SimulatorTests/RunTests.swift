@@ -144,7 +144,8 @@ import Testing
         #expect(shape.watchJob(for: .milliseconds(300_000))?.ended == 0)
         shape.silence = shape.silence + shape.heartbeat
         let job = try #require(shape.watchJob(for: .milliseconds(100_000)))
-        #expect(job.ended == 3 && job.silences == 3 && job.leaderChanges == 0)
+        // The leader gives way after the second silence.
+        #expect(job.ended == 2 && job.silences == 3 && job.leaderChanges == 1)
     }
 
     @Test("a shorter lease does not end the job")
