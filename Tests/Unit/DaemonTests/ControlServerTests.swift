@@ -108,6 +108,20 @@ struct ControlServerTests {
         }
     }
 
+    @Test("white space after a call is ignored", arguments: [["\0\n"], ["\0", " \t", "\r\n"]])
+    func trailingWhiteSpace(pieces: [String]) throws {
+        let server = try SocketUnderTest()
+        let caller = try server.connect()
+        for _ in 0..<2 {
+            try caller.send(#"{"method":"io.electd.GetLeader"}"#)
+            for piece in pieces { try caller.send(piece) }
+            #expect(server.control?.deadline == nil)
+        }
+        try caller.finishSending()
+        #expect(try caller.replies().map { $0.contains("follower") } == [true, true])
+        #expect(caller.isClosed)
+    }
+
     @Test("a slow sender must complete a call within ten seconds", arguments: [false, true])
     func slowCall(afterOneway: Bool) throws {
         let server = try SocketUnderTest()

@@ -37,6 +37,8 @@ final class ClientConnection {
     private var incompleteSince: Instant?
     /// When a line break arrived as the last byte of an incomplete call.
     private var lineEndedAt: Instant?
+    /// Whether the input so far ends with the NUL of a call, apart from white space.
+    private var isAfterCall = false
 
     private var splitter = FrameSplitter()
     private var decoder = CallDecoder()
@@ -102,8 +104,19 @@ final class ClientConnection {
 
     func receive(with buffer: inout [UInt8]) -> SocketResult {
         let received = stream.receive(into: &buffer)
-        if case .bytes(let count) = received { splitter.append(buffer[..<count]) }
+        if case .bytes(let count) = received { append(buffer[..<count]) }
         return received
+    }
+
+    /// Drops white space after a call, such as the line break of `echo`, because it would otherwise
+    /// count as the beginning of another call.
+    private func append(_ input: ArraySlice<UInt8>) {
+        if let last = input.lastIndex(where: { !Self.blanks.contains($0) }) {
+            isAfterCall = input[last] == 0
+            splitter.append(isAfterCall ? input[...last] : input)
+        } else if !isAfterCall {
+            splitter.append(input)
+        }
     }
 
     /// Whether there is unread input. It may be an incomplete call.
