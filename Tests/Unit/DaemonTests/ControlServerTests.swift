@@ -53,6 +53,34 @@ struct ControlServerTests {
         #expect(counts == [2, 1, 1])
     }
 
+    @Test("a new holder overtakes a crowd of readers", arguments: ["KeepHold", "Hold"])
+    func holdersFirst(method: String) throws {
+        let server = try SocketUnderTest()
+        server.answer = FakeElectd.Samples.answer(.leader, leader: "db1")
+        server.statusTakes = ControlServer.turn
+        let readers = try (0..<40).map { _ in try server.connect() }
+        for reader in readers { try reader.send(Call(.getStatus).bytes(), settling: false) }
+        let holder = try server.connect()
+        let call = #"{"method":"io.electd.\#(method)","more":\#(method == "Hold")}"# + "\0"
+        try holder.send(Array(call.utf8), settling: false)
+        // Four turns suffice unless this thread is interrupted. Each serves one reader at most.
+        for _ in 0..<20 { try server.turn() }
+        #expect(try holder.replies(settling: false).first?.contains("held") == true)
+        #expect(try readers.allSatisfy { try $0.replies().count == 1 })
+    }
+
+    @Test("a flood of urgent calls does not starve a reader")
+    func readersToo() throws {
+        let server = try SocketUnderTest()
+        let report = SetReady(name: "app", isReady: true).bytes(oneway: true)
+        let reporters = try (0..<8).map { _ in try server.connect() }
+        for one in reporters { try one.send((0..<400).flatMap { _ in report }, settling: false) }
+        let reader = try server.connect()
+        try reader.send(Call(.getLeader).bytes(), settling: false)
+        for _ in 0..<20 { try server.turn() }
+        #expect(try reader.replies(settling: false).count == 1)
+    }
+
     @Test("a call may arrive in pieces")
     func pieces() throws {
         let server = try SocketUnderTest()

@@ -32,6 +32,10 @@ final class ClientConnection {
     var inputHasEnded = false
     var isEnding = false
     var isClosed = false
+    /// Whether its calls wait in a backlog of the server.
+    var isPostponed = false
+    /// Whether the leader's work depends on its latest call.
+    private(set) var isUrgent = false
     var interest = Interest.readable
     private(set) var unreadSince: Instant?
     private var incompleteSince: Instant?
@@ -51,6 +55,8 @@ final class ClientConnection {
     /// How long to wait for the NUL after a line break. The line break is not rejected at once,
     /// because some JSON encoders append one before the program writes the NUL.
     private static let timeoutAfterLine = Span.seconds(1)
+    /// The longest call that is parsed ahead of its turn. Urgent calls are far shorter.
+    private static let previewLimit = 512
 
     init(token: UInt64, user: UInt32?, stream: consuming UnixStream) {
         self.token = token
@@ -141,13 +147,23 @@ final class ClientConnection {
             incompleteSince = nil
             lineEndedAt = nil
             do throws(CallFault) {
-                return .call(try decoder.decodeAny(frame))
+                let call = try decoder.decodeAny(frame)
+                isUrgent = call.isUrgent
+                return .call(call)
             } catch {
                 return .fault(error.error, isOneway: error.oneway)
             }
         } catch {
             return .fault(error, isOneway: false)
         }
+    }
+
+    /// Updates `isUrgent` from the next call, which stays in the buffer. A holder is thus recognised
+    /// on a new connection too, as when all programs reconnect after a restart of electd.
+    func previewNextCall() {
+        var input = splitter
+        guard let frame = try? input.next(), frame.count <= Self.previewLimit else { return }
+        isUrgent = (try? decoder.decodeAny(frame))?.isUrgent ?? false
     }
 
     /// Rejects input that can never become a call. A web client sends no NUL and waits, but its
@@ -202,5 +218,15 @@ final class ClientConnection {
         sent = 0
         unreadSince = nil
         return true
+    }
+}
+
+extension AnyCall {
+    /// Whether a late reply can stop the leader's work, because a hold or a report would expire.
+    fileprivate var isUrgent: Bool {
+        switch self {
+        case .keepHold, .holdAddress, .setReady: true
+        case .request(let call): call.request == .hold
+        }
     }
 }

@@ -7,6 +7,14 @@ internal import Linux
 /// Serves the Varlink calls of local programs on the control socket. Limits keep any program from
 /// delaying the event loop; "Bounds" in docs/wire-format.adoc lists them.
 final class ControlServer {
+    /// The tokens of the connections for which a turn had no time left, the oldest first.
+    private final class Backlog {
+        var calls: [UInt64] = []
+        var replies: [UInt64] = []
+
+        var isEmpty: Bool { calls.isEmpty && replies.isEmpty }
+    }
+
     let listener: UnixListener
     let mayChange: (borrowing UnixStream) -> Bool
     let userOf: (borrowing UnixStream) -> UInt32?
@@ -16,8 +24,9 @@ final class ControlServer {
     var connections: [ClientConnection] = []
     var nextToken = PollToken.firstConnection
     private var buffer = [UInt8](repeating: 0, count: 16 << 10)
-    private var unfinished: [UInt64] = []
-    private var unsent: [UInt64] = []
+    /// Holders have their own backlog, so that no crowd of readers can stop the leader's work.
+    private let urgent = Backlog()
+    private let ordinary = Backlog()
     /// The commands whose connection is closed, and when to give them up.
     private var commandsWithoutCaller: [(id: RequestID, until: Instant)] = []
     private var callsLeft = callsPerTurn.all
@@ -33,7 +42,7 @@ final class ControlServer {
     /// How long a command is still delivered after its one-way caller has left.
     static let onewayTimeout = Span.seconds(5)
     static let callsPerTurn = (each: 16, all: 64)
-    /// How long one turn of the event loop may serve calls, so that heartbeats are not delayed.
+    /// How long one turn of the event loop may serve a backlog, so that heartbeats are not delayed.
     /// Counting calls is not enough, since a large status costs as much as a hundred small replies.
     static let turn = Span.milliseconds(2)
 
@@ -65,7 +74,7 @@ final class ControlServer {
 
     var count: Int { connections.count }
 
-    var hasUnfinishedCalls: Bool { !unfinished.isEmpty || !unsent.isEmpty }
+    var hasUnfinishedCalls: Bool { !urgent.isEmpty || !ordinary.isEmpty }
 
     var hasWatchers: Bool {
         connections.contains { if case .events = $0.waitsFor { true } else { false } }
@@ -84,7 +93,7 @@ final class ControlServer {
         let now = Instant.now()
         if ready.writable, !connection.flush(at: now) { return close(connection) }
         // A program that has closed its end may have left calls that want no reply.
-        var hasCalls = unfinished.contains(connection.token)
+        var hasCalls = connection.isPostponed
         if ready.readable {
             switch connection.receive(with: &buffer) {
             case .bytes: hasCalls = true
@@ -96,27 +105,40 @@ final class ControlServer {
         serve(connection)
     }
 
+    /// Serves the holders first. Each backlog gets a whole budget, so neither can starve the other,
+    /// and new input gets what the second leaves over.
     func beginTurn() {
+        if !urgent.isEmpty { serve(urgent) }
+        serve(ordinary)
+    }
+
+    private func serve(_ backlog: Backlog) {
         callsLeft = Self.callsPerTurn.all
         turnEnds = .now() + Self.turn
-        flushDeferredReplies()
-        let tokens = unfinished
-        unfinished = []
+        flushReplies(of: backlog)
+        let tokens = backlog.calls
+        backlog.calls = []
         for (index, token) in tokens.enumerated() {
             guard hasBudgetLeft(at: .now()) else {
                 // Put the rest before the calls that were postponed in this turn.
-                unfinished.insert(contentsOf: tokens[index...], at: 0)
+                backlog.calls.insert(contentsOf: tokens[index...], at: 0)
                 return
             }
-            if let connection = connection(token) { serve(connection) }
+            guard let connection = connection(token) else { continue }
+            connection.isPostponed = false
+            serve(connection)
         }
+    }
+
+    private func backlog(for connection: ClientConnection) -> Backlog {
+        connection.isUrgent ? urgent : ordinary
     }
 
     private func hasBudgetLeft(at now: Instant) -> Bool { callsLeft > 0 && now < turnEnds }
 
-    private func flushDeferredReplies() {
+    private func flushReplies(of backlog: Backlog) {
         var sent = 0
-        for token in unsent {
+        for token in backlog.replies {
             let now = Instant.now()
             guard now < turnEnds else { break }
             sent += 1
@@ -129,7 +151,7 @@ final class ControlServer {
             if connection.hasMore { postpone(connection) }
             updateInterest(connection)
         }
-        unsent.removeFirst(sent)
+        backlog.replies.removeFirst(sent)
     }
 
     func expire(at now: Instant) {
@@ -201,7 +223,6 @@ final class ControlServer {
         }
         try? poller.remove(connection.stream.descriptor)
         connections.removeAll { $0 === connection }
-        unfinished.removeAll { $0 == connection.token }
         resumeAccepting()
     }
 
@@ -239,8 +260,10 @@ final class ControlServer {
     }
 
     private func postpone(_ connection: ClientConnection) {
-        guard !unfinished.contains(connection.token) else { return }
-        unfinished.append(connection.token)
+        guard !connection.isPostponed else { return }
+        connection.isPostponed = true
+        connection.previewNextCall()
+        backlog(for: connection).calls.append(connection.token)
     }
 
     private func updateInterest(_ connection: ClientConnection) {
@@ -263,7 +286,7 @@ final class ControlServer {
         // not delay heartbeats.
         if now >= turnEnds, !connection.hasOutput {
             _ = connection.queue(bytes, upTo: .max)
-            return unsent.append(connection.token)
+            return backlog(for: connection).replies.append(connection.token)
         }
         // Divide the buffer limit among the connections, which bounds their total memory.
         let share = Self.outputMax / max(1, connections.count)
