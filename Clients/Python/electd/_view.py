@@ -27,7 +27,7 @@ class Member:
 
     name: str
     host: str
-    labels: dict[str, str]
+    labels: dict[str, str] = dataclasses.field(hash=False)
     up: bool
     is_local: bool
 

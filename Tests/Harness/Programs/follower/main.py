@@ -3,6 +3,7 @@
 
 import asyncio
 import contextlib
+import copy
 import signal
 import sys
 import threading
@@ -16,6 +17,7 @@ def show(view):
 
     leader = describe(view.leader) if view.leader else "unknown"
     print(view.epoch, leader, *map(describe, view.members), flush=True)
+    assert {*view.members, *copy.deepcopy(view.members)} == set(view.members)
     # The view belongs to the reader, so this must not count as a change.
     for member in view.members:
         member.labels["port"] = "modified"
