@@ -19,26 +19,43 @@ const reconnectDelay = 100 * time.Millisecond
 type connection struct {
 	socket net.Conn
 	reader *bufio.Reader
+	// When reads stop waiting; zero for never.
+	deadline time.Time
+}
+
+// Read times out only if nothing has arrived. A plain socket does not even look once its deadline
+// has passed, so a busy program would miss a reply that came in time.
+func (c *connection) Read(buffer []byte) (int, error) {
+	c.socket.SetReadDeadline(c.deadline)
+	count, err := c.socket.Read(buffer)
+	if errors.Is(err, os.ErrDeadlineExceeded) && hasInput(c.socket) {
+		c.socket.SetReadDeadline(time.Time{})
+		return c.socket.Read(buffer)
+	}
+	return count, err
 }
 
 func (c *connection) call(method string, parameters map[string]any, result any) error {
-	return c.exchange(map[string]any{"method": "io.electd." + method, "parameters": parameters}, result)
-}
-
-// exchange sends a whole call, and reads its first reply.
-func (c *connection) exchange(call map[string]any, result any) error {
-	message, err := json.Marshal(call)
-	if err != nil {
-		return err
-	}
-	if _, err := c.socket.Write(append(message, 0)); err != nil {
+	if err := c.send(map[string]any{"method": "io.electd." + method, "parameters": parameters}); err != nil {
 		return err
 	}
 	return c.receive(result)
 }
 
+func (c *connection) send(call map[string]any) error {
+	message, err := json.Marshal(call)
+	if err != nil {
+		return err
+	}
+	_, err = c.socket.Write(append(message, 0))
+	return err
+}
+
 func (c *connection) receive(result any) error {
 	message, err := c.reader.ReadBytes(0)
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		return errors.New("it does not reply")
+	}
 	if err != nil {
 		return fmt.Errorf("the connection has ended: %w", err)
 	}
@@ -126,7 +143,9 @@ func connect(ctx context.Context, path string, run session) error {
 		<-ctx.Done()
 		socket.Close() // interrupts a read
 	}()
-	return run(ctx, &connection{socket, bufio.NewReader(socket)})
+	c := &connection{socket: socket}
+	c.reader = bufio.NewReader(c)
+	return run(ctx, c)
 }
 
 // A grant is a reply to KeepHold, or the error that came instead. Its durations count from the

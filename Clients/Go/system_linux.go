@@ -3,6 +3,7 @@
 package electd
 
 import (
+	"net"
 	"os"
 	"strconv"
 	"strings"
@@ -17,6 +18,20 @@ func boottime() time.Duration {
 	var now syscall.Timespec
 	syscall.Syscall(syscall.SYS_CLOCK_GETTIME, clockBoottime, uintptr(unsafe.Pointer(&now)), 0)
 	return time.Duration(now.Nano())
+}
+
+// hasInput reports whether a read of the socket would return at once.
+func hasInput(socket net.Conn) bool {
+	raw, err := socket.(*net.UnixConn).SyscallConn()
+	if err != nil {
+		return false
+	}
+	isReadable := false
+	raw.Control(func(descriptor uintptr) {
+		_, _, err := syscall.Recvfrom(int(descriptor), make([]byte, 1), syscall.MSG_PEEK|syscall.MSG_DONTWAIT)
+		isReadable = err != syscall.EAGAIN
+	})
+	return isReadable
 }
 
 // groupOf returns the group whose members may open the socket.

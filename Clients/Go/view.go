@@ -11,10 +11,9 @@ import (
 )
 
 const (
-	replyTimeout    = 5 * time.Second
-	shortestRefresh = 20 * time.Millisecond
-	// The time for electd to confirm a leader whose answer has expired while this program was busy.
-	lastConfirmation = 100 * time.Millisecond
+	replyTimeout      = 5 * time.Second
+	shortestRefresh   = 20 * time.Millisecond
+	shortestReplyTime = 100 * time.Millisecond
 )
 
 // A Member is a host of the cluster.
@@ -65,6 +64,9 @@ func GetView(ctx context.Context, options ...Option) (View, error) {
 func Follow(ctx context.Context, onChange func(View), options ...Option) error {
 	path := settingsOf(options).socket
 	f := follower{onChange: onChange}
+	var log logger
+	defer log.flush()
+	isWaiting := false
 	for {
 		err := connect(ctx, path, f.watch)
 		switch {
@@ -73,9 +75,13 @@ func Follow(ctx context.Context, onChange func(View), options ...Option) error {
 		case isPermanent(err):
 			return fmt.Errorf("electd: %w", err)
 		case err != nil:
+			if !isWaiting {
+				log.printf("waiting for electd at %s: %v", path, err)
+			}
 			f.show(View{Epoch: f.view.Epoch, Members: f.view.Members})
 			sleep(ctx, reconnectDelay)
 		}
+		isWaiting = err != nil
 	}
 }
 
@@ -84,6 +90,8 @@ type follower struct {
 	view      View
 	hasShown  bool
 	expiresAt time.Time
+	// The time that electd gets to renew the answer, even if a busy program asks late.
+	replyTime time.Duration
 }
 
 // watch gets one view, and returns when it is time to ask again: at the next event, or after half of
@@ -92,27 +100,33 @@ type follower struct {
 func (f *follower) watch(_ context.Context, c *connection) error {
 	sent := time.Now()
 	sentBoottime := boottime()
+	if err := c.send(map[string]any{"method": "io.electd.Watch", "more": true}); err != nil {
+		return err
+	}
 	timeout := replyTimeout
 	if f.view.Leader != nil {
-		timeout = longer(f.expiresAt.Sub(sent), lastConfirmation)
+		timeout = longer(time.Until(f.expiresAt), f.replyTime)
 	}
-	c.socket.SetDeadline(sent.Add(timeout))
+	c.deadline = time.Now().Add(timeout)
 	var reply struct{ Status status }
-	if err := c.exchange(map[string]any{"method": "io.electd.Watch", "more": true}, &reply); err != nil {
+	if err := c.receive(&reply); err != nil {
 		return err
 	}
 	view := reply.Status.view()
-	var askAt time.Time
+	c.deadline = time.Time{}
 	if view.Leader != nil {
-		f.expiresAt = sent.Add(reply.Status.validity(sentBoottime))
-		left := time.Until(f.expiresAt)
-		askAt = time.Now().Add(longer(left/2, shortestRefresh))
-		if left <= 0 {
-			view.Leader = nil
-		}
+		validity := reply.Status.validity(sentBoottime)
+		f.expiresAt = sent.Add(validity)
+		f.replyTime = longer(validity/2, shortestReplyTime)
+		c.deadline = sent.Add(longer(validity/2, shortestRefresh))
 	}
-	f.show(view)
-	c.socket.SetDeadline(askAt)
+	// If the reply has expired while this program was busy, wait for the next. However, the caller
+	// must not keep a leader that has been replaced.
+	if view.Leader == nil || time.Now().Before(f.expiresAt) {
+		f.show(view)
+	} else if f.view.Leader != nil && f.view.Leader.Name != view.Leader.Name {
+		f.show(View{Epoch: view.Epoch, Members: view.Members})
+	}
 	c.reader.Peek(1)
 	return nil
 }

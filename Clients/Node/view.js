@@ -5,11 +5,11 @@ const os = require("node:os");
 const { performance } = require("node:perf_hooks");
 const { isDeepStrictEqual } = require("node:util");
 const { Link, RECONNECT_MS, isPermanent, sleep, socketPath } = require("./link.js");
+const { log } = require("./log.js");
 
 const REPLY_TIMEOUT_MS = 5000;
 const SHORTEST_REFRESH_MS = 20;
-// The time for electd to confirm a leader whose answer has expired while this program was busy.
-const LAST_CHECK_MS = 100;
+const SHORTEST_REPLY_TIME_MS = 100;
 // `os.uptime` is CLOCK_BOOTTIME, on which electd's answers expire, but it is rounded down to this.
 const UPTIME_RESOLUTION_MS = 10;
 
@@ -41,36 +41,44 @@ const getView = async (options = {}) => {
 /**
  * Each view has its own connection, so that a slow reader never gets one that has waited in the socket.
  * The loop asks again at the next event, or after half of the answer's time, because renewals of the
- * lease are not events.
+ * lease are not events. electd gets the other half to reply, even if a busy program asks late.
  * @type {typeof import("./index").follow}
  */
 const follow = async function* (options = {}) {
   const { signal } = options;
   /** @type {View | undefined} */
   let shown;
-  /** @type {View} */
-  let view = { leader: null, epoch: 0, members: [] };
   let expiresAt = 0;
+  let replyTime = 0;
+  let hasFailed = false;
   while (!signal?.aborted) {
-    const sent = performance.now();
-    const sentBoottime = os.uptime() * 1000;
     const watch = new Watch(socketPath(options), signal);
     try {
+      /** @type {View | undefined} */
+      let view;
       let askAt = Infinity;
-      let hasFailed = false;
       try {
-        const status = await watch.status(view.leader ? Math.max(expiresAt - sent, LAST_CHECK_MS) : REPLY_TIMEOUT_MS);
+        const status = await (shown?.leader ? watch.status(replyTime, expiresAt) : watch.status(REPLY_TIMEOUT_MS));
+        hasFailed = false;
         view = viewOf(status);
         if (view.leader) {
-          expiresAt = sent + validity(status, sentBoottime);
-          askAt = performance.now() + Math.max((expiresAt - performance.now()) / 2, SHORTEST_REFRESH_MS);
+          const span = validity(status, watch.sentBoottime);
+          expiresAt = watch.sent + span;
+          askAt = watch.sent + Math.max(span / 2, SHORTEST_REFRESH_MS);
+          replyTime = Math.max(span / 2, SHORTEST_REPLY_TIME_MS);
         }
       } catch (error) {
         if (signal?.aborted) return;
         if (isPermanent(/** @type {Error} */ (error))) throw error;
+        if (!hasFailed) log(`waiting for electd at ${watch.path}: ${Object(error).message}`);
         hasFailed = true;
+        view = { leader: null, epoch: shown?.epoch ?? 0, members: shown?.members ?? [] };
       }
-      if (hasFailed || expiresAt <= performance.now()) view = { ...view, leader: null };
+      if (view.leader && expiresAt <= performance.now()) {
+        // The reply has expired while this program was busy, so wait for the next. However, the caller
+        // must not keep a leader that has been replaced.
+        view = shown?.leader && shown.leader.name !== view.leader.name ? { ...view, leader: null } : shown;
+      }
       if (!isDeepStrictEqual(view, shown)) {
         shown = view;
         yield JSON.parse(JSON.stringify(view)); // a copy, because the caller may sort its members
@@ -92,6 +100,13 @@ class Watch {
     this.path = path;
     this.signal = signal;
     this.link = new Link(path, "Watch", {}, { more: true });
+    // A busy event loop connects much later. The link then writes the call, just after this listener.
+    this.sent = 0;
+    this.sentBoottime = 0;
+    this.link.socket.prependOnceListener("connect", () => {
+      this.sent = performance.now();
+      this.sentBoottime = os.uptime() * 1000;
+    });
     this.outdated = new AbortController();
     this.close = () => {
       signal?.removeEventListener("abort", this.close);
@@ -103,10 +118,11 @@ class Watch {
   }
 
   /**
-   * @param {number} timeout in milliseconds
+   * @param {number} timeout in milliseconds, from the moment when the call has been written
+   * @param {number} notBefore the earliest time at which to give up
    * @returns {Promise<Status>}
    */
-  status(timeout) {
+  status(timeout, notBefore = 0) {
     return new Promise((resolve, reject) => {
       this.link.once("reply", ({ status }) => {
         resolve(status);
@@ -116,9 +132,15 @@ class Watch {
         reject(error);
         this.close();
       });
-      this.news(timeout).then(() => {
+      const giveUp = () => {
         const late = Object.assign(new Error(`no reply from electd at ${this.path} in time`), { code: "ETIMEDOUT" });
         reject(this.signal?.aborted ? Object(this.signal).reason : late);
+      };
+      this.link.socket.once("close", giveUp);
+      this.link.socket.once("connect", async () => {
+        await this.news(Math.max(timeout, notBefore - performance.now()));
+        // Node runs timers before it reads sockets, so let a reply that has already arrived win.
+        setImmediate(giveUp);
       });
     });
   }

@@ -124,8 +124,9 @@ class Call:
     def reply(self, end: float) -> Steps[dict[str, Any] | None]:
         """Returns the parameters of the next reply, or None at the time `end` of `time.monotonic`."""
         while not self._messages:
+            # Read the clock first, so that a pause of this thread cannot hide a reply that came in time.
+            left = end - time.monotonic()
             if not self._receive():
-                left = end - time.monotonic()
                 if left <= 0:
                     return None
                 yield self, min(left, 3600)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The messages of `lead`, which go to the logger `electd`."""
+"""The messages of `lead` and `follow`, which go to the logger `electd`."""
 
 from __future__ import annotations
 

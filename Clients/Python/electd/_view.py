@@ -6,19 +6,20 @@ from __future__ import annotations
 import contextlib
 import copy
 import dataclasses
+import logging
 import math
 import time
 from typing import Any
 
 from ._calls import Call, Error, Steps, deadline, is_temporary
+from ._log import Log
 from ._page import now
 
 # In seconds.
 _RECONNECT = 0.1
 _REPLY_TIMEOUT = 5
 _SHORTEST_REFRESH = 0.02
-# The time for electd to confirm a leader whose answer has expired while this program was busy.
-_LAST_CHECK = 0.1
+_SHORTEST_REPLY_TIME = 0.1
 
 
 @dataclasses.dataclass(frozen=True)
@@ -60,7 +61,8 @@ class Follower:
     """Calls Watch anew for each value, so that a slow reader never gets one that has waited in the socket.
 
     The first reply is the status. A second reply only shows that it is time to ask again. Renewals of the lease are
-    not events, so the follower also asks when half of the answer's time has passed.
+    not events, so the follower also asks when half of the answer's time has passed. electd gets the other half to
+    reply, even if a busy program asks late.
     """
 
     def __init__(self, path: str):
@@ -69,6 +71,8 @@ class Follower:
         self._view: View | None = None
         self._expires_at = 0.0
         self._ask_at = 0.0
+        self._reply_time = 0.0
+        self._log = Log()
 
     def next(self) -> Steps[View]:
         previous = self._view
@@ -76,13 +80,15 @@ class Follower:
             yield from self._wait_for_news()
             try:
                 self._view = yield from self._ask()
+                self._log.forget("daemon")
             except Error as error:
                 if not is_temporary(error):
                     raise
+                self._log.once("daemon", logging.WARNING, f"waiting for electd at {self._path}: {error}")
                 self.end()
                 self._view = dataclasses.replace(self._view or View(None, 0, ()), leader=None)
                 self._ask_at = deadline(_RECONNECT)
-            if self._view != previous:
+            if self._view and self._view != previous:
                 return copy.deepcopy(self._view)  # the caller may modify its labels
 
     def end(self) -> None:
@@ -98,21 +104,27 @@ class Follower:
         else:
             yield None, self._ask_at - time.monotonic()
 
-    def _ask(self) -> Steps[View]:
+    def _ask(self) -> Steps[View | None]:
+        leader = self._view.leader if self._view else None
         sent = time.monotonic()
         sent_boottime = now()
-        knows_leader = self._view and self._view.leader
-        end = max(self._expires_at, sent + _LAST_CHECK) if knows_leader else sent + _REPLY_TIMEOUT
         self._call = Call(self._path, "Watch", more=True)
+        end = max(self._expires_at, deadline(self._reply_time)) if leader else deadline(_REPLY_TIMEOUT)
         status = (yield from self._call.expected_reply(end))["status"]
         view = view_of(status)
         if not view.leader:
             self._ask_at = math.inf
             return view
-        self._expires_at = sent + _validity(status, sent_boottime)
-        left = self._expires_at - time.monotonic()
-        self._ask_at = deadline(max(left / 2, _SHORTEST_REFRESH))
-        return view if left > 0 else dataclasses.replace(view, leader=None)
+        validity = _validity(status, sent_boottime)
+        self._expires_at = sent + validity
+        self._ask_at = sent + max(validity / 2, _SHORTEST_REFRESH)
+        self._reply_time = max(validity / 2, _SHORTEST_REPLY_TIME)
+        if time.monotonic() < self._expires_at:
+            return view
+        # The reply has expired while this program was busy, so wait for the next. However, the caller must not keep
+        # a leader that has been replaced.
+        is_replaced = leader and leader.name != view.leader.name
+        return dataclasses.replace(view, leader=None) if is_replaced else self._view
 
 
 def _validity(status: dict[str, Any], sent_boottime: int) -> float:
