@@ -2,6 +2,7 @@
 
 import ElectClient
 import FakeElectd
+import FoundationEssentials
 import Linux
 import Synchronization
 import Testing
@@ -26,6 +27,21 @@ struct ClusterViewTests {
         #expect(view.leader?.host == (isValid ? "10.0.0.2" : nil) && view.epoch == 418)
         #expect(view.members.filter(\.isUp).map(\.name) == ["db1", "db2"])
         #expect(view.members.filter(\.isLocal).map(\.name) == ["db1"])
+    }
+
+    @Test("a view can be constructed, compared and encoded, and its labels can be iterated")
+    func plainData() throws {
+        let member = ClusterView.Member(name: "db1", host: "::1", labels: ["b": "2", "a": "1"])
+        #expect(member.labels.map { key, value in key + value } == ["a1", "b2"])
+        let view = ClusterView(leader: member, epoch: 7, members: [member])
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = .sortedKeys
+        let json = try encoder.encode(view)
+        let entry =
+            #"{"host":"::1","isLocal":false,"isUp":true,"labels":{"a":"1","b":"2"},"name":"db1"}"#
+        let expected = #"{"epoch":7,"leader":\#(entry),"members":[\#(entry)]}"#
+        #expect(String(decoding: json, as: UTF8.self) == expected)
+        #expect(try JSONDecoder().decode(ClusterView.self, from: json) == view)
     }
 
     @Test(
