@@ -4,7 +4,7 @@ import Control
 import Linux
 import SystemPackage
 
-/// A Unix socket that carries whole Varlink messages.
+/// A Unix socket that carries whole Varlink messages. `Wakeup.interrupting` can end its waits.
 struct Connection: ~Copyable {
     let socket: String
     private let stream: UnixStream
@@ -14,13 +14,28 @@ struct Connection: ~Copyable {
     /// Readable when data has arrived or the connection has closed.
     var descriptor: FileDescriptor { stream.descriptor }
 
+    /// How often a connect checks for cancellation while the queue of a hung daemon is full.
+    /// poll(2) cannot wait for room in that queue.
+    private static let connectInterval = Span.milliseconds(50)
+
     init(socket: String, deadline: Instant) throws(ClientError) {
+        stream = try Self.connect(socket, until: deadline)
         self.socket = socket
-        do {
-            stream = try UnixStream.connect(socket, until: deadline)
-        } catch {
-            throw .unreachable(socket: socket, error.errno)
+    }
+
+    private static func connect(
+        _ socket: String,
+        until end: Instant
+    ) throws(ClientError) -> UnixStream {
+        let wakeup = Wakeup.current
+        while wakeup?.isCancelled != true {
+            let limit = wakeup == nil ? end : min(end, .now() + connectInterval)
+            do { return try UnixStream.connect(socket, until: limit) } catch {
+                if error.errno == .timedOut, limit < end { continue }
+                throw .unreachable(socket: socket, error.errno)
+            }
         }
+        throw .unreachable(socket: socket, .canceled)
     }
 
     /// Sends a whole message, including its NUL.
@@ -41,6 +56,10 @@ struct Connection: ~Copyable {
                 if let message = try splitter.next() { return message }
             } catch {
                 throw .answered(error)
+            }
+            if let wakeup = Wakeup.current {
+                wakeup.wait(for: descriptor, until: deadline)
+                if wakeup.isCancelled { throw .unreachable(socket: socket, .canceled) }
             }
             switch stream.receive(into: &buffer, until: deadline) {
             case .bytes(let count): splitter.append(buffer[..<count])
@@ -67,7 +86,11 @@ struct ConnectBackoff {
 
     /// Sleeps before the next attempt, at most until `end`.
     mutating func wait(until end: Instant) {
-        if span > .zero { sleep(for: min(span, end - .now())) }
+        if let wakeup = Wakeup.current {
+            wakeup.wait(until: min(.now() + span, end))
+        } else if span > .zero {
+            sleep(for: min(span, end - .now()))
+        }
         span = Self.backoff.delay(after: span)
     }
 
@@ -149,7 +172,8 @@ struct Subscription: ~Copyable {
             backoff.end()
             return message
         } catch {
-            connection = nil
+            // An iterator can be used again after a cancelled wait, and must then miss nothing.
+            if error != .unreachable(socket: socket, .canceled) { connection = nil }
             throw error
         }
     }

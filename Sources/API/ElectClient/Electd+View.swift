@@ -16,18 +16,12 @@ extension Electd {
         timeout: Duration = .seconds(5)
     ) async throws -> ClusterView {
         let socket = socket ?? Electd.socket
-        let (replies, continuation) = AsyncStream.makeStream(of: Result<Status, ClientError>.self)
-        try startClientThread(for: socket) {
-            continuation.yield(
-                Result { () throws(ClientError) in try status(at: socket, timeout: timeout) }
-            )
+        let reply = try await onClientThread(for: socket) {
+            try status(at: socket, timeout: timeout)
         }
-        for await reply in replies {
-            var view = ClusterView()
-            view.update(try reply.get())
-            return view
-        }
-        throw CancellationError()
+        var view = ClusterView()
+        view.update(reply)
+        return view
     }
 
     /// Follows the leader and the members: yields the view at once, and then at each change.

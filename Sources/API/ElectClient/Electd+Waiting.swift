@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 public import Control
-import Linux
 
 extension Electd {
     /// Waits until a leader matches `wanted`, without blocking a thread of Swift concurrency.
@@ -20,28 +19,9 @@ extension Electd {
         socket: String? = nil,
         timeout: Duration? = nil
     ) async throws -> LeaderReply {
-        try Task.checkCancellation()
         let socket = socket ?? Electd.socket
-        let end = deadline(after: timeout)
-        // The thread yields nil before each retry, which tells it whether this task is still
-        // waiting.
-        let attempts = AsyncStream.makeStream(of: Result<LeaderReply, ClientError>?.self)
-        defer { attempts.continuation.finish() }
-        try startClientThread(for: socket) {
-            while true {
-                // The thread outlives a cancelled task by one attempt at most.
-                let limit = Duration(min(end, .now() + .seconds(1)) - .now())
-                let result = Result { () throws(ClientError) in
-                    try waitLeader(wanted, socket: socket, timeout: limit)
-                }
-                guard case .failure(.answered(.timedOut)) = result, .now() < end else {
-                    attempts.continuation.yield(result)
-                    return
-                }
-                if case .terminated = attempts.continuation.yield(nil) { return }
-            }
+        return try await onClientThread(for: socket) {
+            try waitLeader(wanted, socket: socket, timeout: timeout)
         }
-        for await case let result? in attempts.stream { return try result.get() }
-        throw CancellationError()
     }
 }

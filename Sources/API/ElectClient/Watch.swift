@@ -129,10 +129,9 @@ public struct Changes: AsyncSequence, Sendable {
 
     /// Reads one notice at a time.
     public struct Iterator: AsyncIteratorProtocol {
-        let socket: String?
-        private var thread: WatchThread?
+        private let watch: SharedWatch
 
-        init(socket: String?) { self.socket = socket }
+        init(socket: String?) { watch = SharedWatch(socket: socket ?? Electd.socket) }
 
         /// Returns the next notice, or nil after the task was cancelled.
         ///
@@ -140,66 +139,28 @@ public struct Changes: AsyncSequence, Sendable {
         public mutating func next(
             isolation: isolated (any Actor)? = #isolation
         ) async throws(ClientError) -> Notice? {
-            if thread == nil { thread = try WatchThread(socket: socket) }
-            return try await thread?.next().get()
+            do {
+                return try await onClientThread(for: watch.socket, watch.next)
+            } catch let error as ClientError {
+                throw error
+            } catch {
+                return nil
+            }
         }
     }
 }
 
-/// A `Watch` on a thread that may block.
-private final class WatchThread: Sendable {
-    typealias Outcome = Result<Notice?, ClientError>
-
-    private let socket: String?
-    private let worker: Worker
-    /// Used only on the worker's thread.
+/// A `Watch` that connects at its first notice, and that any client thread can read.
+private final class SharedWatch: Sendable {
+    let socket: String
     private let watch = Mutex<Watch?>(nil)
-    private let waiting = Mutex<CheckedContinuation<Outcome, Never>?>(nil)
 
-    /// How long the thread may outlive a cancelled loop.
-    private static let timeout = Duration.seconds(1)
+    init(socket: String) { self.socket = socket }
 
-    init(socket: String?) throws(ClientError) {
-        self.socket = socket
-        do throws(SystemError) {
-            worker = try Worker()
-        } catch {
-            throw .unreachable(socket: socket ?? Electd.socket, error.errno)
-        }
-    }
-
-    func next() async -> Outcome {
-        await withTaskCancellationHandler {
-            await withCheckedContinuation { continuation in
-                waiting.withLock { $0 = continuation }
-                if Task.isCancelled { return resume(.success(nil)) }
-                _ = worker.completions()
-                worker.submit(id: 0) { self.read() }
-            }
-        } onCancel: {
-            resume(.success(nil))
-        }
-    }
-
-    private func resume(_ outcome: Outcome) {
-        waiting.withLock { $0.take() }?.resume(returning: outcome)
-    }
-
-    /// Reads until there is a notice or the loop has ended.
-    private func read() {
-        while waiting.withLock({ $0 != nil }) {
-            do throws(ClientError) {
-                if let notice = try nextNotice() { return resume(.success(notice)) }
-            } catch {
-                return resume(.failure(error))
-            }
-        }
-    }
-
-    private func nextNotice() throws(ClientError) -> Notice? {
-        try watch.withLock { watch throws(ClientError) -> Notice? in
+    func next() throws -> Notice? {
+        try watch.withLock { watch -> Notice? in
             if watch == nil { watch = try Watch(socket: socket) }
-            return try watch?.next(timeout: Self.timeout)
+            return try watch?.next()
         }
     }
 }

@@ -34,11 +34,11 @@ struct WaitingTests {
         #expect((1...60_000).contains(sent.timeoutMilliseconds))
     }
 
-    @Test("the asynchronous wait continues after an attempt has timed out")
+    @Test("the asynchronous wait continues after a restart of electd")
     func asynchronous() async throws {
         let answer = Samples.answer()
         let daemon = try FakeDaemon(in: directory.path) { connection, _ in
-            [.send(connection == 0 ? ControlError.timedOut("none").reply() : answer.reply())]
+            connection == 0 ? [.close] : [.send(answer.reply())]
         }
         #expect(try await Electd.leader(matching: WaitLeader(), socket: daemon.socket) == answer)
     }
