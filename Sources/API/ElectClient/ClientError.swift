@@ -22,7 +22,7 @@ public enum ClientError: Error, Hashable, Sendable, CustomStringConvertible {
         }
         return switch self {
         case .unreachable(let socket, .noSuchFileOrDirectory):
-            "electd is not running here: there is no \(socket); start it, or name its socket with --socket"
+            "electd is not running here: there is no \(socket); start it, or check the path of its socket"
         case .unreachable(let socket, .connectionRefused):
             "electd is not running: no process listens on \(socket); see 'systemctl status electd'"
         case .unreachable(let socket, .permissionDenied):
@@ -37,6 +37,9 @@ public enum ClientError: Error, Hashable, Sendable, CustomStringConvertible {
         case .answered(let error): error.description
         }
     }
+
+    static let notRunning =
+        "it is not running, or has another socket; a container must mount the socket's directory"
 
     /// The socket, if this error means that no daemon listens there.
     package var socketWithoutDaemon: String? {

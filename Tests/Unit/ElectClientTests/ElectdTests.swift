@@ -128,7 +128,7 @@ struct ElectdTests {
         let missing = failure { () throws(ClientError) in _ = try Electd(socket: nobody) }
         #expect(
             missing?.description
-                == "electd is not running here: there is no \(nobody); start it, or name its socket with --socket"
+                == "electd is not running here: there is no \(nobody); start it, or check the path of its socket"
         )
         #expect(missing?.exitCode == .unreachable)
 

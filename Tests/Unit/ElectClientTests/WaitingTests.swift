@@ -169,7 +169,7 @@ struct WaitingTests {
         #expect(
             error?.description == """
                 there was no matching leader in time: electd is not running here: there is no \(socket); \
-                start it, or name its socket with --socket
+                start it, or check the path of its socket
                 """
         )
     }

@@ -331,7 +331,7 @@ struct CommandTests {
     func unreachable() throws {
         let socket = "\(directory.path)/nobody.sock"
         let sentence =
-            "electctl: electd is not running here: there is no \(socket); start it, or name its socket with --socket\nexit 69\n"
+            "electctl: electd is not running here: there is no \(socket); start it, or check the path of its socket\nexit 69\n"
         for command in ["leader", "is-leader", "status", "watch", "transfer"] {
             #expect(try electctl("\(command) --socket \(socket)") == sentence)
         }

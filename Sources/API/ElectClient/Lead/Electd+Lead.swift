@@ -25,7 +25,8 @@ extension Electd {
     ///   - socket: the path of electd's socket, or nil for ``socket``.
     ///   - onOverrun: replaces the exit. It is called on a thread of its own, at most once for each
     ///     run of the work, and the call keeps its hold until the work has ended.
-    ///   - log: gets the messages that otherwise go to standard error, on a thread of its own.
+    ///   - log: gets the messages that otherwise go to standard error, in order and on a thread
+    ///     of its own.
     ///   - work: gets the epoch, which is its fencing token. Once it is cancelled, it should return
     ///     or throw an error that reports the cancellation; any other error counts as a failure.
     /// - Returns: the result of work that has returned without being cancelled.
@@ -44,7 +45,7 @@ extension Electd {
             program: program,
             socket: socket ?? Electd.socket,
             onOverrun: onOverrun,
-            log: log
+            log: ClientLog(log)
         )
         let wakeup = try Wakeup(socket: options.socket)
         let runs = AsyncStream.makeStream(of: WorkRun<Success>.self)
@@ -62,7 +63,8 @@ extension Electd {
                             return try supervisor.supervise()
                         }
                         // The supervisor has closed its connections by now.
-                        if case .success = result { options.reportReturn() }
+                        if case .success = result { options.reportReturn(unlessCancelled: wakeup) }
+                        options.log.flush()
                         caller.resume(with: result)
                     }
                 } catch {

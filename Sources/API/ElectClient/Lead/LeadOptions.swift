@@ -2,23 +2,27 @@
 
 import Control
 import Linux
-import SystemPackage
 
 /// The arguments of `Electd.lead`, and what happens in place of a callback that was left out.
 struct LeadOptions: Sendable {
     let program: String
     let socket: String
     let onOverrun: (@Sendable (UInt64) -> Void)?
-    let log: (@Sendable (String) -> Void)?
+    let log: ClientLog
 
-    func report(_ message: String) {
-        guard let log else { return writeToStandardError(message) }
-        callInBackground { log(message) }
-    }
+    /// A graceful shutdown reaches the work and the caller separately, so the work may return this
+    /// long before the call is cancelled.
+    private static let shutdownGrace = Span.milliseconds(100)
 
-    /// Waits for the callback, because the program often exits as soon as the call has returned.
-    func reportReturn() {
-        (log ?? writeToStandardError)(
+    /// Warns that the work has returned by itself, unless the program turns out to be shutting down.
+    func reportReturn(unlessCancelled wakeup: Wakeup) {
+        let end = Instant.now() + Self.shutdownGrace
+        while !wakeup.isCancelled, .now() < end {
+            wakeup.wait(until: end)
+            wakeup.event.clear()
+        }
+        if wakeup.isCancelled { return }
+        log.write(
             "the work of '\(program)' has returned without being asked to stop, so this host gives "
                 + "way; to keep leading, the work must wait for the request to stop"
         )
@@ -32,14 +36,8 @@ struct LeadOptions: Sendable {
                 "before the end of the leadership; exiting so that it cannot run on two hosts"
             case .stuck: "within 30 s; exiting so that the job does not stay down"
             }
-        writeToStandardError("the work of '\(program)' did not stop \(reason)")
+        ClientLog.writeToStandardError("the work of '\(program)' did not stop \(reason)")
         // exit(3) would run handlers that can block, while the work continues.
         CurrentProcess.exitImmediately(ExitCode.lost.rawValue)
-    }
-
-    /// Drops the message if standard error is a full pipe, because the deadlines matter more.
-    private func writeToStandardError(_ message: String) {
-        guard FileDescriptor.standardError.isWritable else { return }
-        _ = try? FileDescriptor.standardError.writeAll("electd: \(message)\n".utf8)
     }
 }

@@ -37,7 +37,7 @@ struct LeadSupervisor<Success: Sendable>: ~Copyable {
         self.runs = runs
         hold = Subscription(.hold, socket: options.socket)
         readiness = ReadyReporter(socket: options.socket)
-        readiness.warnIfUnlisted = options.report
+        readiness.warnIfUnlisted = options.log.write
         stopping = ReadyReporter(socket: options.socket)
     }
 
@@ -55,7 +55,7 @@ struct LeadSupervisor<Success: Sendable>: ~Copyable {
     /// Waits until electd has granted a hold that the lease page confirms.
     private mutating func acquire() throws -> WorkDeadlines {
         if !wakeup.isCancelled {
-            options.report("'\(options.program)' is waiting until this host leads")
+            options.log.write("'\(options.program)' is waiting until this host leads")
         }
         while !wakeup.isCancelled {
             if page?.isRenewalLate() == true {
@@ -85,7 +85,9 @@ struct LeadSupervisor<Success: Sendable>: ~Copyable {
         var wasAsked = false
         var hasOverrun = false
         let run = WorkRun<Success>(epoch: deadlines.epoch, wakeup: wakeup)
-        options.report("starting the work of '\(options.program)' under epoch \(deadlines.epoch)")
+        options.log.write(
+            "starting the work of '\(options.program)' under epoch \(deadlines.epoch)"
+        )
         runs.yield(run)
         while true {
             // Read the clock before the lease page, so that a pause of this thread cannot make a
@@ -134,7 +136,7 @@ struct LeadSupervisor<Success: Sendable>: ~Copyable {
                 replies.append(reply)
                 if reply.state == .lost { try hold.callAgain(until: .now()) }
             }
-            if hold.descriptor == nil { logWait("it is not running") }
+            if hold.descriptor == nil { logWait(ClientError.notRunning) }
         } catch .disconnected, .silent {
             wasDisconnected = true
             // The hold has gone with the connection, but a request to stop still counts.
@@ -155,11 +157,13 @@ struct LeadSupervisor<Success: Sendable>: ~Copyable {
             } else {
                 "the leadership is no longer certain"
             }
-        options.report("asking the work of '\(options.program)' to stop, because \(reason)")
+        options.log.write("asking the work of '\(options.program)' to stop, because \(reason)")
     }
 
     private mutating func logWait(_ reason: String) {
-        if !hasLoggedWait { options.report("waiting for electd at \(options.socket): \(reason)") }
+        if !hasLoggedWait {
+            options.log.write("waiting for electd at \(options.socket): \(reason)")
+        }
         hasLoggedWait = true
     }
 
