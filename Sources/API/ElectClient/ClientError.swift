@@ -41,6 +41,17 @@ public enum ClientError: Error, Hashable, Sendable, CustomStringConvertible {
     static let notRunning =
         "it is not running, or has another socket; a container must mount the socket's directory"
 
+    /// What a call that keeps trying logs after "waiting for electd at PATH".
+    var reasonToWait: String {
+        switch self {
+        case _ where socketWithoutDaemon != nil: Self.notRunning
+        case .unreachable(_, let error): error.description
+        case .disconnected: "it has closed the connection"
+        case .silent: "it does not reply"
+        case .answered(let error): error.description
+        }
+    }
+
     /// The socket, if this error means that no daemon listens there.
     package var socketWithoutDaemon: String? {
         switch self {

@@ -53,7 +53,8 @@ public struct ClusterView: Hashable, Sendable, Codable {
         self.members = members
     }
 
-    /// Takes the values of a status. Without one, only the leader is forgotten.
+    /// Takes the values of a status. Without one, only the leader is forgotten. The caller
+    /// checks whether the answer has expired.
     mutating func update(_ status: Status?) {
         leader = nil
         guard let status else { return }
@@ -67,7 +68,7 @@ public struct ClusterView: Hashable, Sendable, Codable {
                 isLocal: member.name == status.selfName
             )
         }
-        if status.answer.role(at: UInt64(.now())) != .unsure {
+        if status.answer.role != .unsure {
             leader = members.first { $0.name == status.answer.leader }
         }
     }

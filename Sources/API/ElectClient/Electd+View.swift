@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Control
-import Linux
-import SystemPackage
 
 extension Electd {
     /// Asks once who leads and who the members are. Any user may ask.
@@ -20,7 +18,7 @@ extension Electd {
             try status(at: socket, timeout: timeout)
         }
         var view = ClusterView()
-        view.update(reply)
+        view.update(reply.withdrawnIfExpired())
         return view
     }
 
@@ -32,39 +30,24 @@ extension Electd {
     ///
     /// The leader becomes nil when the answer expires, also if electd hangs or is gone. The sequence
     /// waits for electd to start, outlives its restarts, and ends when its task is cancelled. A loop
-    /// that falls behind gets only the newest view.
+    /// that falls behind gets only the newest view. If electd cannot be reached, the reason is
+    /// written to standard error once.
     ///
     /// - Parameter socket: the path of electd's socket, or nil for ``socket``.
     public static func follow(socket: String? = nil) -> AsyncThrowingStream<ClusterView, any Error>
     {
-        let socket = socket ?? Electd.socket
-        return AsyncThrowingStream(bufferingPolicy: .bufferingNewest(1)) { continuation in
-            do {
-                let wakeup = try Wakeup(socket: socket)
-                continuation.onTermination = { _ in wakeup.cancel() }
-                try startClientThread(for: socket) {
-                    do { try yieldViews(socket, wakeup) { continuation.yield($0) } } catch {
-                        continuation.finish(throwing: error)
-                    }
-                }
-            } catch {
-                continuation.finish(throwing: error)
-            }
-        }
+        ViewFeed.start(socket: socket ?? Electd.socket, log: ClientLog(nil))
     }
 
-    private static func yieldViews(
-        _ socket: String,
-        _ wakeup: Wakeup,
-        yield: (ClusterView) -> Void
-    ) throws(ClientError) {
-        var follower = try StatusFollower(socket: socket)
-        var last: ClusterView?
-        while !wakeup.isCancelled {
-            var view = last ?? ClusterView()
-            view.update(try follower.next(wakeup: wakeup.event.descriptor.rawValue))
-            if view != last { yield(view) }
-            last = view
-        }
+    /// Follows the leader and the members like ``follow(socket:)``, but with your own logger.
+    ///
+    /// - Parameters:
+    ///   - socket: the path of electd's socket, or nil for ``socket``.
+    ///   - log: gets the reason why electd cannot be reached, on a thread of its own.
+    public static func follow(
+        socket: String? = nil,
+        log: @escaping @Sendable (_ message: String) -> Void
+    ) -> AsyncThrowingStream<ClusterView, any Error> {
+        ViewFeed.start(socket: socket ?? Electd.socket, log: ClientLog(log))
     }
 }

@@ -28,6 +28,10 @@ package struct StatusFollower: ~Copyable {
     private var mayHaveMore = true
     /// Why `next` has returned nil.
     package private(set) var obstacle: ClientError
+    /// Why electd cannot be reached, even if the files still give a status; nil once it answers.
+    private(set) var outage: ClientError?
+    /// When the reply to Watch becomes late; `never` while none is awaited.
+    private var replyDue = Instant.never
 
     /// The longest time between two calls of Watch. It bounds the delay of the changes that have no
     /// event, such as a member that becomes reachable.
@@ -72,17 +76,33 @@ package struct StatusFollower: ~Copyable {
         do { try readSocket(until: end) } catch { try readFiles(after: error) }
         // A daemon that hangs may have renewed its lease since its last reply.
         if isExpired, let newer = try? files.status() { status = newer }
+        let isUnsure = status == nil || isExpired || status?.answer.role == .unsure
+        if isUnsure, replyDue <= .now() { outage = .silent(socket: files.socket) }
         // Note the deadline before checking it, so that it cannot pass unnoticed in between.
         expiry = status?.nextExpiry(after: .now()) ?? .never
         return status?.withdrawnIfExpired()
     }
 
     private mutating func readSocket(until end: Instant) throws(ClientError) {
-        // Skip the events that have expired in the buffer, behind a caller that was slow.
+        // Skip the events that have expired in the buffer, behind a caller that was slow. If
+        // the last one has expired too, ask again at once.
         while try receive(until: .now()) {
             if !isExpired { return }
+            askAt = .zero
         }
         guard connection == nil || askAt <= .now() else { return }
+        while true {
+            let askedAt = Instant.now()
+            // A reply that was valid when it was asked for, but no longer is, shows only that this
+            // process was paused.
+            guard try ask(until: end), isExpired, let answer = status?.answer,
+                askedAt < Instant(answer.validUntil)
+            else { return }
+        }
+    }
+
+    /// Calls Watch on a new connection, and returns whether the reply has been read already.
+    private mutating func ask(until end: Instant) throws(ClientError) -> Bool {
         // Close the old connection first, so that a follower never occupies two.
         connection = nil
         let limit = min(end, .now() + Self.replyTime)
@@ -91,14 +111,14 @@ package struct StatusFollower: ~Copyable {
         connection = consume new
         directory = nil
         askAt = .never
+        replyDue = .now() + Self.replyTime
         // Without a valid answer to return meanwhile, wait for the reply. Otherwise the caller would
         // see `unsure` merely because it has just started, or has asked late.
         if status == nil {
             obstacle = .silent(socket: files.socket)
-            _ = try receive(until: min(end, .now() + Self.longestInterval))
-        } else if isExpired {
-            _ = try receive(until: limit)
+            return try receive(until: min(end, .now() + Self.longestInterval))
         }
+        return isExpired ? try receive(until: min(end, replyDue)) : false
     }
 
     private var isExpired: Bool { status?.isExpired ?? false }
@@ -112,6 +132,8 @@ package struct StatusFollower: ~Copyable {
         let left = new.nextExpiry(after: now) - now
         askAt = now + max(Self.shortestInterval, min(left / 2, Self.longestInterval))
         status = new
+        replyDue = .never
+        outage = nil
         mayHaveMore = true
         return true
     }
@@ -120,7 +142,9 @@ package struct StatusFollower: ~Copyable {
     private mutating func readFiles(after error: ClientError) throws(ClientError) {
         guard error.isForbidden || error.exitCode == .unreachable else { throw error }
         connection = nil
+        replyDue = .never
         obstacle = error
+        defer { outage = error.isForbidden && status != nil ? nil : obstacle }
         let isFirstAttempt = directory == nil
         if isFirstAttempt { directory = DirectoryChanges(files.directory) }
         let isWatched = directory?.clearWithAncestors() ?? false

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectClient
+@testable import ElectClient
 import FakeElectd
 import FoundationEssentials
 import Linux
@@ -74,6 +74,19 @@ struct ClusterViewTests {
         isHung.store(true, ordering: .relaxed)
         let unknown = try #require(try await views.next())
         #expect(unknown.leader == nil)
+    }
+
+    @Test("a late reader gets neither an expired leader nor an outage that is over")
+    func lateReader() {
+        let feed = ViewFeed()
+        let status = Samples.status()
+        #expect(feed.update(status))
+        #expect(feed.take(at: Instant(status.answer.validUntil)) == nil)
+        #expect(feed.update(status), "the renewal wakes the reader again")
+        #expect(feed.take(at: .zero)?.leader?.name == "db2")
+        #expect(feed.update(nil))
+        #expect(!feed.update(status))
+        #expect(feed.take(at: .zero) == nil)
     }
 
     @Test("following waits for the daemon, connects again, and ends when it is cancelled")
