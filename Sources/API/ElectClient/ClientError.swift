@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-@_exported public import Control
+// Programs rely on this export, but the types of the protocol would bury the library's own pages.
+@_documentation(visibility: internal) @_exported public import Control
 import Linux
 public import SystemPackage
 

@@ -8,6 +8,9 @@ extension Electd {
     /// This is the asynchronous form of ``waitLeader(_:socket:timeout:)``, so it also waits for
     /// electd to start.
     ///
+    /// Prefer ``follow(socket:)``, or ``lead(program:socket:onOverrun:log:work:)`` to run work,
+    /// because this call does not tell you when the leadership ends.
+    ///
     /// - Parameters:
     ///   - wanted: the leader to wait for. Its `timeoutMilliseconds` is ignored.
     ///   - socket: the path of electd's socket, or nil for ``socket``.

@@ -3,9 +3,14 @@
 public import Control
 package import Linux
 
-/// A connection to the electd of this host.
+/// The electd of this host.
 ///
-/// Each call blocks until electd replies, at most for ``timeout``. The connection stays open
+/// Most programs need only three static calls: ``view(socket:timeout:)`` asks who leads,
+/// ``follow(socket:)`` reports each change, and ``lead(program:socket:onOverrun:log:work:)``
+/// runs work on the leader.
+///
+/// An instance is a connection for tools that inspect or change the cluster. Each of its
+/// calls blocks until electd replies, at most for ``timeout``. The connection stays open
 /// between calls. After any error that is not a reply, the next call opens a new connection, so
 /// that it cannot get a late reply to an earlier call. No call is repeated automatically, because
 /// electd may already have carried it out.
@@ -16,8 +21,14 @@ package import Linux
 /// if answer.role == .leader { … }
 /// ```
 ///
-/// Work of the leader keeps the epoch under which it began, and passes it along with its writes. A
-/// long-running program leaves starting and stopping to ``lead(program:socket:onOverrun:log:work:)``.
+/// ## Topics
+///
+/// ### Essentials
+///
+/// - ``view(socket:timeout:)``
+/// - ``follow(socket:)``
+/// - ``follow(socket:log:)``
+/// - ``lead(program:socket:onOverrun:log:work:)``
 public struct Electd: ~Copyable {
     /// The socket of a default installation.
     public static let defaultSocket = "/run/electd/electd.sock"
@@ -70,6 +81,8 @@ public struct Electd: ~Copyable {
     }
 
     /// Returns the current leader, as this host knows it.
+    ///
+    /// Prefer ``view(socket:timeout:)``, which does not block, and which any user may call.
     public mutating func leader() throws(ClientError) -> LeaderReply {
         let message = try ask(Electd.getLeader, deadline(after: timeout))
         // Skip parsing if possible: between two heartbeats the reply is the same, byte for byte.
@@ -81,6 +94,8 @@ public struct Electd: ~Copyable {
     }
 
     /// Returns everything that this host knows about the cluster.
+    ///
+    /// Prefer ``view(socket:timeout:)`` if you need only the leader and the members.
     public mutating func status() throws(ClientError) -> Status {
         let reply: StatusReply = try call(.getStatus)
         return reply.status
@@ -94,6 +109,7 @@ public struct Electd: ~Copyable {
     /// States whether a program can do the leader's work on this host.
     ///
     /// Repeat the call every second, because electd forgets the report when it restarts.
+    /// Prefer ``lead(program:socket:onOverrun:log:work:)``, which does that for you.
     ///
     /// - Parameters:
     ///   - name: a name that `Program=` in electd.conf lists.
@@ -171,6 +187,8 @@ public struct Electd: ~Copyable {
     }
 
     /// Returns the members, and the hosts that may join but have not joined yet.
+    ///
+    /// Prefer ``view(socket:timeout:)`` unless you need those hosts, or details such as the roles.
     public mutating func members() throws(ClientError) -> MembersReply {
         try call(.listMembers)
     }
@@ -262,6 +280,9 @@ extension Electd {
     ///
     /// electd replies when the condition is met; nothing is polled. The wait continues if electd is
     /// not running yet, restarts, or is too busy.
+    ///
+    /// Prefer ``follow(socket:)``, or ``lead(program:socket:onOverrun:log:work:)`` to run work,
+    /// because this call blocks its thread, and does not tell you when the leadership ends.
     ///
     /// - Parameters:
     ///   - wanted: the leader to wait for. Its `timeoutMilliseconds` is ignored.

@@ -10,6 +10,9 @@ import SystemPackage
 /// electd writes the end of its lease into a memory-mapped page, so the answer stays right even if
 /// electd is killed or suspended.
 ///
+/// Prefer ``Electd/lead(program:socket:onOverrun:log:work:)`` for long-running work, because a
+/// hand-over does not wait for a program that only reads the page.
+///
 /// ```swift
 /// var page = try LeasePageReader()
 /// // `epoch` is the one under which this work began.

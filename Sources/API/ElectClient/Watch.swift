@@ -41,6 +41,9 @@ public enum Notice: Hashable, Sendable {
 /// No event is missed silently. If electd restarts, drops a slow watcher or skips a number, the
 /// watch returns one `gap`, reconnects, and continues with a snapshot.
 ///
+/// Prefer ``Electd/follow(socket:)`` unless you need every event, because a watch blocks its thread,
+/// and stays silent while electd hangs.
+///
 /// ```swift
 /// var watch = try Watch()
 /// while let notice = try watch.next() { … }
@@ -115,6 +118,9 @@ extension Electd {
     /// ```
     ///
     /// Each loop uses one connection and one thread, and ends when its task is cancelled.
+    ///
+    /// Prefer ``follow(socket:)`` unless you need every event, because this sequence fails if electd
+    /// has not started, and stays silent while it hangs.
     ///
     /// - Parameter socket: the path of electd's socket, or nil for ``socket``.
     public static func changes(socket: String? = nil) -> Changes { Changes(socket: socket) }

@@ -19,7 +19,9 @@ from harness.waiting import PATIENCE, eventually
 
 LIFECYCLE = """
 package.dependencies += [.package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0")]
+package.dependencies += [.package(url: "https://github.com/apple/swift-log", from: "1.6.0")]
 package.targets[0].dependencies += [.product(name: "ServiceLifecycle", package: "swift-service-lifecycle")]
+package.targets[0].dependencies += [.product(name: "Logging", package: "swift-log")]
 """
 
 MAIN = r"""
@@ -31,7 +33,8 @@ func log(_ event: String) {
     FileHandle.standardOutput.write(Data("\(event) \(CommandLine.arguments[1])\n".utf8))
 }
 
-let service = LeaderService { _ in
+let logger = Logger(label: "app")
+let service = LeaderService(logger: logger) { _ in
     log("start")
     defer { log("end") }
     while !Task.isCancelled {
@@ -41,11 +44,7 @@ let service = LeaderService { _ in
     // A slow clean-up, which the next leader must not overtake.
     try await Task { try await Task.sleep(for: .seconds(1)) }.value
 }
-do {
-    try await ServiceGroup(services: [service], gracefulShutdownSignals: [.sigterm], logger: .init(label: "app")).run()
-} catch is DatabaseError {
-    exit(3)
-}
+try await ServiceGroup(services: [service], gracefulShutdownSignals: [.sigterm], logger: logger).run()
 """
 
 
@@ -59,7 +58,7 @@ def server(tmp_path):
     manifest = pages.example("ElectClient.md", "// swift-tools-version")
     manifest = manifest.replace("https://example.org/electd.git", repository.as_uri())
     (package / "Package.swift").write_text(manifest + LIFECYCLE)
-    service = pages.example("ElectClient.md", "import ElectClient\nimport ServiceLifecycle")
+    service = pages.example("ElectClient.md", "import ElectClient\nimport Logging")
     (package / "Sources/main.swift").write_text(service + MAIN)
     products = package / ".build/debug"
     subprocess.run([ROOT / "Packaging/build.sh", products, "--quiet", "--product", "app"], cwd=package, check=True)
@@ -68,9 +67,9 @@ def server(tmp_path):
 
 @pytest.mark.case
 @pytest.mark.long
-@pytest.mark.example("ElectClient.md", "// swift-tools-version", "import ElectClient\nimport ServiceLifecycle")
+@pytest.mark.example("ElectClient.md", "// swift-tools-version", "import ElectClient\nimport Logging")
 def service_follows_the_leader(server):
-    """the work moves without an overlap after a transfer, a graceful shutdown and an error"""
+    """the work moves without an overlap after a transfer, a graceful shutdown and an error, which ends no server"""
     settings = f"{LONG_LEASE}\n[Ready]\nProgram=app"
     with Cluster(os.environ["ELECTD_PROGRAMS"], election=settings) as cluster, contextlib.ExitStack() as stack:
         log = cluster.directory / "work.log"
@@ -104,5 +103,8 @@ def service_follows_the_leader(server):
 
         start(third)
         (first.directory / "fail").touch()
-        assert servers[first].wait(PATIENCE) == 3
         expect_events(f"end {first.name}", f"start {third.name}")
+
+        (first.directory / "fail").unlink()
+        servers[third].terminate()
+        expect_events(f"end {third.name}", f"start {first.name}")
