@@ -2,20 +2,24 @@
 """The table of the calls that find the leader. Its rows are the clients, which all read from the same host.
 
 Each reader prints a line for each view: the epoch, the leader or `unknown`, and the members. With the argument `once`
-it asks once. Otherwise it follows, until SIGTERM cancels the call.
+it asks once. Otherwise it follows, until SIGTERM cancels the call. `$READER_TURN` makes each turn of an event loop
+take that many seconds.
 """
 
 import contextlib
+import json
 import os
 import signal
+import socket
 import subprocess
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import electd
 import pytest
 
-from harness import swift_program
+from harness import socket_calls, swift_program
 from harness.clients import installing
 from harness.hosts import Cluster, free_ports
 from harness.paths import PROGRAMS, TEST_PROGRAMS
@@ -57,13 +61,20 @@ class Readers(contextlib.ExitStack):
         self.ports = {}
         self.down = set()
         for name, command in commands.items():
-            with self._logs[name].open("w") as output:
-                self.processes.append(self.enter_context(subprocess.Popen(command, stdout=output)))
+            with self._logs[name].open("w") as output, self._logs[name].with_suffix(".err").open("w") as errors:
+                self.processes.append(self.enter_context(subprocess.Popen(command, stdout=output, stderr=errors)))
             self.callback(self.processes[-1].kill)
-        self.callback(lambda: sys.exc_info()[0] and print(self.lines()))
+        self.callback(lambda: sys.exc_info()[0] and print(self.lines(), self.lines(".err")))
 
-    def lines(self):
-        return {name: log.read_text().splitlines() for name, log in self._logs.items()}
+    def lines(self, suffix=".log"):
+        return {name: log.with_suffix(suffix).read_text().splitlines() for name, log in self._logs.items()}
+
+    def expect_warnings(self, count):
+        text = f"waiting for electd at {self._cluster.hosts[0].socket}: "
+        eventually(
+            f"{count} warnings",
+            lambda: all(sum(text in line for line in lines) == count for lines in self.lines(".err").values()),
+        )
 
     def line_for(self, leader):
         """What a reader must print, according to the test's own record of the cluster."""
@@ -119,6 +130,7 @@ def every_client_follows_the_leader(cluster, commands):
         for host in cluster.hosts:
             host.start()
         readers.expect("start", cluster.agreed())
+        readers.expect_warnings(1)
         move_to(cluster, second)
         readers.expect("transfer", second)
 
@@ -134,6 +146,7 @@ def every_client_follows_the_leader(cluster, commands):
         local.send(signal.SIGSTOP)
         # The margin is for a busy machine. It ends before the 5 s after which any call would time out.
         readers.expect_unknown("hung daemon", within=LEASE + 1.5)
+        readers.expect_warnings(2)
         local.send(signal.SIGCONT)
         readers.expect("it continues", cluster.agreed())
 
@@ -181,6 +194,78 @@ def a_slow_reader_gets_the_newest_view(cluster):
         for host in cluster.hosts[1:]:
             move_to(cluster, host)
         assert next(views).leader.name == host.name
+
+
+@pytest.mark.case
+def a_saturated_reader_keeps_a_healthy_leader(cluster, commands, monkeypatch):
+    """and still notices a hung daemon; event loops are blocked, and the other readers get a tenth of the time"""
+    turn = LEASE / 5
+    monkeypatch.setenv("READER_TURN", str(turn))
+    for host in cluster.hosts:
+        host.start()
+    leader = cluster.agreed()
+    with Readers(cluster, commands) as readers:
+        threaded = [process for name, process in zip(commands, readers.processes) if name not in ("asyncio", "Node")]
+
+        def leaders_after_a_turn():
+            for number, share in (signal.SIGSTOP, 0.9), (signal.SIGCONT, 0.1):
+                for process in threaded:
+                    process.send_signal(number)
+                time.sleep(share * turn)
+            return {lines[-1].split()[1] for lines in readers.lines().values()}
+
+        readers.expect("saturated", leader)
+        for _ in range(8):
+            leaders_after_a_turn()
+        assert "unknown" not in str(readers.lines())
+        cluster.hosts[0].send(signal.SIGSTOP)
+        # An event loop needs up to three turns to ask, and three more to see that no reply has come.
+        eventually("unknown", lambda: leaders_after_a_turn() == {"unknown"}, LEASE + 6 * turn, longest_pause=0)
+
+
+def views_of_replies(command, path, status, replies):
+    """Plays electd for a reader, and returns the leaders that it prints. A late reply expires in its socket."""
+    validity = 1
+    with socket.socket(socket.AF_UNIX) as listener, contextlib.ExitStack() as stack:
+        listener.bind(str(path))
+        listener.listen()
+        listener.settimeout(PATIENCE)
+        variables = {**os.environ, "ELECTD_SOCKET": str(path)}
+        reader = stack.enter_context(subprocess.Popen(command, env=variables, stdout=subprocess.PIPE, text=True))
+        stack.callback(reader.kill)
+        for leader, is_late in replies:
+            connection = stack.enter_context(listener.accept()[0])
+            connection.recv(4096)
+            if is_late:
+                reader.send_signal(signal.SIGSTOP)
+                os.waitpid(reader.pid, os.WUNTRACED)
+            answer = {**status, "leader": leader, "valid_until_boottime_ns": electd.now() + validity * 10**9}
+            snapshot = {"seq": 1, "kind": "snapshot", "cause": "elected", "text": "", "status": answer}
+            connection.sendall(json.dumps({"parameters": snapshot, "continues": True}).encode() + b"\0")
+            if is_late:
+                time.sleep(1.1 * validity)
+                reader.send_signal(signal.SIGCONT)
+        stack.enter_context(listener.accept()[0])
+        reader.kill()
+        return [line.split()[1].split(",")[0] for line in reader.stdout]
+
+
+@pytest.mark.case
+def a_reply_that_expires_in_the_socket_is_replaced(cluster, commands):
+    """the reader asks again; it neither yields that reply, nor keeps a leader that the reply has replaced"""
+    for host in cluster.hosts:
+        host.start()
+    status = socket_calls.status(cluster.agreed())
+    first, second, third = (host.name for host in cluster.hosts)
+    replies = [(first, False), (first, True), (second, False), (third, True), (first, False)]
+    with ThreadPoolExecutor(len(commands)) as pool:
+        runs = {
+            name: pool.submit(views_of_replies, command, cluster.directory / name, status, replies)
+            for name, command in commands.items()
+        }
+    # Swift has the fresh reply before its reader gets anything.
+    expected = {**dict.fromkeys(commands, [first, second, "unknown", first]), "Swift": [first, second, first]}
+    assert {name: run.result() for name, run in runs.items()} == expected
 
 
 GO_MAIN = """package main

@@ -17,4 +17,10 @@ async function main() {
   for await (const view of follow({ signal: shutdown.signal })) show(view);
 }
 
+function blockEachTurn(seconds) {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, seconds * 1000);
+  setImmediate(blockEachTurn, seconds);
+}
+
 main();
+if (process.env.READER_TURN) blockEachTurn(Number(process.env.READER_TURN));

@@ -4,9 +4,11 @@
 import asyncio
 import contextlib
 import copy
+import os
 import signal
 import sys
 import threading
+import time
 
 import electd.aio
 
@@ -32,7 +34,14 @@ def with_threads():
         show(view)
 
 
+def block_each_turn(seconds):
+    time.sleep(seconds)
+    asyncio.get_running_loop().call_soon(block_each_turn, seconds)
+
+
 async def with_asyncio():
+    if "READER_TURN" in os.environ:
+        block_each_turn(float(os.environ["READER_TURN"]))
     if "once" in sys.argv:
         return show(await electd.aio.get_view())
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, asyncio.current_task().cancel)
