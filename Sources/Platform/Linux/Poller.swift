@@ -59,6 +59,11 @@ public final class Poller {
         try control(CLINUX_ADD, watched, interest, token)
     }
 
+    /// Watches another poller, which is readable while any of its descriptors is ready.
+    public func add(_ nested: Poller, token: UInt64) throws(SystemError) {
+        try add(nested.descriptor.descriptor, .readable, token: token)
+    }
+
     public func modify(
         _ watched: FileDescriptor,
         _ interest: Interest,

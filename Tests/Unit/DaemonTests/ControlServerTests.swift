@@ -69,6 +69,20 @@ struct ControlServerTests {
         #expect(try readers.allSatisfy { try $0.replies().count == 1 })
     }
 
+    @Test("the poller reports a holder at once, however many readers were ready before it")
+    func crowdedPoller() throws {
+        let server = try SocketUnderTest()
+        let readers = try (0..<100).map { _ in try server.connect() }
+        let holder = try server.connect()
+        try holder.send(Call(.hold, more: true))
+        for reader in readers { try reader.send(Call(.getLeader).bytes(), settling: false) }
+        holder.close()
+        let control = try #require(server.control)
+        let ready = try control.poller.wait(timeout: .zero)
+        #expect(ready.contains { $0.token == control.connections.last?.token })
+        #expect(try readers.allSatisfy { try $0.replies().count == 1 })
+    }
+
     @Test("a flood of urgent calls does not starve a reader")
     func readersToo() throws {
         let server = try SocketUnderTest()

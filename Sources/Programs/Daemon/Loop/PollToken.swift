@@ -12,6 +12,8 @@ enum PollToken {
     static let listener: UInt64 = 0xFFFF
     /// The token of the first connection. Later connections count up, and never reuse a token.
     static let firstConnection: UInt64 = 0x1_0000
+    /// Any of the connections in `ControlServer.crowd`.
+    static let crowd: UInt64 = .max
 
     static func socket(_ index: Int) -> UInt64 { sockets.lowerBound + UInt64(index) }
 }

@@ -36,6 +36,8 @@ final class ClientConnection {
     var isPostponed = false
     /// Whether the leader's work depends on its latest call.
     private(set) var isUrgent = false
+    /// The poller that watches it, once it has been admitted.
+    var poller: Poller?
     var interest = Interest.readable
     private(set) var unreadSince: Instant?
     private var incompleteSince: Instant?

@@ -20,6 +20,9 @@ final class ControlServer {
     let userOf: (borrowing UnixStream) -> UInt32?
     unowned let host: any ControlHost
     let poller: Poller
+    /// Watches the readers beyond `directConnections`. epoll(7) reports descriptors in turn, so in
+    /// the main poller, thousands of them would stand before each heartbeat and each holder.
+    private var crowd: Poller?
 
     var connections: [ClientConnection] = []
     var nextToken = PollToken.firstConnection
@@ -65,6 +68,9 @@ final class ControlServer {
 
     func start() throws(SystemError) {
         try poller.add(listener.descriptor, .readable, token: PollToken.listener)
+        let crowd = try Poller()
+        try poller.add(crowd, token: PollToken.crowd)
+        self.crowd = crowd
         do throws(SystemError) {
             try raiseOpenFileLimit(SocketLimit.openFiles)
         } catch {
@@ -89,6 +95,10 @@ final class ControlServer {
 
     func handle(_ ready: Ready) {
         if ready.token == PollToken.listener { return accept() }
+        if ready.token == PollToken.crowd {
+            for event in (try? crowd?.wait(timeout: .zero)) ?? [] { handle(event) }
+            return
+        }
         guard let connection = connection(ready.token) else { return }
         let now = Instant.now()
         if ready.writable, !connection.flush(at: now) { return close(connection) }
@@ -221,7 +231,7 @@ final class ControlServer {
             let end = Instant.now() + (connection.isOneway ? Self.onewayTimeout : .zero)
             commandsWithoutCaller.append((command.id, min(end, command.until ?? .never)))
         }
-        try? poller.remove(connection.stream.descriptor)
+        try? connection.poller?.remove(connection.stream.descriptor)
         connections.removeAll { $0 === connection }
         resumeAccepting()
     }
@@ -269,11 +279,22 @@ final class ControlServer {
     private func updateInterest(_ connection: ClientConnection) {
         guard !connection.isClosed else { return }
         if connection.isFinished { return close(connection) }
+        if connection.isUrgent, connection.poller !== poller { try? watch(connection, in: poller) }
         var interest: Interest = connection.hasOutput ? .writable : []
         if !connection.inputHasEnded, connection.mayReceive { interest.insert(.readable) }
         guard interest != connection.interest else { return }
         connection.interest = interest
-        try? poller.modify(connection.stream.descriptor, interest, token: connection.token)
+        try? connection.poller?.modify(
+            connection.stream.descriptor,
+            interest,
+            token: connection.token
+        )
+    }
+
+    private func watch(_ connection: ClientConnection, in new: Poller) throws(SystemError) {
+        try new.add(connection.stream.descriptor, connection.interest, token: connection.token)
+        try? connection.poller?.remove(connection.stream.descriptor)
+        connection.poller = new
     }
 
     func send(
@@ -314,6 +335,8 @@ extension ControlServer {
     static let outputMax = 64 << 20
     /// How many connections beyond the overall limit are reserved for users with admin rights.
     static let reserve = 16
+    /// How many readers the main poller watches itself, which saves a system call for each query.
+    static let directConnections = Poller.readyMax / 2
     static let acceptsPerTurn = 64
     static let acceptBackoff = Span.milliseconds(250)
     static let warningInterval = Span.seconds(60)
@@ -331,7 +354,7 @@ extension ControlServer {
                     _ = connection.enqueue(ControlError.busy(objection).reply(), at: .now())
                     continue
                 }
-                try poller.add(connection.stream.descriptor, .readable, token: connection.token)
+                try watch(connection, in: count < Self.directConnections ? poller : crowd ?? poller)
                 connections.append(connection)
             }
         } catch {
