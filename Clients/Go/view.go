@@ -4,8 +4,11 @@ package electd
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net"
+	"os"
+	"path/filepath"
 	"reflect"
 	"time"
 )
@@ -63,7 +66,7 @@ func GetView(ctx context.Context, options ...Option) (View, error) {
 // ends, and an error only if waiting cannot help, as when this user may not open the socket.
 func Follow(ctx context.Context, onChange func(View), options ...Option) error {
 	path := settingsOf(options).socket
-	f := follower{onChange: onChange}
+	f := follower{path: path, onChange: onChange}
 	var log logger
 	defer log.flush()
 	isWaiting := false
@@ -86,6 +89,7 @@ func Follow(ctx context.Context, onChange func(View), options ...Option) error {
 }
 
 type follower struct {
+	path      string
 	onChange  func(View)
 	view      View
 	hasShown  bool
@@ -113,20 +117,18 @@ func (f *follower) watch(_ context.Context, c *connection) error {
 		return err
 	}
 	view := reply.Status.view()
-	c.deadline = time.Time{}
+	c.deadline = sent.Add(replyTimeout)
 	if view.Leader != nil {
 		validity := reply.Status.validity(sentBoottime)
 		f.expiresAt = sent.Add(validity)
 		f.replyTime = longer(validity/2, shortestReplyTime)
 		c.deadline = sent.Add(longer(validity/2, shortestRefresh))
+		// The reply may have expired while this program was busy. That matters only if it would be shown.
+		if !reflect.DeepEqual(view, f.view) && time.Until(f.expiresAt) <= 0 && !reply.Status.isRenewed(f.path) {
+			view.Leader = nil
+		}
 	}
-	// If the reply has expired while this program was busy, wait for the next. However, the caller
-	// must not keep a leader that has been replaced.
-	if view.Leader == nil || time.Now().Before(f.expiresAt) {
-		f.show(view)
-	} else if f.view.Leader != nil && f.view.Leader.Name != view.Leader.Name {
-		f.show(View{Epoch: view.Epoch, Members: view.Members})
-	}
+	f.show(view)
 	c.reader.Peek(1)
 	return nil
 }
@@ -168,6 +170,7 @@ type status struct {
 	LeaderAddress string            `json:"leader_address"`
 	LeaderLabels  map[string]string `json:"leader_labels"`
 	Epoch         uint64
+	BootID        string        `json:"boot_id"`
 	ValidUntil    time.Duration `json:"valid_until_boottime_ns"`
 	Settings      struct {
 		Lease int64 `json:"lease_ms"`
@@ -207,6 +210,19 @@ func (s status) validity(sentBoottime time.Duration) time.Duration {
 		return span
 	}
 	return lease
+}
+
+// isRenewed reports whether status.json shows that this leadership lasts. Another reply could expire
+// again before a busy program reads it.
+func (s status) isRenewed(socket string) bool {
+	var latest status
+	text, err := os.ReadFile(filepath.Join(filepath.Dir(socket), "status.json"))
+	if err != nil || json.Unmarshal(text, &latest) != nil {
+		return false
+	}
+	left := latest.ValidUntil - boottime()
+	isSame := latest.BootID == s.BootID && latest.Epoch == s.Epoch && latest.Leader == s.Leader
+	return isSame && 0 < left && left.Milliseconds() < s.Settings.Lease
 }
 
 func longer(a, b time.Duration) time.Duration {

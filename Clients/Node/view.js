@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 "use strict";
 
+const fs = require("node:fs");
 const os = require("node:os");
+const { dirname, join } = require("node:path");
 const { performance } = require("node:perf_hooks");
 const { isDeepStrictEqual } = require("node:util");
 const { Link, RECONNECT_MS, isPermanent, sleep, socketPath } = require("./link.js");
@@ -23,6 +25,7 @@ const UPTIME_RESOLUTION_MS = 10;
  * @property {string | null} leader_address
  * @property {Record<string, string>} leader_labels
  * @property {number} epoch
+ * @property {string} boot_id
  * @property {number} valid_until_boottime_ns
  * @property {{lease_ms: number}} settings
  * @property {{name: string, addresses: string[], labels: Record<string, string>, up: boolean}[]} members
@@ -54,9 +57,9 @@ const follow = async function* (options = {}) {
   while (!signal?.aborted) {
     const watch = new Watch(socketPath(options), signal);
     try {
-      /** @type {View | undefined} */
+      /** @type {View} */
       let view;
-      let askAt = Infinity;
+      let askAt = performance.now() + REPLY_TIMEOUT_MS;
       try {
         const status = await (shown?.leader ? watch.status(replyTime, expiresAt) : watch.status(REPLY_TIMEOUT_MS));
         hasFailed = false;
@@ -66,6 +69,9 @@ const follow = async function* (options = {}) {
           expiresAt = watch.sent + span;
           askAt = watch.sent + Math.max(span / 2, SHORTEST_REFRESH_MS);
           replyTime = Math.max(span / 2, SHORTEST_REPLY_TIME_MS);
+          // The reply may have expired while this program was busy. That matters only if it would be yielded.
+          const isNew = !isDeepStrictEqual(view, shown);
+          if (isNew && expiresAt <= performance.now() && !isRenewed(status, watch.path)) view.leader = null;
         }
       } catch (error) {
         if (signal?.aborted) return;
@@ -73,11 +79,6 @@ const follow = async function* (options = {}) {
         if (!hasFailed) log(`waiting for electd at ${watch.path}: ${Object(error).message}`);
         hasFailed = true;
         view = { leader: null, epoch: shown?.epoch ?? 0, members: shown?.members ?? [] };
-      }
-      if (view.leader && expiresAt <= performance.now()) {
-        // The reply has expired while this program was busy, so wait for the next. However, the caller
-        // must not keep a leader that has been replaced.
-        view = shown?.leader && shown.leader.name !== view.leader.name ? { ...view, leader: null } : shown;
       }
       if (!isDeepStrictEqual(view, shown)) {
         shown = view;
@@ -179,6 +180,25 @@ function validity(status, sentBoottime) {
   const lease = status.settings.lease_ms;
   const span = status.valid_until_boottime_ns / 1e6 - sentBoottime;
   return 0 < span && span < lease ? span - UPTIME_RESOLUTION_MS : lease;
+}
+
+/**
+ * Whether status.json shows that this leadership lasts. The read is synchronous, because any other
+ * answer could expire again in a busy event loop.
+ * @param {Status} status
+ * @param {string} socket
+ */
+function isRenewed(status, socket) {
+  try {
+    /** @type {Status} */
+    const latest = JSON.parse(fs.readFileSync(join(dirname(socket), "status.json"), "utf8"));
+    const left = latest.valid_until_boottime_ns / 1e6 - os.uptime() * 1000 - UPTIME_RESOLUTION_MS;
+    const isSame =
+      latest.boot_id === status.boot_id && latest.epoch === status.epoch && latest.leader === status.leader;
+    return isSame && 0 < left && left < status.settings.lease_ms;
+  } catch {
+    return false;
+  }
 }
 
 module.exports = { follow, getView };

@@ -6,8 +6,9 @@ from __future__ import annotations
 import contextlib
 import copy
 import dataclasses
+import json
 import logging
-import math
+import pathlib
 import time
 from typing import Any
 
@@ -88,7 +89,7 @@ class Follower:
                 self.end()
                 self._view = dataclasses.replace(self._view or View(None, 0, ()), leader=None)
                 self._ask_at = deadline(_RECONNECT)
-            if self._view and self._view != previous:
+            if self._view != previous:
                 return copy.deepcopy(self._view)  # the caller may modify its labels
 
     def end(self) -> None:
@@ -104,7 +105,7 @@ class Follower:
         else:
             yield None, self._ask_at - time.monotonic()
 
-    def _ask(self) -> Steps[View | None]:
+    def _ask(self) -> Steps[View]:
         leader = self._view.leader if self._view else None
         sent = time.monotonic()
         sent_boottime = now()
@@ -113,18 +114,27 @@ class Follower:
         status = (yield from self._call.expected_reply(end))["status"]
         view = view_of(status)
         if not view.leader:
-            self._ask_at = math.inf
+            self._ask_at = deadline(_REPLY_TIMEOUT)
             return view
         validity = _validity(status, sent_boottime)
         self._expires_at = sent + validity
         self._ask_at = sent + max(validity / 2, _SHORTEST_REFRESH)
         self._reply_time = max(validity / 2, _SHORTEST_REPLY_TIME)
-        if time.monotonic() < self._expires_at:
+        # The reply may have expired while this program was busy. That matters only if it would be yielded.
+        if view == self._view or time.monotonic() < self._expires_at or _is_renewed(status, self._path):
             return view
-        # The reply has expired while this program was busy, so wait for the next. However, the caller must not keep
-        # a leader that has been replaced.
-        is_replaced = leader and leader.name != view.leader.name
-        return dataclasses.replace(view, leader=None) if is_replaced else self._view
+        return dataclasses.replace(view, leader=None)
+
+
+def _is_renewed(status: dict[str, Any], socket: str) -> bool:
+    """Whether status.json shows that this leadership lasts. Another reply could expire again in a busy event loop."""
+    try:
+        latest = json.loads(pathlib.Path(socket).with_name("status.json").read_bytes())
+        left = latest["valid_until_boottime_ns"] - now()
+        is_same = all(latest[key] == status[key] for key in ("boot_id", "epoch", "leader"))
+    except (OSError, ValueError, KeyError):
+        return False
+    return bool(is_same and 0 < left < status["settings"]["lease_ms"] * 10**6)
 
 
 def _validity(status: dict[str, Any], sent_boottime: int) -> float:

@@ -224,8 +224,12 @@ def a_saturated_reader_keeps_a_healthy_leader(cluster, commands, monkeypatch):
 
 
 def views_of_replies(command, path, status, replies):
-    """Plays electd for a reader, and returns the leaders that it prints. A late reply expires in its socket."""
+    """Plays electd for a reader, and returns the leaders that it prints.
+
+    A `late` reply expires in its socket. So does a `renewed` one, but status.json then shows a longer lease.
+    """
     validity = 1
+    path.parent.mkdir()
     with socket.socket(socket.AF_UNIX) as listener, contextlib.ExitStack() as stack:
         listener.bind(str(path))
         listener.listen()
@@ -233,17 +237,20 @@ def views_of_replies(command, path, status, replies):
         variables = {**os.environ, "ELECTD_SOCKET": str(path)}
         reader = stack.enter_context(subprocess.Popen(command, env=variables, stdout=subprocess.PIPE, text=True))
         stack.callback(reader.kill)
-        for leader, is_late in replies:
+        for leader, kind in replies:
             connection = stack.enter_context(listener.accept()[0])
             connection.recv(4096)
-            if is_late:
+            if kind != "fresh":
                 reader.send_signal(signal.SIGSTOP)
                 os.waitpid(reader.pid, os.WUNTRACED)
             answer = {**status, "leader": leader, "valid_until_boottime_ns": electd.now() + validity * 10**9}
             snapshot = {"seq": 1, "kind": "snapshot", "cause": "elected", "text": "", "status": answer}
             connection.sendall(json.dumps({"parameters": snapshot, "continues": True}).encode() + b"\0")
-            if is_late:
+            if kind != "fresh":
                 time.sleep(1.1 * validity)
+                if kind == "renewed":
+                    answer["valid_until_boottime_ns"] = electd.now() + validity * 10**9
+                path.with_name("status.json").write_text(json.dumps(answer))
                 reader.send_signal(signal.SIGCONT)
         stack.enter_context(listener.accept()[0])
         reader.kill()
@@ -252,19 +259,19 @@ def views_of_replies(command, path, status, replies):
 
 @pytest.mark.case
 def a_reply_that_expires_in_the_socket_is_replaced(cluster, commands):
-    """the reader asks again; it neither yields that reply, nor keeps a leader that the reply has replaced"""
+    """the reader keeps an unchanged leader, and yields a new one only if its lease has been renewed"""
     for host in cluster.hosts:
         host.start()
     status = socket_calls.status(cluster.agreed())
     first, second, third = (host.name for host in cluster.hosts)
-    replies = [(first, False), (first, True), (second, False), (third, True), (first, False)]
+    replies = [(first, "fresh"), (first, "late"), (second, "renewed"), (third, "late"), (first, "fresh")]
     with ThreadPoolExecutor(len(commands)) as pool:
         runs = {
-            name: pool.submit(views_of_replies, command, cluster.directory / name, status, replies)
+            name: pool.submit(views_of_replies, command, cluster.directory / name / "socket", status, replies)
             for name, command in commands.items()
         }
-    # Swift has the fresh reply before its reader gets anything.
-    expected = {**dict.fromkeys(commands, [first, second, "unknown", first]), "Swift": [first, second, first]}
+    # Swift's own thread keeps asking until it has a fresh reply.
+    expected = {**dict.fromkeys(commands, [first, second, "unknown", first]), "Swift": [first]}
     assert {name: run.result() for name, run in runs.items()} == expected
 
 
