@@ -30,7 +30,7 @@ package struct StatusFollower: ~Copyable {
     package private(set) var obstacle: ClientError
     /// Why electd cannot be reached, even if the files still give a status; nil once it answers.
     private(set) var outage: ClientError?
-    /// When the reply to Watch becomes late; `never` while none is awaited.
+    /// When a missing reply to Watch counts as an outage; `never` while none is awaited.
     private var replyDue = Instant.never
 
     /// The longest time between two calls of Watch. It bounds the delay of the changes that have no
@@ -65,7 +65,7 @@ package struct StatusFollower: ~Copyable {
         output: Int32? = nil
     ) throws(ClientError) -> Status? {
         if !mayHaveMore {
-            let wakeAt = min(end, askAt, expiry)
+            let wakeAt = min(end, askAt, expiry, replyDue)
             do { try timer.arm(at: wakeAt == .never ? nil : wakeAt) } catch {
                 throw .unreachable(socket: files.socket, error.errno)
             }
@@ -76,8 +76,10 @@ package struct StatusFollower: ~Copyable {
         do { try readSocket(until: end) } catch { try readFiles(after: error) }
         // A daemon that hangs may have renewed its lease since its last reply.
         if isExpired, let newer = try? files.status() { status = newer }
-        let isUnsure = status == nil || isExpired || status?.answer.role == .unsure
-        if isUnsure, replyDue <= .now() { outage = .silent(socket: files.socket) }
+        if replyDue <= .now() {
+            replyDue = .never
+            outage = .silent(socket: files.socket)
+        }
         // Note the deadline before checking it, so that it cannot pass unnoticed in between.
         expiry = status?.nextExpiry(after: .now()) ?? .never
         return status?.withdrawnIfExpired()
@@ -111,14 +113,14 @@ package struct StatusFollower: ~Copyable {
         connection = consume new
         directory = nil
         askAt = .never
-        replyDue = .now() + Self.replyTime
+        replyDue = .now() + Self.longestInterval
         // Without a valid answer to return meanwhile, wait for the reply. Otherwise the caller would
         // see `unsure` merely because it has just started, or has asked late.
         if status == nil {
             obstacle = .silent(socket: files.socket)
-            return try receive(until: min(end, .now() + Self.longestInterval))
+            return try receive(until: min(end, replyDue))
         }
-        return isExpired ? try receive(until: min(end, replyDue)) : false
+        return isExpired ? try receive(until: min(end, .now() + Self.replyTime)) : false
     }
 
     private var isExpired: Bool { status?.isExpired ?? false }

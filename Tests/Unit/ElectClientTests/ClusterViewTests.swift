@@ -76,6 +76,18 @@ struct ClusterViewTests {
         #expect(unknown.leader == nil)
     }
 
+    @Test("a daemon that hangs is logged, even while there is no leader")
+    func logged() async throws {
+        let daemon = try FakeDaemon(in: directory.path) { connection, _ in
+            connection == 0 ? [Self.snapshot(Samples.answer(.unsure))] : []
+        }
+        let lines = AsyncStream.makeStream(of: String.self)
+        let views = Electd.follow(socket: daemon.socket) { lines.continuation.yield($0) }
+        defer { withExtendedLifetime(views) {} }
+        let line = await lines.stream.first { _ in true }
+        #expect(line == "waiting for electd at \(daemon.socket): it does not reply")
+    }
+
     @Test("a late reader gets neither an expired leader nor an outage that is over")
     func lateReader() {
         let feed = ViewFeed()
