@@ -117,7 +117,7 @@ extension Electd {
     /// for try await change in Electd.changes() { … }
     /// ```
     ///
-    /// Each loop uses one connection and one thread, and ends when its task is cancelled.
+    /// Each loop uses one connection, and a thread while it waits. It ends when its task is cancelled.
     ///
     /// Prefer ``follow(socket:)`` unless you need every event, because this sequence fails if electd
     /// has not started, and stays silent while it hangs.
