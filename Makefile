@@ -45,7 +45,8 @@ test-programs: debug-electd debug-electctl debug-_ElectClientArchive # the Swift
 
 ##@ Every day
 
-demo: debug-electd debug-electctl ## three daemons on this machine: a job moves at a hand-over, and when its leader is killed
+demo: debug-electd debug-electctl ## three daemons on this machine elect a leader, admit a fourth host, and survive a crash
+	@Packaging/need.sh socat
 	@Tests/Harness/known-environment.sh Demo/demo.sh
 
 build: $(DAEMON) release-electsim ## electd, electctl, electd-switch and electsim into .build/release

@@ -83,9 +83,9 @@ def begins_a_job():
 
 @pytest.mark.case
 def demo_shows_a_failover():
-    """the demo starts the job elsewhere after it has killed the leader"""
-    lines = "demo: kill -KILL the daemon of db2\n    job: ends on db2\n    job: starts on db1, epoch 3\n"
-    expect_fit(lines, hosts[0].does(f"ELECTD_BIN='{PROGRAMS}' '{ROOT}/Demo/demo.sh'"))
+    """the demo, which checks its own results, reaches its last step and fits on about one screen"""
+    lines = hosts[0].does(f"ELECTD_BIN='{PROGRAMS}' '{ROOT}/Demo/demo.sh'").splitlines()
+    assert {"the job starts on db2", "the job starts on db3"} <= set(lines) and len(lines) <= 50, lines
 
 
 @pytest.mark.case
