@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Installs the named Debian packages if any of them is missing. Says so first, and uses sudo if necessary.
-# Without apt it only prints the command for dnf.
+# If it cannot, it only prints the command for apt or dnf, because the caller may well succeed without them.
 #
 #   Packaging/need.sh PACKAGE...
 set -eu
@@ -29,24 +29,25 @@ for package in "$@"; do
 done
 [ -n "$missing" ] || exit 0
 
-echo "need: installing$missing"
 as_root=
-if [ "$(id -u)" -ne 0 ]; then
-    if ! command -v sudo >/dev/null; then
-        echo "need: become root and run: apt-get install$missing" >&2
-        exit 1
-    fi
-    as_root=sudo
+[ "$(id -u)" -eq 0 ] || as_root=sudo
+
+apt_install() { # PACKAGE...
+    $as_root env DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends "$@" >/dev/null
+}
+
+failed=$missing
+# This asks for the password at most once, and fails for a user without sudo.
+if $as_root ${as_root:+-p "need: to install$missing, enter the password of %p: "} true 2>/dev/null; then
+    echo "need: installing$missing"
+    # apt fails while another apt runs, as under `make -j`.
+    exec 9<"$0"
+    flock 9
+    # shellcheck disable=SC2086
+    apt_install $missing 2>/dev/null && exit
+    # apt may not know the packages yet, and one that it cannot get must not hold up the others.
+    $as_root apt-get update -qq || true
+    failed=
+    for package in $missing; do apt_install "$package" || failed="$failed $package"; done
 fi
-# apt fails while another apt runs, as under `make -j`.
-exec 9<"$0"
-flock 9
-# apt may not know the packages yet: then update its lists, and try again.
-# shellcheck disable=SC2086
-if ! $as_root env DEBIAN_FRONTEND=noninteractive \
-    apt-get install -qq -y --no-install-recommends $missing >/dev/null 2>&1
-then
-    $as_root apt-get update -qq
-    $as_root env DEBIAN_FRONTEND=noninteractive \
-        apt-get install -qq -y --no-install-recommends $missing >/dev/null
-fi
+[ -z "$failed" ] || echo "need: warning: some packages are missing; if a step fails, run as root: apt-get install$failed" >&2

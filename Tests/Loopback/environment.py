@@ -92,3 +92,18 @@ def without_apt_the_command_for_dnf_is_printed(tmp_path):
     command = [ROOT / "Packaging/need.sh", "g++", "git", "libsystemd-dev"]
     done = subprocess.run(command, env={"PATH": str(tmp_path)}, capture_output=True, text=True, check=True)
     assert done.stderr.endswith("dnf install gcc-c++ glibc-static libstdc++-static git systemd-devel\n")
+
+
+@pytest.mark.case
+@pytest.mark.parametrize(("user", "missing"), [(0, "unknown"), (1000, "unknown jq")], ids=["root", "without sudo"])
+def a_missing_package_is_only_a_warning(tmp_path, user, missing):
+    """the build continues, and the other packages are installed if the user may do that"""
+    for program in ("env", "flock", "sed", "tr"):
+        (tmp_path / program).symlink_to(shutil.which(program))
+    mocks = {"id": f"echo {user}", "dpkg-query": "echo installed git", "apt-get": "case $* in *unknown*) exit 9; esac"}
+    for name, script in mocks.items():
+        (tmp_path / name).write_text(f"#!/bin/sh\n{script}\n")
+        (tmp_path / name).chmod(0o755)
+    command = [ROOT / "Packaging/need.sh", "git", "unknown", "jq"]
+    done = subprocess.run(command, env={"PATH": str(tmp_path)}, capture_output=True, text=True, check=True)
+    assert done.stderr.endswith(f"run as root: apt-get install {missing}\n")
