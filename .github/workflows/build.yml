@@ -39,6 +39,9 @@ jobs:
     timeout-minutes: 180
     steps:
       - uses: actions/checkout@v7
+        with:
+          # The tests take the clients of earlier releases from their commits.
+          fetch-depth: 0
       - run: sudo .ci/on-debian .ci/run
 
   exhaustive:
