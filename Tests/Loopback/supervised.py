@@ -10,6 +10,7 @@ import resource
 import select
 import signal
 import socket
+import statistics
 import subprocess
 import tempfile
 import time
@@ -169,13 +170,16 @@ def watchdog_is_fed():
         manager.until("READY")
         manager.until("WATCHDOG")
         began = time.monotonic()
-        # Messages that have waited in the queue would shorten the four intervals.
+        # Messages that have waited in the queue would shorten the intervals.
         manager.drain()
-        for _ in range(5):
+        times = []
+        for _ in range(8):
             manager.until("WATCHDOG")
-        span = (time.monotonic() - began) / 4
-        # A busy machine may be late, but messages must not come more often.
-        assert span >= 0.2, f"it is fed every {span:.2f} s"
+            times.append(time.monotonic())
+        intervals = [later - earlier for earlier, later in zip(times, times[1:])]
+        assert (times[-1] - began) / len(intervals) >= 0.2, f"it is fed too often: {intervals}"
+        # systemd asks for a message in each half of the time. A busy machine may delay some, but not most.
+        assert statistics.median(intervals) < 0.5, f"it is fed too slowly: {intervals}"
         host.send(signal.SIGSTOP)
         while True:
             try:

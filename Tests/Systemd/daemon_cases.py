@@ -40,6 +40,7 @@ def elects_and_runs_the_job():
 
 
 @pytest.mark.case
+@pytest.mark.ci
 def who_may_ask():
     """members of the group electd may use the socket but not change; other users are told which group they need"""
     machine = fleet.ready()
@@ -124,6 +125,7 @@ def socket_inode(machine):
 
 
 @pytest.mark.case
+@pytest.mark.ci
 def watchdog():
     """systemd kills and restarts a daemon that hangs, and in the meantime another host becomes the leader"""
     leader = fleet.ready()
