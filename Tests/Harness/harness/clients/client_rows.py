@@ -170,8 +170,8 @@ while let notice = try hold.next() {
 SWIFT_LEAD = pages.example("ElectClient.md", "import ElectClient\n\ntry await").removeprefix("import ElectClient")
 
 
-def in_swift(path):
-    example = with_work(SWIFT_LEAD, r"^    while true.*?^    }", "try await Job(epoch: epoch).run()")
+def in_swift(path, listing=SWIFT_LEAD):
+    example = with_work(listing, r"^    while true.*?^    }", "try await Job(epoch: epoch).run()")
     source = (TEST_PROGRAMS / "job.swift").read_text() + f"func example() async throws {{{example}}}"
     return [swift_program.build(source, path, PROGRAMS)]
 
@@ -253,11 +253,11 @@ def earlier():
     [tasks] = re.findall(r"(?s)```python\n(import asyncio.*?)```", readme)
     main = "import job; asyncio.run(lead(job.work_until_cancelled))"
     programs[tasks] = row("asyncio-3569cfdd", lambda _: python(tasks, main))
-    return [*modules, *programs.values(), *calls_of_lead("a3401571")]
+    return [*modules, *programs.values(), *calls_of_lead("a3401571"), *calls_of_lead("3ecacd9c")]
 
 
 def calls_of_lead(release):
-    """The first programs in the READMEs of a release that had `lead`. That of Swift has not changed since.
+    """The first programs in the READMEs of a release that had `lead`.
 
     They run with today's libraries, and that of Python also with its own module.
     """
@@ -267,9 +267,12 @@ def calls_of_lead(release):
 
     script = with_work(installing.example("Python", "electd.lead(", readme("Python")), PYTHON_WORK, THREAD_WORK)
     node_parts = [installing.example("Node", part, readme("Node")) for part in ("working under", "shutdown.signal")]
+    page = git("show", f"{release}:Sources/API/ElectClient/ElectClient.docc/ElectClient.md").decode()
+    swift = installing.example("Swift", "working under", page).removeprefix("import ElectClient")
     builds = {
         "module": lambda path: python(script, module=released_module(release, path)),
         "Python": lambda _: python(script),
+        "Swift": lambda path: in_swift(path, swift),
         "Go": lambda path: in_go(path, installing.example("Go", "package main", readme("Go"))),
         "Node": lambda path: in_node(path, *node_parts),
     }
