@@ -2,7 +2,6 @@
 """Named instances: independent clusters on the hosts of the default one."""
 
 import contextlib
-import pathlib
 import re
 import tempfile
 import time
@@ -12,6 +11,7 @@ import pytest
 from harness import pages
 from harness.systemd.addresses import there_alone
 from harness.systemd.fleet import DIST, everywhere, fleet, next_release, package
+from harness.systemd.instances import INSTALL, SLEEPS, create, instances
 from harness.systemd.jobs import runs_on
 from harness.systemd.network_watch import Holders
 from harness.systemd.units import UNITS, edit, prints
@@ -21,8 +21,6 @@ pytestmark = pytest.mark.order(190)
 
 ADDRESS = "10.88.0.101"
 ADDRESS_UNIT = f"electd-address@{ADDRESS}-24.service"
-SLEEPS = "[Service]\nExecStart=sleep 9999\n"
-INSTALL = "[Install]\nWantedBy=electd-leader@web.target\n"
 IN_DEFAULT = "[Install]\nWantedBy=electd-leader.target\n"
 
 
@@ -36,37 +34,6 @@ def recipe():
     """The listings of the manual, with the addresses of the lab."""
     beginnings = ("h1# electctl --instance web create ", "[Unit]\nWants=web.service ")
     return [pages.example("electd-recipes.7", one).replace("10.0.0.", "10.88.0.") for one in beginnings]
-
-
-@contextlib.contextmanager
-def instances(files=None):
-    """Writes unit files on all machines. At the end, it removes them and all named instances."""
-    fleet.ready()
-    files = files or {}
-    for machine in fleet.machines:
-        for name, text in files.items():
-            machine.write(f"{UNITS}/{name}", text)
-    try:
-        yield
-    finally:
-        everywhere(f"""
-            systemctl stop 'electd-switch@*' 'electd@*'
-            systemctl stop 'electd-guard@*' {" ".join(files)} || :
-            cd {UNITS}
-            rm -rf /etc/electd@* /var/lib/electd@* /run/electd@* electd-*er@* */electd@* */zz-electd@* {" ".join(files)}
-            rm -f electd-leader.target.wants/electd-address@*
-            find . -xtype l -delete
-            systemctl daemon-reload; systemctl reset-failed""")
-
-
-def create(name="web", port=7379):
-    token = None
-    for machine in fleet.machines:
-        command = "join" if token else f"create --port {port}"
-        words = f"electctl --instance {name} {command} --address {machine.address}".split()
-        said = machine.run(*words, given=token, check=True).stdout
-        token = token or said
-    return token
 
 
 def move(name, machine):
@@ -390,34 +357,6 @@ def nginx_and_redis_fail_independently():
         for name in jobs:
             place(name)
         answer()
-
-
-@pytest.mark.case
-@pytest.mark.long
-def cost_of_an_instance():
-    """prints the memory and the idle processor time of an instance's daemon, electd-switch and guard"""
-
-    def total(machine, file, pattern):
-        pids = [machine.show(f"electd{part}@web", "MainPID")["MainPID"] for part in ("", "-switch", "-guard")]
-        files = [found for pid in pids for found in pathlib.Path(f"/proc/{machine.pid()}/root/proc/{pid}").glob(file)]
-        return sum(int(re.search(pattern, found.read_text())[1]) for found in files)
-
-    def processor_time(machine):
-        return total(machine, "task/*/schedstat", r"(\d+)") / 1e9, time.monotonic()
-
-    with instances({"web.service": SLEEPS + INSTALL}):
-        create()
-        everywhere("systemctl enable web")
-        runs_on(fleet.machines[0], "web")
-        for role, machine in zip(("leader", "follower"), fleet.machines, strict=False):
-            shares = []
-            for _ in range(7):
-                before, began = processor_time(machine)
-                time.sleep(3)
-                after, ended = processor_time(machine)
-                shares.append((after - before) / (ended - began))
-            pss, own = (total(machine, "smaps_rollup", rf"{key}: +(\d+)") / 1024 for key in ("Pss", "Anonymous"))
-            print(f"  {role}: {own:.1f} MiB anonymous, {pss:.1f} MiB PSS, {sorted(shares)[3]:.2%} of a core")
 
 
 @pytest.mark.case

@@ -1,15 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Follows each recipe of electd-recipes(7) as it is written, with Debian's programs.
-
-The case `checks_beside_keepalived` runs only with `-m long`. ROUNDS= is how often it repeats each fault.
-"""
+"""Follows each recipe of electd-recipes(7) as it is written, with Debian's programs."""
 
 import contextlib
 import json
-import os
-import random
 import shutil
-import statistics
 import time
 
 import pytest
@@ -19,73 +13,15 @@ from harness.paths import ROOT
 from harness.systemd.addresses import has, there_alone
 from harness.systemd.fleet import everywhere, fleet, page, status
 from harness.systemd.following import CURRENT, follow, removed_afterwards
+from harness.systemd.haproxy import FAULTS, haproxy_pair, outages
 from harness.systemd.lab import command
-from harness.systemd.network_watch import GET, Answers, Holders
-from harness.systemd.readiness import ADDRESS, UNIT, afresh, all_ready, cable, configured, says
+from harness.systemd.network_watch import Holders
+from harness.systemd.readiness import ADDRESS, UNIT, all_ready, cable, configured, says
 from harness.waiting import eventually
 
 pytestmark = pytest.mark.services(lab="recipes")
 
 OLD_RECIPES = (ROOT / "Tests/Systemd/second-cluster.adoc").read_text()
-VRRP_ADDRESS = "10.0.0.101"
-VRRP = """vrrp_script haproxy {{
-    script "/usr/bin/curl -fs http://127.0.0.1/up"
-    user nobody
-    interval 1
-    fall 2
-}}
-vrrp_instance web {{
-    interface eth1
-    virtual_router_id 1
-    priority {priority}
-    advert_int 1
-    virtual_ipaddress {{
-        {address}
-    }}
-    track_script {{
-        haproxy
-    }}
-}}
-"""
-
-FAULTS = {
-    "HAProxy is killed": lambda machine: machine.run("systemctl", "kill", "-s", "KILL", "haproxy"),
-    "HAProxy hangs": lambda machine: machine.run("systemctl", "kill", "-s", "STOP", "haproxy"),
-    "the cable is pulled": lambda machine: cable(machine, "down"),
-}
-
-
-@contextlib.contextmanager
-def haproxy_pair():
-    pair = fleet.machines[:2]
-    with removed_afterwards(f"{UNIT} haproxy", pair), Holders(fleet.machines, ADDRESS):
-        for machine in pair:
-            # Otherwise systemd repairs the fault before a check has noticed it.
-            machine.write("/etc/systemd/system/haproxy.service.d/test.conf", "[Service]\nRestart=no\n")
-        try:
-            follow("HAProxy", pair)
-            yield pair
-        finally:
-            everywhere("sed -i '/^frontend web/,$d' /etc/haproxy/haproxy.cfg; electctl set h3 role=voter", pair)
-
-
-def outages(fault, leader, addresses):
-    """Causes a fault and repairs it. Returns the seconds without an answer at each address."""
-    with contextlib.ExitStack() as stack:
-        clients = [stack.enter_context(Answers(fleet.client, address, GET)) for address in addresses]
-        for address in addresses:
-            there_alone(leader, address=address)
-        eventually("the clients get answers", lambda: all(client.times() for client in clients))
-        time.sleep(random.random())
-        since = time.time()
-        FAULTS[fault](leader)
-        broken = time.time() + 0.1
-        eventually(f"answers after {fault}", lambda: all(c.times()[-1] > broken for c in clients))
-        assert not has(leader, ADDRESS), f"{leader.name} still has the address"
-        spans = [client.longest_silence(since) for client in clients]
-    cable(leader, "up")
-    everywhere("systemctl reset-failed haproxy; systemctl restart haproxy", [leader])
-    return spans
 
 
 @pytest.mark.case
@@ -101,29 +37,6 @@ def haproxy_on_an_address():
     with haproxy_pair():
         for fault in FAULTS:
             print(f"  {fault}: no answer for {outages(fault, all_ready(), [ADDRESS])[0]:.2f} s")
-
-
-@pytest.mark.case
-@pytest.mark.long
-@pytest.mark.timeout(0)
-def checks_beside_keepalived():
-    """electd and keepalived follow the same check in the same faults, and the gaps are printed"""
-    with haproxy_pair() as pair:
-        for fault in FAULTS:
-            rounds = []
-            for _ in range(int(os.environ.get("ROUNDS", "5"))):
-                leader = afresh()
-                # The two programs must not check in the same phase each time.
-                time.sleep(random.random())
-                for machine in pair:
-                    text = VRRP.format(priority=150 if machine is leader else 100, address=VRRP_ADDRESS)
-                    machine.write("/etc/keepalived/keepalived.conf", text)
-                everywhere("systemctl start keepalived", pair)
-                time.sleep(8)
-                rounds.append(outages(fault, leader, [ADDRESS, VRRP_ADDRESS]))
-                everywhere("systemctl stop keepalived", pair)
-            for name, spans in zip(("electd", "keepalived"), zip(*rounds, strict=True), strict=True):
-                print(f"  {fault:20} {name:10} {statistics.median(spans):.2f} s ({min(spans):.2f} to {max(spans):.2f})")
 
 
 @pytest.mark.case
