@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# `make help` lists the targets.
+# `make help` lists the main targets, and `make help-all` all of them.
 
 SWIFT = $$(Packaging/swift.sh)
 # With the default build system of Swift 6.4, --static-swift-stdlib cannot link Foundation (swiftlang/swift-build#1764),
@@ -15,15 +15,26 @@ HTTP = Packaging/build.sh HTTP/.build/release --package-path HTTP $(STATIC)
 BUILD_NEEDS = binutils binutils-gold ca-certificates g++ git libcurl4 libedit2 libncurses6 \
 	libsqlite3-0 libsystemd-dev libxml2-dev pkg-config tzdata zlib1g-dev
 TEST_NEEDS = iproute2 jq python3 python3-venv socat strace util-linux
-GUEST_NEEDS = e2fsprogs iproute2 mmdebstrap python3 qemu-system-x86 qemu-utils systemd-container util-linux
+LAB_NEEDS = iproute2 mmdebstrap python3 systemd-container util-linux
+GUEST_NEEDS = $(LAB_NEEDS) e2fsprogs qemu-system-x86 qemu-utils
 VENV = .venv
 PYTHON = $(VENV)/bin/python -B
 DAEMON = release-electd release-electctl
 
-.PHONY: needs root $(shell sed -n 's/^\([a-z-]*\):.*#.*/\1/p' Makefile)
+# Only the command line selects a measurement or a run, because some systems export their host name as NAME.
+NAME =
 
-help: # list the targets, under the headings of this file
-	@sed -n -e 's/^##@ \(.*\)/\n\1:/p' -e 's/^\([a-z-]*\):.*## /  \1\t/p' Makefile | tail -n +2 | expand -t 18
+# The documented targets in these makefiles.
+targets = $(shell sed -n 's/^\([a-z-]*\):.* [\#].*/\1/p' $1)
+# Prints the targets of a makefile under its headings.
+describe = sed -n -e 's/^[\#]*@ \(.*\)/\n\1:/p' -e 's/^\([a-z-]*\):.* [\#][\#] /  \1\t/p' $1 | expand -t 18
+# Makes the target $2 of the makefile $1, or lists the choices.
+choose = $(if $(filter $2,$(call targets,$1)),+@$(MAKE) --no-print-directory $2,@$(call describe,$1) >&2; exit 2)
+
+.PHONY: needs root $(call targets,Makefile Benchmarks/targets.mk Tests/Runs/targets.mk)
+
+help: # list the targets under the first heading
+	@$(call describe,Makefile) | sed '1d; /^$$/Q'
 
 needs:
 	@Packaging/need.sh $(BUILD_NEEDS)
@@ -43,7 +54,7 @@ test-programs: debug-electd debug-electctl debug-_ElectClientArchive # the Swift
 		then $(MAKE) --no-print-directory debug-electdPackageTests debug-electsim; \
 		else Packaging/build.sh .build/debug --build-tests; fi
 
-##@ Every day
+##@ Main targets
 
 demo: debug-electd debug-electctl ## three daemons on this machine elect a leader, admit a fourth host, and survive a crash
 	@Packaging/need.sh socat
@@ -54,6 +65,12 @@ build: $(DAEMON) release-electsim ## electd, electctl, electd-switch and electsi
 
 test: $(VENV)/ready test-programs ## the tests that need no root, on the debug build
 	@BUILD= SKIP= Tests/run.sh
+
+test-long: test-programs ## the Swift tests that simulate too much for `make test`; Tests/Unit/long.txt lists them
+	@BUILD= SKIP= Tests/run.sh long
+
+simulate: release-electsim ## 4,000 simulated worlds of all profiles, and a new one with each commit
+	@Tests/Search/Seeds/seeds.sh
 
 lint: $(VENV)/ready ## check the format of the code, and pages, documents and mutants against the code
 	@Packaging/need.sh $(BUILD_NEEDS)
@@ -72,15 +89,27 @@ format: ## format the code
 	$(SWIFT) format --in-place --recursive --parallel Package.swift Sources Tests Benchmarks \
 		HTTP/Package.swift HTTP/Sources HTTP/Tests
 
-clean: ## remove what was built
-	rm -rf .build .build-* HTTP/.build $(VENV) dist
+bench: ## measure the speed beside the last release; NAME= selects another measurement
+	$(call choose,Benchmarks/targets.mk,$(or $(NAME),speed))
 
-##@ Installation and packages
+soak: ## a long run with faults, such as NAME=chaos
+	$(call choose,Tests/Runs/targets.mk,$(NAME))
+
+deb: build ## Debian packages into dist/; likewise `rpm` and `tar`
+	Packaging/deb.sh
 
 # It builds nothing, because root often has no Swift.
 install: ## install what `make build` has built; as root, or DESTDIR=; PARTS="electd electd-http electd-dev electsim"
 	@work=$$(mktemp -d) && trap 'rm -rf "$$work"' EXIT && Packaging/stage.sh "$$work/stage" && \
 		"$$work/stage/install.sh" $(PARTS)
+
+clean: ## remove what was built
+	rm -rf .build .build-* HTTP/.build $(VENV) dist
+
+help-all: ## list all targets, measurements and long runs
+	@$(call describe,$(MAKEFILE_LIST)) | sed 1d
+
+##@ Packages and releases
 
 uninstall: ## stop and remove what `make install` has installed; the configuration, the state and the gates stay
 	@Packaging/install.sh --uninstall $(PARTS)
@@ -89,10 +118,8 @@ http: needs ## electd-http into HTTP/.build/release
 	$(HTTP) --product electd-http
 
 # Good compression takes minutes, so the targets that only install the packages in a lab use the fastest level.
-test-host test-services test-operations hung-disk power-cut bus-recordings long-run pacemaker: export FAST_PACKAGES = 1
-
-deb: build ## Debian packages into dist/
-	Packaging/deb.sh
+test-host test-services test-operations hung-disk power-cut bus-recordings long-run pacemaker keepalived instance: \
+	export FAST_PACKAGES = 1
 
 rpm: build ## RPM packages into dist/
 	Packaging/rpm.sh
@@ -112,15 +139,9 @@ release: ## packages, programs, notes and checksums of a release, into dist/; DR
 
 ##@ Simulation, proofs and checks of the code
 
-simulate: release-electsim ## 4,000 simulated worlds of all profiles, and a new one with each commit
-	@Tests/Search/Seeds/seeds.sh
-
 simulate-more: release-electsim ## 5,000 further worlds of each profile, which SEED=1 selects
 	@first=$$(($(or $(SEED),1) * 5000)); for profile in $$(awk '/^[a-z]/ { print $$1 }' Tests/Search/Seeds/ranges.txt); do \
 		.build/release/electsim run --seeds $$first..$$((first + 4999)) --profile $$profile -j || exit 1; done
-
-test-long: test-programs ## the Swift tests that simulate too much for `make test`; Tests/Unit/long.txt lists them
-	@BUILD= SKIP= Tests/run.sh long
 
 explore: release-electsim ## visit every state of small worlds
 	.build/release/electsim explore
@@ -192,14 +213,6 @@ test-packages: deb rpm tar ## check the packages with lintian, the versions of s
 clean-root: ## README's commands in a minimal Debian 12 and 13; needs root (an hour); SUITES=
 	for suite in $(or $(SUITES),bookworm trixie); do Tests/Systemd/Packages/clean-root.sh $$suite || exit 1; done
 
-hung-disk: root deb $(VENV)/ready ## in a virtual machine whose root disk hangs, the job must end in time; needs root; PACKAGE=
-	@Packaging/need.sh $(GUEST_NEEDS)
-	$(PYTHON) Tests/Runs/hung_disk.py $(PACKAGE)
-
-power-cut: root deb $(VENV)/ready ## a virtual machine loses power during changes, and must keep those it has confirmed; needs root; CUTS=4
-	@Packaging/need.sh $(GUEST_NEEDS)
-	$(PYTHON) Tests/Runs/power_cut.py $(CUTS)
-
 bus-recordings: root deb $(VENV)/ready ## record again the traffic of systemd 252 and 257 that `make test` replays; needs root
 	@Packaging/need.sh iproute2 mmdebstrap strace systemd-container
 	@$(PYTHON) -m pip install --quiet jeepney==0.9.0
@@ -212,59 +225,7 @@ test-all: lint test test-long simulate proof exhaustive test-clients test-outsid
 	ALL=1 $(MAKE) test-host test-services test-operations
 	$(MAKE) chaos fuzz
 
-##@ Long runs with random faults
-
-chaos: root $(DAEMON) $(VENV)/ready ## random faults on five daemons, and programs that check the promises; MINUTES=10 SEED=
-	@Packaging/need.sh python3 iproute2 nftables e2fsprogs util-linux
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Tests/Runs/chaos.py $(or $(MINUTES),10) $(SEED)
-
-long-run: root deb $(VENV)/ready ## random faults on three machines with systemd, and one breaks for good: the job must run once; MINUTES=10 SEED=
-	@Packaging/need.sh iproute2 mmdebstrap systemd-container
-	$(PYTHON) Tests/Runs/long_run.py
-
-turnover: $(DAEMON) $(VENV)/ready ## ephemeral members join, stop, crash and return, until none of the first is left; MINUTES=10 SEED=
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Tests/Runs/turnover.py $(or $(MINUTES),10) $(SEED)
-
-lock-turns: root $(DAEMON) $(VENV)/ready ## five callers take turns with a lock under random faults; TURNS=1000 SEED= AGAINST=directory of older programs
-	@Packaging/need.sh python3 iproute2 nftables
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Tests/Runs/lock_turns.py $(or $(TURNS),1000) \
-		$(if $(SEED),--seed $(SEED)) $(if $(AGAINST),--against $(AGAINST))
-
-steady: $(DAEMON) $(VENV)/ready ## hand-overs, requests and restarts: memory and descriptors must not grow; MINUTES=60
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Tests/Runs/steady.py $(or $(MINUTES),60)
-
-##@ Measurements
-
-bench: $(DAEMON) release-electbench ## times, memory and traffic, compared with the last release; AGAINST=directory of other programs
-	@Benchmarks/bench.sh
-
-loss: root $(DAEMON) $(VENV)/ready ## how often lost datagrams and silent links end a job; MINUTES=10 AGAINST=directory of other programs
-	@Packaging/need.sh python3 iproute2 nftables
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/loss.py $(or $(MINUTES),10) $(AGAINST)
-
-outages: root $(DAEMON) $(VENV)/ready ## hosts that are off, dead networks, narrow links, each with a control; AGAINST=directory of other programs
-	@Packaging/need.sh python3 iproute2 nftables
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/compare.py $(AGAINST)
-
-crowd: root $(DAEMON) $(VENV)/ready ## the failover of three voters, alone and with many observers; OBSERVERS=97
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/crowd.py $(or $(OBSERVERS),97)
-
-scale: root $(DAEMON) $(VENV)/ready ## traffic and the leader's costs as a cluster grows; MEMBERS="5 50 200" AGAINST=directory of other programs
-	@Packaging/need.sh python3 iproute2 util-linux
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release unshare --net --mount $(PYTHON) -u Benchmarks/scale.py \
-		$(or $(MEMBERS),5 50 200) $(if $(AGAINST),--against $(AGAINST))
-
-news: $(DAEMON) $(VENV)/ready ## the time until all hosts know of a join, a stop and a crash, beside Serf; HOSTS="5 50"
-	@Packaging/need.sh python3 serf
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/news.py $(or $(HOSTS),5 50)
-
-lock-times: $(DAEMON) $(VENV)/ready ## the time to take a free lock and to pass a contended one, beside etcd
-	@Packaging/need.sh python3 etcd-client etcd-server
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/lock_times.py
-
-pacemaker: root deb $(VENV)/ready ## a client's time without an answer when nginx or its host fails, beside Pacemaker; needs root; ROUNDS=7
-	@Packaging/need.sh iproute2 mmdebstrap python3 systemd-container util-linux
-	$(PYTHON) Benchmarks/pacemaker.py $(or $(ROUNDS),7)
+include Benchmarks/targets.mk Tests/Runs/targets.mk
 
 $(VENV)/ready: Tests/Harness/venv.sh
 	@Packaging/need.sh $(TEST_NEEDS)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs each trial of outages.py with its control, over IPv4 and IPv6, and prints a table.
 
-  make outages AGAINST=directory/with/other/programs
+  make bench NAME=outages AGAINST=directory/with/other/programs
 
 Exits with 1 if this build fails a trial.
 """

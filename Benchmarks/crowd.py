@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Measures the failover of three voters on loopback, alone and after many observers have joined at once.
 
-  make crowd OBSERVERS=97
+  make bench NAME=crowd OBSERVERS=97
 
 Exits with 1 if the observers more than double the median.
 """

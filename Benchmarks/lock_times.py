@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Measures `electctl lock` beside Debian's `etcdctl lock`, each with three members on loopback and the same disk.
 
-  make lock-times
+  make bench NAME=lock-times
 
 A free lock counts from the start of the program to that of its command. A contended one counts from the end of the
 holder's command to the start of the next. The two products take turns, and each round begins on another member.

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Counts how often lost datagrams and silent links end a job of `electctl run`, and times Paxos under loss.
 
-  make loss MINUTES=10 AGAINST=directory/with/other/programs
+  make bench NAME=loss MINUTES=10 AGAINST=directory/with/other/programs
 
 All cells of the table run at the same time, each on three hosts in network namespaces of its own. The rows
 without a fault show what the load of this machine does. Exits with 1 if a job of this build was ended in a row

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Measures the time until all hosts know of a join, a clean stop and a crash, beside Debian's Serf.
 
-  make news HOSTS="5 50"
+  make bench NAME=news HOSTS="5 50"
 
 electd has the settings of `electctl create`, and Serf its defaults. Each host writes its events to a pipe.
 """

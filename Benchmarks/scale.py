@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Measures how traffic and the leader's costs grow with the number of members, of which three vote.
 
-  make scale MEMBERS="5 50 200" AGAINST=DIRECTORY
+  make bench NAME=scale MEMBERS="5 50 200" AGAINST=DIRECTORY
 
 It must run in network and mount namespaces of its own, because it counts all bytes on loopback, with their IP headers.
 Exits with 1 if idle traffic or a label costs each member over 1.5 times as much in the last cluster as in the first.
@@ -153,7 +153,7 @@ def main() -> int:
     parser.add_argument("--against", help="a directory with the programs of another release")
     options = parser.parse_args()
     if os.readlink("/proc/self/ns/mnt") == os.readlink(f"/proc/{os.getppid()}/ns/mnt"):
-        parser.error("this needs namespaces of its own; run 'make scale'")
+        parser.error("this needs namespaces of its own; run 'make bench NAME=scale'")
     command("ip", "link", "set", "lo", "up")
     # Real members do not share one disk.
     command("mount", "-t", "tmpfs", "scale", "/var/tmp")

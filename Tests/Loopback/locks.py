@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`electctl lock` and `unlock`. `make lock-turns` adds random faults."""
+"""`electctl lock` and `unlock`. `make soak NAME=lock-turns` adds random faults."""
 
 import concurrent.futures
 import contextlib

@@ -2,7 +2,7 @@
 """A job continues, or the doctor names the cause, when a network fails in the ways that real ones do.
 
 Each trial fails if it sees its fault. Its control removes the one condition that the fault needs.
-`make outages` runs them with their controls, also for another release.
+`make bench NAME=outages` runs them with their controls, also for another release.
 """
 
 import contextlib

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Five callers take turns with one lock, while hosts are cut off, killed or restarted, and the leader moves.
 
-  make lock-turns TURNS=1000 SEED= AGAINST=
+  make soak NAME=lock-turns TURNS=1000 SEED= AGAINST=
 
 With AGAINST=, two of the five voters run the programs in that directory. A control comes first, whose callers cannot
 see a collision: the same checks must reject it.

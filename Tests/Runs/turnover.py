@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Passing hosts join, stop, crash and return at random, until none of the first hosts is left.
 
-  make turnover MINUTES=10 SEED=
+  make soak NAME=turnover MINUTES=10 SEED=
 
 Only `create` and `join` change the members. Each host runs the job and watches the list.
 """

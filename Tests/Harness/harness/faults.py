@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The faults of `make chaos`. Each function in `FAULTS` causes one on one host for a while, and then ends it.
+"""The faults of the run `chaos`. Each function in `FAULTS` causes one on one host for a while, and then ends it.
 
 A function returns False if its fault is not possible at the moment.
 """

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Bounds the time without a leader in `make chaos`.
+"""Bounds the time without a leader in `make soak NAME=chaos`.
 
 Overlapping faults can keep a majority away for as long as new ones keep coming, so no bound would hold. Therefore no
 new fault begins once there has been no leader for `ONSET` seconds. The faults in progress end by themselves, and from

@@ -1,0 +1,46 @@
+# SPDX-License-Identifier: Apache-2.0
+
+##@ Measurements, for `make bench NAME=`
+
+speed: $(DAEMON) release-electbench ## times, memory and traffic, compared with the last release; AGAINST=directory of other programs
+	@Benchmarks/bench.sh
+
+loss: root $(DAEMON) $(VENV)/ready ## how often lost datagrams and silent links end a job; MINUTES=10 AGAINST=directory of other programs
+	@Packaging/need.sh python3 iproute2 nftables
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/loss.py $(or $(MINUTES),10) $(AGAINST)
+
+outages: root $(DAEMON) $(VENV)/ready ## hosts that are off, dead networks, narrow links, each with a control; AGAINST=directory of other programs
+	@Packaging/need.sh python3 iproute2 nftables
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/compare.py $(AGAINST)
+
+crowd: root $(DAEMON) $(VENV)/ready ## the failover of three voters, alone and with many observers; OBSERVERS=97
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/crowd.py $(or $(OBSERVERS),97)
+
+scale: root $(DAEMON) $(VENV)/ready ## traffic and the leader's costs as a cluster grows; MEMBERS="5 50 200" AGAINST=directory of other programs
+	@Packaging/need.sh python3 iproute2 util-linux
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release unshare --net --mount $(PYTHON) -u Benchmarks/scale.py \
+		$(or $(MEMBERS),5 50 200) $(if $(AGAINST),--against $(AGAINST))
+
+news: $(DAEMON) $(VENV)/ready ## the time until all hosts know of a join, a stop and a crash, beside Serf; HOSTS="5 50"
+	@Packaging/need.sh python3 serf
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/news.py $(or $(HOSTS),5 50)
+
+lock-times: $(DAEMON) $(VENV)/ready ## the time to take a free lock and to pass a contended one, beside etcd
+	@Packaging/need.sh python3 etcd-client etcd-server
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/lock_times.py
+
+pacemaker: root deb $(VENV)/ready ## a client's time without an answer when nginx or its host fails, beside Pacemaker; needs root; ROUNDS=7
+	@Packaging/need.sh $(LAB_NEEDS)
+	$(PYTHON) Benchmarks/pacemaker.py $(or $(ROUNDS),7)
+
+keepalived: root deb $(VENV)/ready ## that time when HAProxy fails its health check, beside keepalived; needs root; ROUNDS=7
+	@Packaging/need.sh $(LAB_NEEDS)
+	$(PYTHON) Benchmarks/keepalived.py $(or $(ROUNDS),7)
+
+costs: root deb $(VENV)/ready ## memory, processor time and traffic of an idle installation; needs root; PACKAGE=another one to compare
+	@Packaging/need.sh $(LAB_NEEDS)
+	$(PYTHON) Benchmarks/costs.py 60 $(PACKAGE)
+
+instance: root deb $(VENV)/ready ## what a named instance adds to these costs; needs root
+	@Packaging/need.sh $(LAB_NEEDS)
+	$(PYTHON) Benchmarks/instance.py
