@@ -54,6 +54,9 @@ test-programs: debug-electd debug-electctl debug-_ElectClientArchive # the Swift
 		then $(MAKE) --no-print-directory debug-electdPackageTests debug-electsim; \
 		else Packaging/build.sh .build/debug --build-tests; fi
 
+test-tools: # the Swift tests need none of these, so Tests/run.sh reports a failure at its end
+	@$(MAKE) --silent $(VENV)/ready || echo "make: cannot install pytest, so only the Swift tests will run" >&2
+
 ##@ Main targets
 
 demo: debug-electd debug-electctl ## three daemons on this machine elect a leader, admit a fourth host, and survive a crash
@@ -63,7 +66,7 @@ demo: debug-electd debug-electctl ## three daemons on this machine elect a leade
 build: $(DAEMON) release-electsim ## electd, electctl, electd-switch and electsim into .build/release
 	@ln -sf electd .build/release/electd-switch
 
-test: $(VENV)/ready test-programs ## the tests that need no root, on the debug build
+test: test-tools test-programs ## the quick tests, with real daemons; needs no root
 	@BUILD= SKIP= Tests/run.sh
 
 test-long: test-programs ## the Swift tests that simulate too much for `make test`; Tests/Unit/long.txt lists them

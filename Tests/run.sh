@@ -65,6 +65,12 @@ swift_suites() { # FOLDER [OPTION...]; reads the beginnings of the names of test
 pattern() { sed 's/[.()]/[&]/g; s/^/^/' | paste -sd '|'; }
 
 python_suites() {
+    if [ ! -e .venv/ready ]; then
+        local reason="NO PYTHON CASE HAS RUN, because 'make .venv/ready' needs python3-venv and a network for pip"
+        echo "<testsuite><testcase classname='Loopback/*' name='py'><skipped>$reason</skipped></testcase></testsuite>" \
+            >"$reports/without-pytest.xml"
+        return
+    fi
     find Tests/Loopback -maxdepth 1 -name '*.py' ! -name conftest.py | sort | while read -r file; do
         echo "${file#Tests/} .venv/bin/python -B -m pytest $file --junitxml"
     done

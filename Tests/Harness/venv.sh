@@ -7,7 +7,7 @@ cd "$(dirname "$0")/../.."
 
 python3 -m venv .venv
 .venv/bin/pip install --quiet 'pytest==9.0.3; python_version >= "3.10"' 'pytest==8.4.2; python_version < "3.10"' \
-    pytest-timeout==2.4.0 varlink==31.0.0 'asyncvarlink==0.3.3; python_version >= "3.11"'
+    pytest-timeout==2.4.0 setuptools==80.9.0 varlink==31.0.0 'asyncvarlink==0.3.3; python_version >= "3.11"'
 libraries=$(.venv/bin/python -c 'import sysconfig; print(sysconfig.get_path("purelib"))')
 echo ../../../../Tests/Harness >"$libraries/electd-tests.pth"
 touch .venv/ready

@@ -205,7 +205,7 @@ def installs_with_pip():
     assert line in (ROOT / "Clients/Python/README.md").read_text(), "the README has another line"
     with tempfile.TemporaryDirectory() as directory:
         shutil.copytree(ROOT / "Clients", pathlib.Path(directory, "Clients"))
-        command = [sys.executable, "-m", *line.split(), "--target", "installed"]
+        command = [sys.executable, "-m", *line.split(), "--no-index", "--no-build-isolation", "--target", "installed"]
         done = subprocess.run(command, cwd=directory, capture_output=True, text=True)
         assert done.returncode == 0, done.stderr
         ask = f"import asyncio, electd.aio; print(asyncio.run(electd.aio.status(socket='{leader.socket}'))['self'])"

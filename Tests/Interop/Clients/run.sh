@@ -15,6 +15,6 @@ Packaging/need.sh git golang-github-robfig-cron-dev golang-go iproute2 nftables 
 # Debian 12 has a FastAPI without lifespans.
 MAKEFLAGS='' make --silent .venv/ready
 [ -x .venv/bin/uvicorn ] || .venv/bin/pip install --quiet \
-    fastapi==0.118.0 gevent==25.9.1 gunicorn==23.0.0 httpx==0.28.1 setuptools==80.9.0 uvicorn==0.37.0
+    fastapi==0.118.0 gevent==25.9.1 gunicorn==23.0.0 httpx==0.28.1 uvicorn==0.37.0
 
 PATH=$PATH:/usr/sbin exec Tests/Harness/pytest.sh clients Tests/Interop/Clients -vs "$@"
