@@ -9,7 +9,7 @@
 # A table that is compared is between `// begin NAME` and `// end NAME` in the page, with each row on one line.
 set -eu
 cd "$(dirname "$0")/../.."
-Packaging/need.sh g++ gcc libc6-dev man-db mandoc python3 systemd
+Packaging/need.sh asciidoctor g++ gcc libc6-dev man-db mandoc python3 systemd
 
 work=$(mktemp -d)
 finished=
