@@ -69,7 +69,7 @@ build: $(DAEMON) release-electsim ## electd, electctl, electd-switch and electsi
 test: test-tools test-programs ## the quick tests, with real daemons; needs no root
 	@BUILD= SKIP= Tests/run.sh
 
-test-long: test-programs ## the Swift tests that simulate too much for `make test`; Tests/Unit/long.txt lists them
+test-long: $(VENV)/ready test-programs ## the same with the long simulations, and every row of the large tables
 	@BUILD= SKIP= Tests/run.sh long
 
 simulate: release-electsim ## 4,000 simulated worlds of all profiles, and a new one with each commit
@@ -178,7 +178,7 @@ sanitize: ## run the Swift tests with the address and the thread sanitizer (an h
 	@Packaging/need.sh $(BUILD_NEEDS)
 	@Tests/Search/Sanitizers/run.sh
 
-coverage: ## run `make test`, and list the lines that no test runs in dist/coverage
+coverage: ## run `make test-long`, and list the lines that no test runs in dist/coverage
 	@Tests/Search/Coverage/run.sh
 
 mutants: $(VENV)/ready ## break each rule in turn: a test must notice; SOME=1 takes one of each group
@@ -224,7 +224,7 @@ bus-recordings: root deb $(VENV)/ready ## record again the traffic of systemd 25
 old-release: needs ## the packages of earlier releases into dist/old/, to test upgrades
 	Packaging/old-release.sh
 
-test-all: lint test test-long simulate proof exhaustive test-clients test-outside test-packages old-release ## every suite of CI in full; needs root (hours)
+test-all: lint test-long simulate proof exhaustive test-clients test-outside test-packages old-release ## every suite of CI in full; needs root (hours)
 	ALL=1 $(MAKE) test-host test-services test-operations
 	$(MAKE) chaos fuzz
 

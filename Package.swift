@@ -263,7 +263,7 @@ func unitTests(_ name: String, dependencies: [Target.Dependency], exclude: [Stri
 {
     .testTarget(
         name: name,
-        dependencies: dependencies,
+        dependencies: dependencies + ["LongTests"],
         path: "Tests/Unit/\(name)",
         exclude: exclude,
         swiftSettings: testing
@@ -290,6 +290,7 @@ let tests: [Target] = [
     ),
 
     // Helpers for several test modules.
+    .target(name: "LongTests", path: "Tests/Harness/LongTests", swiftSettings: strict),
     .target(
         name: "GoldenFile",
         dependencies: ["ElectTypes", "Election", "Paxos"],

@@ -4,9 +4,10 @@
 # Runs the tests of `make test` on the debug build, each suite in a process of its own, and ends with their total.
 # The suites of Unit compute, and run first. Those of Loopback mostly wait, so more of them run side by side.
 #
-#   Tests/run.sh         all tests but those of Unit/long.txt
-#   Tests/run.sh long    only those
+#   Tests/run.sh         the quick suite
+#   Tests/run.sh long    also the long tests, and every row of the large tables
 #
+#   ALL=1       add the slow cases of Loopback to the quick suite, as CI does
 #   BESIDE=N    how many suites of Loopback run at the same time (default: three for each processor)
 #   BUILD=DIR   run only the Swift tests, on the debug build in this directory
 #   SKIP=REGEX  leave out the Swift tests with such names
@@ -19,10 +20,11 @@ ulimit -Sn 1024
 PATH=$PWD/.venv/bin:$PATH
 
 case "$*" in
-'' | long) selection=${1:-test} ;;
+'') export ELECTD_LONG=0 ;;
+long) export ELECTD_LONG=1 ;;
 *) echo "usage: Tests/run.sh [long]" >&2 && exit 2 ;;
 esac
-reports=${BUILD:-.build}/reports/$selection
+reports=${BUILD:-.build}/reports/${1:-test}
 rm -rf "$reports"
 mkdir -p "$reports"
 
@@ -54,15 +56,12 @@ swift_tests() {
     done
 }
 
-swift_suites() { # FOLDER [OPTION...]; reads the beginnings of the names of tests, each with its program
+swift_suites() { # FOLDER; reads the beginnings of the names of tests, each with its program
     sort -u | while read -r prefix program; do
         echo "$1/$(basename "${prefix%.}") timeout 20m $program --testing-library swift-testing" \
-            "--filter $(pattern <<<"$prefix") ${*:2} ${SKIP:+--skip $SKIP} --xunit-output"
+            "--filter ^${prefix//./[.]} ${SKIP:+--skip $SKIP} --xunit-output"
     done
 }
-
-# Prints a regular expression that matches the tests whose names begin with one of the input lines.
-pattern() { sed 's/[.()]/[&]/g; s/^/^/' | paste -sd '|'; }
 
 python_suites() {
     if [ ! -e .venv/ready ]; then
@@ -76,24 +75,12 @@ python_suites() {
     done
 }
 
-tests=$(swift_tests)
-long=$(grep -v '^#' Tests/Unit/long.txt)
-if grep -vxFf <(cut -d ' ' -f 1 <<<"$tests") <<<"$long"; then
-    echo "Tests/Unit/long.txt lists these tests, which do not exist" >&2
-    exit 1
-fi
-tests=$(grep -Ev "${SKIP:-^$}" <<<"$tests")
-
-if [ "$selection" = long ]; then
-    grep -F "$long" <<<"$tests" | swift_suites Long | side_by_side "$(nproc)"
-else
-    # In one process, a child that a test starts would briefly keep the sockets of all other tests open.
-    sed '/^ProcessTests/d; s/\.[^ ]*/./' <<<"$tests" | swift_suites Unit --skip "$(pattern <<<"$long")" |
-        side_by_side "$(nproc)"
-    {
-        [ -n "${BUILD:-}" ] || python_suites
-        sed -n '/^ProcessTests/s|/[^/ ]* |/ |p' <<<"$tests" | swift_suites Loopback
-    } | side_by_side "${BESIDE:-$((3 * $(nproc)))}"
-fi
+tests=$(swift_tests | grep -Ev "${SKIP:-^$}")
+sed '/^ProcessTests/d; s/\.[^ ]*/./' <<<"$tests" | swift_suites Unit | side_by_side "$(nproc)"
+[ -z "${ALL:-}" ] || ELECTD_LONG=1
+{
+    [ -n "${BUILD:-}" ] || python_suites
+    sed -n '/^ProcessTests/s|/[^/ ]* |/ |p' <<<"$tests" | swift_suites Loopback
+} | side_by_side "${BESIDE:-$((3 * $(nproc)))}"
 
 python3 Tests/Harness/total.py "$reports"/*.xml

@@ -6,6 +6,9 @@ import pathlib
 import sys
 from xml.etree import ElementTree
 
+# The reason that the trait `.long` gives. Such a test lacks nothing, but belongs to another suite.
+LONG = "left to 'make test-long'"
+
 
 def allowed_skips(file):
     """The names in a file whose lines read `name: reason`. A name without a reason does not count."""
@@ -40,6 +43,8 @@ def main():
     counts = {"passed": 0, "failed": 0, "skipped": 0}
     for report in options.reports:
         for name, outcome, message in results(report):
+            if outcome == "skipped" and message == LONG:
+                continue
             if outcome == "skipped" and options.skips and name not in allowed_skips(options.skips):
                 outcome, message = "failed", f"{options.skips} does not list this skip: {message}"
             counts[outcome] += 1

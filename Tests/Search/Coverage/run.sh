@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Runs `make test test-long` with counters in the product's modules, and writes the lines that never ran to dist/coverage.
+# Runs `make test-long` with counters in the product's modules, and writes the lines that never ran to dist/coverage.
 # Failed tests still leave a report, and decide the exit status.
 #
 #   Tests/Search/Coverage/run.sh [COMMAND...]
@@ -16,7 +16,7 @@ counts=$PWD/.build/coverage
 report=dist/coverage
 if [ $# -eq 0 ]; then
     rm -rf "$counts"
-    set -- make --no-print-directory --keep-going test test-long
+    set -- make --no-print-directory test-long
 fi
 rm -rf "$report"
 mkdir -p "$counts" "$report"

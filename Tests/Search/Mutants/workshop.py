@@ -19,7 +19,7 @@ from pathlib import Path
 from branches import selector, with_branches
 from mutant import Mutant
 
-CORE = ["ElectTypes", "Paxos", "Placement", "Election", "Wire", "RecordFormat", "Scenarios", "GoldenFile"]
+CORE = ["ElectTypes", "Paxos", "Placement", "Election", "Wire", "RecordFormat", "Scenarios", "GoldenFile", "LongTests"]
 SHELL = CORE + [
     "CLinux", "Linux", "CSystemd", "Systemd", "Config", "Control", "StateStore", "Session", "JobRules", "JobHost",
     "Daemon", "ElectClient", "FakeElectd", "electd-switch", "HealthChecks", "VirtualIP", "electd", "electctl",
@@ -170,7 +170,8 @@ class Workshop:
         """Returns the status and the output of tests, and kills the processes that a mutant has left behind."""
         harness = self.root / "Tests/Harness"
         words = [harness / "known-environment.sh", harness / "reap.py", "timeout", f"{self.limit:.0f}"]
-        words += ["env", "SWIFT_BACKTRACE=enable=no", *(f"{name}={value}" for name, value in variables.items())]
+        words += ["env", "SWIFT_BACKTRACE=enable=no", "ELECTD_LONG=1"]
+        words += [f"{name}={value}" for name, value in variables.items()]
         ran = subprocess.run(
             words + command, cwd=directory, stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace"
         )

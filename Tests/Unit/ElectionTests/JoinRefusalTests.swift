@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Paxos
+import LongTests
 import Testing
 
 @testable import Election
@@ -51,7 +52,7 @@ import Testing
         #expect(try applicants() == [])
     }
 
-    @Test("a host that lost its disk gets its old place back after five minutes")
+    @Test("a host that lost its disk gets its old place back after five minutes", .long)
     func lostDisk() {
         stage.run("founded n1 n2 n3", "wipe n3", "start n3")
         func isMember() -> Bool {
@@ -117,7 +118,7 @@ import Testing
         #expect(try members().last == "n13")
     }
 
-    @Test("only 32 hosts may wait to join while the leader's disk hangs")
+    @Test("only 32 hosts may wait to join while the leader's disk hangs", .long)
     func crowd() throws {
         stage.run("founded n1", "disk n1 slow")
         let names = (2...34).map { "n\($0)" }

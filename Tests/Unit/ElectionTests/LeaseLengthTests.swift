@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ElectTypes
+import LongTests
 import Testing
 
 @testable import Election
@@ -15,7 +16,8 @@ struct LeaseLengthTests {
     }
 
     @Test(
-        "a cluster that is founded over a slow network gets a longer lease, and the set one back later"
+        "a cluster that is founded over a slow network gets a longer lease, and the set one back later",
+        .long
     )
     func slowAtFirst() throws {
         let stage = Stage()
@@ -88,7 +90,7 @@ struct LeaseLengthTests {
         #expect(try settings(stage).downAfter == .milliseconds(500))
     }
 
-    @Test("a lease that many joins have made longer returns in seconds, but only once")
+    @Test("a lease that many joins have made longer returns in seconds, but only once", .long)
     func burst() throws {
         let stage = Stage()
         stage.run("founded n1 n2 n3", "ask n1 set auto-promote=no", "advance 3s", "trip 150ms")

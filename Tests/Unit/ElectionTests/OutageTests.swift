@@ -2,6 +2,7 @@
 
 import GoldenFile
 import Paxos
+import LongTests
 import Testing
 
 @testable import Election
@@ -52,6 +53,7 @@ import Testing
     /// An outage below five seconds counts as a round trip of half a second, and a ballot gets six.
     @Test(
         "a majority elects a leader, whenever a host goes deaf after an outage",
+        .long,
         arguments: [(2, 5), (4, 5), (5, 5), (20, 4), (90, 4)]
     )
     func deafAfter(outage: Int, limit: Int) {

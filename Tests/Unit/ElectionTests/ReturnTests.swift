@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Paxos
+import LongTests
 import Testing
 import Placement
 
@@ -161,7 +162,7 @@ import Placement
         }
     }
 
-    @Test("a majority that has outlived a recovery may restart together", arguments: 1...3)
+    @Test("a majority that has outlived a recovery may restart together", .long, arguments: 1...3)
     func restartTogether(_ number: Int) throws {
         stage.run("founded n1 n2 n3 lease=400ms")
         try recover("n\(number)")

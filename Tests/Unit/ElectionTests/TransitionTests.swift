@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import LongTests
 import Testing
 
 @testable import Election
@@ -49,6 +50,7 @@ import Testing
 
     @Test(
         "jobs never overlap, at whichever step of a change of voters the leader is cut off",
+        .long,
         arguments: changes,
         ["", "outdated"]
     )

@@ -2,6 +2,7 @@
 
 import Foundation
 import Glibc
+import LongTests
 import Testing
 
 /// The output of `electsim` on both streams, with the exit status as the last line.
@@ -68,7 +69,7 @@ func electsim(_ arguments: String) throws -> [String] {
         #expect(again.contains { $0.hasPrefix("FAILED ") && $0.hasSuffix(what) })
     }
 
-    @Test("a failed seed is shrunk to one screen, always with the same result")
+    @Test("a failed seed is shrunk to one screen, always with the same result", .long)
     func shrinks() throws {
         let said = try electsim("shrink 5 --profile canary")
         #expect(said.count <= 60)
@@ -95,7 +96,7 @@ func electsim(_ arguments: String) throws -> [String] {
         #expect(try electsim(command + " -j").dropLast(3) == said.dropLast(3))
     }
 
-    @Test("-j gives the same result as one process")
+    @Test("-j gives the same result as one process", .long)
     func parallel() throws {
         let alone = try electsim("run --seeds 1..12 --profile calm")
         let together = try electsim("run --seeds 1..12 --profile calm -j")

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Foundation
+import LongTests
 import Testing
 
 // The examples in docs/simulator.adoc match the output of the program, except for the numbers, which
 // change with each release.
 
 @Suite struct PageTests {
-    @Test("the example of 'run' in the guide matches the output")
+    @Test("the example of 'run' in the guide matches the output", .long)
     func run() throws {
         let example = try Example.onThePage("run")
         #expect(example.fits(try electsim(example.command.joined(separator: " "))))

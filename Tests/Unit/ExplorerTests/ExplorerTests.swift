@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
+import LongTests
 import Testing
 
 @testable import Explorer
@@ -107,6 +108,7 @@ struct PaxosWorldTests {
 struct ReplicaWorldTests {
     @Test(
         "every property holds within six steps in every world of 'electsim explore'",
+        .long,
         arguments: Exploration.all
     )
     func allHold(_ world: Exploration) {
@@ -137,7 +139,7 @@ struct ReplicaWorldTests {
         #expect(findings.violation?.property == "leasesNeverOverlap", "\(findings)")
     }
 
-    @Test("a replica that forgets a promise is reported")
+    @Test("a replica that forgets a promise is reported", .long)
     func lostPromise() {
         let world = ReplicaWorld(.asleep, ticks: 0, crashes: 1)
         let findings = world.explore(Flawed<LostPromise>.self, depth: 13)

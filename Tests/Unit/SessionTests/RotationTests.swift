@@ -5,6 +5,7 @@
 
 import ElectTypes
 import Paxos
+import LongTests
 import Testing
 
 @testable import Session
@@ -71,7 +72,8 @@ struct RotationTests {
     }
 
     @Test(
-        "members that change the key at different times always keep their sessions"
+        "members that change the key at different times always keep their sessions",
+        .long
     )
     func hoursApart() throws {
         for order in [[0, 1, 2, 3], [2, 0, 3, 1]] {

@@ -4,6 +4,7 @@ import ElectTypes
 import Election
 import Foundation
 import JobRules
+import LongTests
 import Testing
 
 @testable import Simulator
@@ -39,6 +40,7 @@ import Testing
 
     @Test(
         "the service continues, restarts, moves or stays down as the table says",
+        .long,
         arguments: events
     )
     func outcome(of event: String) throws {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
+import LongTests
 import Testing
 
 @testable import Simulator
@@ -10,7 +11,7 @@ import Testing
         try Plan(seed: seed, file: PlanFile(path: "saved", text: text))
     }
 
-    @Test("a saved plan gives the same run", arguments: [Profile.storm, .clones, .passing])
+    @Test("a saved plan gives the same run", .long, arguments: [Profile.storm, .clones, .passing])
     func sameRun(profile: Profile) throws {
         let plan = Plan(seed: 3, nodes: 3, profile: profile, safety: 1500)
         #expect(Run(try read(plan.fileText, seed: 3)).hash == Run(plan).hash)

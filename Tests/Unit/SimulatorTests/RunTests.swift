@@ -2,12 +2,13 @@
 
 import ElectTypes
 import Election
+import LongTests
 import Testing
 
 @testable import Simulator
 
 @Suite("runs of the simulator") struct RunTests {
-    @Test("two runs of one seed are identical", arguments: [UInt64(1), 2, 3, 77])
+    @Test("two runs of one seed are identical", .long, arguments: [UInt64(1), 2, 3, 77])
     func repeats(seed: UInt64) {
         let first = Run(Plan(seed: seed))
         let second = Run(Plan(seed: seed)) { _ in }
@@ -57,7 +58,7 @@ import Testing
             .filter { $0 != "tick" }
     }
 
-    @Test("writing a trace does not change the run", arguments: [UInt64(1), 3, 24])
+    @Test("writing a trace does not change the run", .long, arguments: [UInt64(1), 3, 24])
     func watches(seed: UInt64) throws {
         let writer = TLATraceWriter(Plan(seed: seed))
         #expect(Run(Plan(seed: seed)).hash == Run(Plan(seed: seed), traceWriter: writer).hash)
@@ -96,7 +97,7 @@ import Testing
         )
     }
 
-    @Test("in one rack a failover takes about a lease, and no longer than 'electctl timing' says")
+    @Test("in one rack a failover takes about a lease, and no longer than 'electctl timing' says", .long)
     func rack() throws {
         let outcome = shape(trip: 1, sync: 1).play(failures: 5)
         let worst = try #require(outcome.worst)
@@ -107,7 +108,8 @@ import Testing
     }
 
     @Test(
-        "hosts and disks with delays of a second get a leader with a longer lease"
+        "hosts and disks with delays of a second get a leader with a longer lease",
+        .long
     )
     func slow() throws {
         let outcome = shape(trip: 1000, sync: 1000).play(failures: 2)
@@ -115,7 +117,7 @@ import Testing
         #expect(outcome.lease > .milliseconds(1500))
     }
 
-    @Test("the advised lease survives the silence, and at least a pause of a virtual machine")
+    @Test("the advised lease survives the silence, and at least a pause of a virtual machine", .long)
     func advice() throws {
         var rack = shape(trip: 1, sync: 1)
         #expect(rack.advised()?.lease == .milliseconds(2000))
@@ -127,7 +129,7 @@ import Testing
         #expect(far.lease > .milliseconds(3000))
     }
 
-    @Test("with a follower down and a fifth of all packets lost, the job is not ended")
+    @Test("with a follower down and a fifth of all packets lost, the job is not ended", .long)
     func loss() {
         var lossy = shape(trip: 1, sync: 1, lossPPM: 200_000)
         lossy.down = 1
@@ -135,7 +137,7 @@ import Testing
         #expect(job == Shape.JobOutcome(lease: .milliseconds(500)))
     }
 
-    @Test("the job survives the stated silence, and each one that is a heartbeat longer is counted")
+    @Test("the job survives the stated silence, and each one that is a heartbeat longer is counted", .long)
     func silence() throws {
         var shape = shape(trip: 1, sync: 1)
         shape.lease = .milliseconds(10_000)
@@ -168,6 +170,7 @@ import Testing
 @Suite("shrinking a failure") struct ShrinkTests {
     @Test(
         "a run with exactly the faults that happened is identical",
+        .long,
         arguments: [UInt64(3), 8, 21],
         [Profile.swarm, .storm, .canary]
     )
@@ -180,7 +183,7 @@ import Testing
         #expect(same.faults == whole.faults)
     }
 
-    @Test("leaving faults out does not change the other faults")
+    @Test("leaving faults out does not change the other faults", .long)
     func leftOut() throws {
         let whole = Run(Plan(seed: 8, profile: .storm))
         let some = whole.faults.filter { $0.fault == .crash || $0.fault == .cut }
@@ -243,6 +246,7 @@ import Testing
 
     @Test(
         "a shrunk run fits on a screen, is minimal, and is always the same",
+        .long,
         arguments: [UInt64(2), 4, 7, 24]
     )
     func canary(seed: UInt64) throws {

@@ -2,6 +2,7 @@
 
 import Election
 import GoldenFile
+import LongTests
 import Testing
 import Wire
 
@@ -29,7 +30,7 @@ import Wire
         }
     }
 
-    @Test("a message with one wrong bit does no harm", arguments: MessageSample.all)
+    @Test("a message with one wrong bit does no harm", .long, arguments: MessageSample.all)
     func bitFlips(sample: MessageSample) {
         let bytes = sample.message.encoded
         for index in bytes.indices {

@@ -4,6 +4,7 @@ import Election
 import Glibc
 import GoldenFile
 import Paxos
+import LongTests
 import Testing
 import Wire
 import Placement
@@ -244,7 +245,7 @@ extension OddPeers {
 }
 
 @Suite struct OddPeersTests {
-    @Test("a host survives peers that send invalid messages", arguments: OddRole.allCases)
+    @Test("a host survives peers that send invalid messages", .long, arguments: OddRole.allCases)
     func goesOn(_ role: OddRole) {
         for seed in (0..<4).map({ firstSeed &+ $0 }) {
             // Write the seed at once, because a trap would lose buffered output.
