@@ -41,9 +41,21 @@ let pure =
         .unsafeFlags(["-cross-module-optimization"], .when(configuration: .release)),
     ]
 
-/// Each compiler process of a module expands the macros of Swift Testing again, so tests compile
-/// faster with a single process.
-let testing = strict + [.unsafeFlags(["-driver-batch-count", "1"])]
+/// Each compiler process of a module expands the macros of Swift Testing again, so a single process
+/// for the whole module saves a fifth of the time. It does not optimise a debug build.
+let wholeModule: [SwiftSetting] = [
+    .unsafeFlags(
+        [
+            "-whole-module-optimization", "-no-emit-module-separately-wmo", "-disable-batch-mode",
+            "-num-threads", "1",
+        ],
+        .when(configuration: .debug)
+    )
+]
+
+/// These modules are too large to compile again after each edit, so they stay incremental.
+let largeTests = ["DaemonTests", "ElectionTests"]
+let oneBatch: [SwiftSetting] = [.unsafeFlags(["-driver-batch-count", "1"])]
 
 let crypto = Target.Dependency.product(name: "Crypto", package: "swift-crypto")
 let system = Target.Dependency.product(name: "SystemPackage", package: "swift-system")
@@ -209,7 +221,7 @@ let simulation = modules(
                 "Election", "ElectTypes", "JobHost", "JobRules", "Paxos", "Placement",
                 "RecordFormat", "Session", "Wire",
             ],
-            swiftSettings: pure
+            swiftSettings: pure + wholeModule
         ),
         .target(
             name: "Scenarios",
@@ -266,7 +278,7 @@ func unitTests(_ name: String, dependencies: [Target.Dependency], exclude: [Stri
         dependencies: dependencies + ["LongTests"],
         path: "Tests/Unit/\(name)",
         exclude: exclude,
-        swiftSettings: testing
+        swiftSettings: strict + (largeTests.contains(name) ? oneBatch : wholeModule)
     )
 }
 
@@ -382,7 +394,7 @@ let tests: [Target] = [
             "Control", "ElectClient", "FakeElectd", "Linux", "electd", "electctl",
         ],
         path: "Tests/Loopback/ProcessTests",
-        swiftSettings: testing
+        swiftSettings: strict + wholeModule
     ),
 ]
 
