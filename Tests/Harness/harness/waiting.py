@@ -6,6 +6,8 @@ import time
 PATIENCE = 30.0
 SHORTEST_PAUSE = 0.0005
 LONGEST_PAUSE = 0.1
+# A suite that measures no times can set this, so that a long wait polls less and less often.
+backs_off = False
 
 
 def eventually(what, look, within=PATIENCE, longest_pause=LONGEST_PAUSE):
@@ -22,4 +24,7 @@ def eventually(what, look, within=PATIENCE, longest_pause=LONGEST_PAUSE):
         now = time.monotonic()
         assert now - began <= within, f"{what}: not within {within:g} s"
         pause = max(5 * (now - called), (now - began) / 100)
-        time.sleep(max(SHORTEST_PAUSE, min(pause, longest_pause)))
+        pause = min(pause, longest_pause)
+        if backs_off and longest_pause == LONGEST_PAUSE:
+            pause = max(pause, min((now - began) / 4, 0.4))
+        time.sleep(max(SHORTEST_PAUSE, pause))
