@@ -391,7 +391,7 @@ let tests: [Target] = [
     .testTarget(
         name: "ProcessTests",
         dependencies: [
-            "Control", "ElectClient", "FakeElectd", "Linux", "electd", "electctl",
+            "Control", "ElectClient", "FakeElectd", "Linux", "LongTests", "electd", "electctl",
         ],
         path: "Tests/Loopback/ProcessTests",
         swiftSettings: strict + wholeModule

@@ -71,7 +71,7 @@ python_suites() {
         return
     fi
     find Tests/Loopback -maxdepth 1 -name '*.py' ! -name conftest.py | sort | while read -r file; do
-        echo "${file#Tests/} .venv/bin/python -B -m pytest $file --junitxml"
+        echo "${file#Tests/} .venv/bin/python -m pytest $file --junitxml"
     done
 }
 

@@ -80,6 +80,7 @@ while True: print(signal.sigtimedwait([40, 41], 20).si_signo)"""
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def skipped_ticks_are_reported():
     """only a follower skips a tick silently, and a waiting standby survives the signals of a reload"""
 
@@ -113,6 +114,7 @@ def skipped_ticks_are_reported():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def concurrent_labels():
     """commands that have all read the same old labels each keep the labels of the others"""
     with Cluster(PROGRAMS, election=LONG_LEASE) as cluster, contextlib.ExitStack() as stack:
@@ -264,6 +266,7 @@ def key_in_a_secret():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def other_key_is_forgotten():
     """doctor reports a host that uses another cluster key, but no longer once this host has that key too"""
     with Cluster(PROGRAMS, election=f"{LONG_LEASE}\nRestartGrace=20s") as cluster:

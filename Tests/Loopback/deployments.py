@@ -27,6 +27,7 @@ def set_ready(host, is_ready):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def ten_deployments():
     """restarts of the standbys and transfers cause no recovery delay, and a failover follows them"""
     with Checked("Program=app") as cluster:
@@ -58,6 +59,7 @@ def ten_deployments():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def repaired_host_takes_the_job():
     """a follower skips a recovery delay of a minute when the leader's program is gone"""
     with Checked("Program=app") as cluster:

@@ -103,6 +103,7 @@ def program(stack, host, name="run"):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_new_cluster_with_a_cron_job():
     with Cluster(PROGRAMS, election=LONG_LEASE, names=NAMES) as cluster:
         db1, db2, db3 = cluster.hosts
@@ -136,6 +137,7 @@ def a_new_cluster_with_a_cron_job():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def two_programs():
     election = f"{LONG_LEASE}\n[Ready]\nProgram=web\nProgram=mail"
     with Cluster(PROGRAMS, election=election, names=NAMES) as cluster, contextlib.ExitStack() as stack:
@@ -162,6 +164,7 @@ def two_programs():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def leader_units():
     """the case plays the part of electd-switch"""
 
@@ -187,6 +190,7 @@ def leader_units():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_lost_disk():
     with Cluster(PROGRAMS, election=SHORT_LEASE, names=NAMES) as cluster, contextlib.ExitStack() as stack:
         cluster.start()
@@ -204,6 +208,7 @@ def a_lost_disk():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def dying_hosts():
     with Cluster(PROGRAMS, election=SHORT_LEASE, names=NAMES) as cluster:
         cluster.start()

@@ -47,6 +47,7 @@ def run_cases(directory, under=(), **bodies):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 @pytest.mark.parametrize("ending", ["signal.alarm(1)", "os.kill(os.getpid(), 15)"], ids=["timeout", "sigterm"])
 def a_hanging_case_is_cleaned_up(tmp_path, ending):
     """the daemon and its files are removed, and its log is printed"""
@@ -58,6 +59,7 @@ def a_hanging_case_is_cleaned_up(tmp_path, ending):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_check_that_did_not_run_is_no_pass(tmp_path):
     """the total rejects a skip that is not listed with a reason, and a suite without a report"""
 
@@ -77,6 +79,7 @@ def a_check_that_did_not_run_is_no_pass(tmp_path):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def restricted_namespaces_are_a_skip(tmp_path):
     """a case is skipped whether the system refuses unshare(2), as Docker does, or a later step, as Ubuntu does"""
     for restriction in (injecting("unshare:error=EPERM"), [*injecting("/^mount:error=EACCES"), "-f"]):

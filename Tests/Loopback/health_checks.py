@@ -112,6 +112,7 @@ def no_process_is_left():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def reload_reaches_the_checker():
     """SIGHUP to electd alone, or to the checker, changes the checks; a wrong file changes neither program"""
     with prepared("Command=true") as cluster:

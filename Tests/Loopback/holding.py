@@ -64,6 +64,7 @@ def a_hung_daemon_is_noticed():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_crash_is_a_loss_at_once():
     """a job has the whole rest of the lease to stop after a crash, even if a planned restart came before"""
     with leading() as (_, host), electd.Hold() as hold:
@@ -81,6 +82,7 @@ def a_crash_is_a_loss_at_once():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 @pytest.mark.parametrize("starts, fails_first", [(1, False), (2, False), (1, True)])
 def a_lost_page_keeps_its_lease(starts, fails_first):
     """after a crash that took the runtime directory, no other host leads while the old page is valid"""
@@ -247,6 +249,7 @@ def works_with_asyncio():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_burst_is_served():
     """1,000 calls that arrive while electd cannot accept them are all answered"""
 
@@ -277,6 +280,7 @@ def only_a_named_hold_waits_for_electd():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def compares_clocks_by_their_offsets():
     """the page counts in another time namespace, unless its clock differs: then there is a warning"""
     unshare = ["unshare", *(["-r"] if os.geteuid() else []), "--time", "--fork"]

@@ -13,6 +13,7 @@ from harness.waiting import eventually
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def an_address_hides_no_missing_service():
     """all hosts name a missing service, and a host with only the address is passed over"""
     with attended() as (cluster, leader):

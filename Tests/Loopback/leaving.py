@@ -53,6 +53,7 @@ def leave_undoes_create():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_failed_join_blocks_nothing():
     """a host that never was a member takes the token after a rotation, another name, and another role"""
     with new_hosts() as (first, second, third):
@@ -73,6 +74,7 @@ def a_failed_join_blocks_nothing():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def init_after_a_failed_join():
     """former members whose joins have failed can found another cluster with init"""
     with new_hosts() as hosts:
@@ -89,6 +91,7 @@ def init_after_a_failed_join():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_member_gets_another_name():
     """leave needs --force for one of three, leaves no dead voter, and refuses without a leader"""
     with new_hosts() as (first, second, third):
@@ -106,6 +109,7 @@ def a_member_gets_another_name():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def create_hears_the_old_cluster():
     """create on a reinstalled host writes nothing while members send to it; a forced one is remarked"""
     with new_hosts() as (first, second, third):
@@ -122,6 +126,7 @@ def create_hears_the_old_cluster():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def leave_with_a_damaged_record():
     """a host that cannot remove itself names the command that does, but never that for a namesake"""
     with new_hosts() as (first, second, third):
@@ -140,6 +145,7 @@ def leave_with_a_damaged_record():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_copy_does_not_start():
     """a state directory of another machine is neither written nor used, and leave does not remove the original"""
     with new_hosts() as (first, second, copy):
@@ -160,6 +166,7 @@ def a_copy_does_not_start():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def hosts_return_after_a_recovery():
     """a returning host stops with its record, and follows after join; so does one that was not started"""
     with new_hosts() as (first, second, third):
@@ -189,6 +196,7 @@ def hosts_return_after_a_recovery():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_majority_outlives_a_mistake():
     """a majority that has led beside a survivor may restart; after it follows, a recovery counts again"""
     with new_hosts() as (first, *others):

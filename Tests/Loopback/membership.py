@@ -21,6 +21,7 @@ def blank_hosts(size):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def grows_to_seven_and_shrinks_to_one():
     """a cluster that grows from 1 host to 7 and shrinks again has one leader at a time and no long gaps"""
     with blank_hosts(7) as cluster:

@@ -199,6 +199,7 @@ def the_example_fences():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def installs_with_pip():
     """the line of the README installs a package that works"""
     line = "pip install ./Clients/Python"

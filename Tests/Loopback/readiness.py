@@ -17,6 +17,7 @@ from harness.waiting import eventually
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def checks_move_the_leader():
     """a check that fails or hangs, and a checker that hangs, make a host unready, and the host says why"""
     with Checked(CHECK) as cluster:
@@ -64,6 +65,7 @@ def strict_stops_the_job():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def strict_stop_outlasts_a_restart():
     """a hand-over waits for a job that Strict=yes has asked to stop, even if electd restarts meanwhile"""
     with Checked("Program=app\nStrict=yes") as cluster:
@@ -105,6 +107,7 @@ def readers_use_only_listed_names():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def run_attracts_the_leader():
     """with Program=, a command runs where it waits, outlasts a restart of electd, and moves on when it fails"""
     with Checked("Program=job") as cluster:

@@ -41,6 +41,7 @@ def stubborn_job(*options, hold_limit="1min"):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def late_guard_keeps_watching():
     """electctl sends SIGTERM in place of a late guard, which is still there if electctl is killed afterwards"""
     with stubborn_job(hold_limit="8s") as (leader, electctl, guard, _, child):
@@ -113,6 +114,7 @@ def watchers_reconnect_late() -> None:
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def watchers_reconnect_too_late():
     """a hold that a restarted electd has not granted gets no notice, so the lease page must end the command"""
     # Neither a timer for the lease nor, with --no-wait, one for readiness wakes a watcher during the test.

@@ -28,6 +28,7 @@ class Run:
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def ok_to_stop_waits_for_earlier_runs_only():
     """the leader names the run, a standby may stop, and a later run does not prolong the wait"""
     with Checked("") as cluster:
@@ -54,6 +55,7 @@ def a_run_does_not_wait_for_itself():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def verification_waits_on_another_host():
     """transfer --verify on a standby moves nothing while the leader's run is at work"""
     with Checked("") as cluster:
@@ -84,6 +86,7 @@ def a_priority_waits():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def an_interrupted_run_is_reported_until_it_is_repeated():
     """a plain transfer does not wait, and status and doctor name the run on every host"""
     with Checked("") as cluster:

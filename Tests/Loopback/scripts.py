@@ -137,6 +137,7 @@ def lost_and_not_self():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def stopped_and_removed_hosts_say_so():
     """status.json and every command give the same explanation"""
     with Cluster(PROGRAMS, [f"127.0.0.1:{port}" for port in free_ports(4)], election=LONG_LEASE) as cluster:
@@ -194,6 +195,7 @@ def dead_leader_is_not_announced():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def overdue_timer_is_no_stall():
     """after a removal and a new key, no host has waited for the CPU longer than it has run"""
     began = boottime()

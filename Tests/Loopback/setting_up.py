@@ -67,6 +67,7 @@ def new_hosts_move_a_failing_job():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_passing_observer_comes_and_goes():
     """a passing observer is down when it stops, is forgotten, and returns; a new cluster has five votes to give"""
     with new_hosts() as (first, second, _):
@@ -187,6 +188,7 @@ def the_shell_gets_no_pasted_text():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def silence_is_explained():
     """with the token of an old key, join names port and key while it waits, and the new token then works"""
     with new_hosts() as (first, second, _):
@@ -218,6 +220,7 @@ def interrupted(host, line, token=""):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def create_is_killed_at_every_step():
     """a repeated create ends with the same configuration, and with a leader that has the key of the token"""
     # The rest of a token changes when the cluster gets its id.
@@ -233,6 +236,7 @@ def create_is_killed_at_every_step():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def join_is_killed_at_every_step():
     """a repeated join ends as a member of the cluster of its token"""
     with new_hosts() as (first, second, _):

@@ -55,6 +55,7 @@ def a_listed_program():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_preferred_standby_without_the_address():
     """a complete standby is not enough if the hand-over would go to another one"""
     with attended() as (cluster, leader):

@@ -61,6 +61,7 @@ def guard(host, verdict):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 @pytest.mark.parametrize("verdict", ["killable", "ended"])
 @pytest.mark.parametrize("offset", [-DAY, DAY], ids=["past", "future"])
 def only_a_live_guard_counts(verdict, offset):
@@ -78,6 +79,7 @@ def only_a_live_guard_counts(verdict, offset):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_verdict_expires():
     """the verdict of a guard that has died no longer counts, although the daemon saw it being written"""
     with leading() as (_, host):
@@ -91,6 +93,7 @@ def a_verdict_expires():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 @pytest.mark.parametrize("fate", ["removed", "renamed"])
 def a_new_directory_is_followed(fate):
     """the daemon follows the files if their directory appears after its start, and if it is replaced"""

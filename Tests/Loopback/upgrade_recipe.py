@@ -86,6 +86,7 @@ def a_failed_dry_run_fails_the_recipe(host):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_failed_upgrade_is_not_repeated_before_its_verification():
     """the next night's run ends at once, because the operator's verification would release the lock under it"""
     with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:

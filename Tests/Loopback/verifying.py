@@ -46,6 +46,7 @@ def no_job_needs_no_proof():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_working_job_is_verified_despite_preemption():
     """the preferred host takes the job back only after the verification"""
     with Checked("") as cluster:
@@ -58,6 +59,7 @@ def a_working_job_is_verified_despite_preemption():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_pause_outlasts_the_verification():
     """the command does not end a pause that an operator has begun during its own"""
     with Checked("") as cluster:
@@ -93,6 +95,7 @@ def a_broken_job_is_transferred_back():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def the_timeout_transfers_back():
     """a job that has not proved itself in time returns too"""
     with Checked("") as cluster:

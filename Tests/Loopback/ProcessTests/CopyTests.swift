@@ -4,6 +4,7 @@ import Control
 import ElectClient
 import FoundationEssentials
 import Glibc
+import LongTests
 import Testing
 
 extension ProcessTests {
@@ -12,7 +13,8 @@ extension ProcessTests {
     @Suite("copies and older images", .serialized)
     struct Copies {
         @Test(
-            "a copied disk is detected once both copies are heard: both end, and the host returns"
+            "a copied disk is detected once both copies are heard: both end, and the host returns",
+            .long
         )
         func copiedDisk() throws {
             // The leader must stay although a daemon stalls, which is worth the long wait below.

@@ -4,6 +4,7 @@ import Control
 import ElectClient
 import FoundationEssentials
 import Glibc
+import LongTests
 import Testing
 
 extension ProcessTests {
@@ -125,7 +126,7 @@ extension ProcessTests {
             #expect(seen[0].epoch < seen[1].epoch)
         }
 
-        @Test("a frozen majority gives way to the former leader, and elects none of its own")
+        @Test("a frozen majority gives way to the former leader, and elects none of its own", .long)
         func frozenMajority() throws {
             let cluster = try Cluster(lease: .expiring)
             let old = try cluster.startAll()

@@ -5,6 +5,7 @@ import ElectClient
 import FoundationEssentials
 import Glibc
 import Linux
+import LongTests
 import Testing
 
 extension ProcessTests {
@@ -98,13 +99,13 @@ extension ProcessTests {
 
         @Test(
             "a cluster recovers after all hosts were killed and started in any order",
-            arguments: orders
+            arguments: orders.sampled(every: 6)
         )
         func everyOrder(down: [String]) throws {
             let cluster = try Cluster(lease: .short)
             var last = try cluster.startAll()
             let id = try cluster.hosts[0].status().clusterID
-            for up in Self.orders {
+            for up in Self.orders.sampled(every: 5) {
                 for name in down { try cluster[name].crash() }
                 last = try startAgain(cluster, in: up, after: last, id: id)
             }
@@ -117,7 +118,7 @@ extension ProcessTests {
             let cluster = try Cluster(lease: .short)
             var last = try cluster.startAll()
             let id = try cluster.hosts[0].status().clusterID
-            for up in Self.orders {
+            for up in Self.orders.sampled(every: 5) {
                 let first = try cluster[last.leader ?? ""]
                 try first.crash()
                 // In the next round the first host to start may lack this decree.

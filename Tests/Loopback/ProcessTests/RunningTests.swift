@@ -5,6 +5,7 @@ import ElectClient
 import FoundationEssentials
 import Glibc
 import Linux
+import LongTests
 import Testing
 
 extension ProcessTests {
@@ -42,7 +43,7 @@ extension ProcessTests {
 
         @Test(
             "no process of the command outlives the lease, in whatever order its parts end",
-            arguments: Fault.all
+            arguments: Fault.all.sampled(every: 4)
         )
         func orders(first: Fault) throws {
             let orders = Fault.all.filter { $0.actor != first.actor }.map { [first, $0] }

@@ -122,7 +122,7 @@ struct LeaseLengthTests {
         #expect(try settings(stage).lease == .milliseconds(2000) && stage.newest?.epoch == 1)
     }
 
-    @Test("a lease that was granted runs to its end, although a shorter one is set")
+    @Test("a lease that was granted runs to its end, although a shorter one is set", .long)
     func shortened() throws {
         let stage = Stage()
         stage.run("founded n1 n2 n3", "ask n1 set lease=60s", "advance 1s")

@@ -87,7 +87,11 @@ import Placement
         #expect(others.allSatisfy { stage[$0].record.decided?.epoch == 1 })
     }
 
-    @Test("hosts with a long lease notice a freeze of less than five leases", arguments: 1...3)
+    @Test(
+        "hosts with a long lease notice a freeze of less than five leases",
+        .long,
+        arguments: 1...3
+    )
     func frozenWithLongLease(survivor: Int) throws {
         let others = (1...3).filter { $0 != survivor }.map { "n\($0)" }
         let names = others.joined(separator: " ")
@@ -120,7 +124,7 @@ import Placement
         #expect(leaders == ["n\(survivor)"] && stopped == others)
     }
 
-    @Test("a frozen host continues if its cluster has kept a leader")
+    @Test("a frozen host continues if its cluster has kept a leader", .long)
     func frozenMinority() throws {
         stage.run("founded n1 n2 n3 n4 n5 lease=400ms", "pause n2", "advance 20s")
         try recover("n3")

@@ -155,6 +155,7 @@ struct ReplicaWorldTests {
 
     @Test(
         "another host leads after exactly the expected steps",
+        .long,
         arguments: [
             (ReplicaWorld(.asleep, ticks: 0), 7), (ReplicaWorld(.calm, ticks: 2), 9),
             (ReplicaWorld(.calm, ticks: 0, order: ReplicaWorld.transfer(to: "n2")), 11),

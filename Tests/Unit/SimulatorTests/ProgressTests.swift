@@ -3,12 +3,16 @@
 import Election
 import Paxos
 import RecordFormat
+import LongTests
 import Testing
 
 @testable import Simulator
 
 @Suite("the progress that worlds demand") struct ProgressTests {
-    @Test("a world either elects a leader, or is counted as excused", arguments: UInt64(1)...3)
+    @Test(
+        "a world either elects a leader, or is counted as excused",
+        arguments: (UInt64(1)...3).sampled(every: 3)
+    )
     func counted(seed: UInt64) {
         for profile in [Profile.storm, .clones] {
             let run = Run(Plan(seed: seed, nodes: 2, profile: profile, safety: 1500))
