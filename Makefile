@@ -20,6 +20,8 @@ GUEST_NEEDS = $(LAB_NEEDS) e2fsprogs qemu-system-x86 qemu-utils
 VENV = .venv
 PYTHON = $(VENV)/bin/python -B
 DAEMON = release-electd release-electctl
+# PREBUILT=1 leaves the release programs and the packages alone, because a step in another process may be using them.
+unless_prebuilt = $(if $(PREBUILT),@:)
 
 # Only the command line selects a measurement or a run, because some systems export their host name as NAME.
 NAME =
@@ -46,7 +48,7 @@ root:
 debug-%: needs
 	Packaging/build.sh .build/debug --product $*
 release-%: needs
-	$(RELEASE) --product $*
+	$(unless_prebuilt) $(RELEASE) --product $*
 
 # The older build system has one product with all tests, which spares us the tools of the libraries.
 test-programs: debug-electd debug-electctl debug-_ElectClientArchive # the Swift tests, and all that the tests run
@@ -64,7 +66,7 @@ demo: debug-electd debug-electctl ## three daemons on this machine elect a leade
 	@Tests/Harness/known-environment.sh Demo/demo.sh
 
 build: $(DAEMON) release-electsim ## electd, electctl, electd-switch and electsim into .build/release
-	@ln -sf electd .build/release/electd-switch
+	@$(unless_prebuilt) ln -sf electd .build/release/electd-switch
 
 test: test-tools test-programs ## the quick tests, with real daemons; needs no root
 	@BUILD= SKIP= Tests/run.sh
@@ -72,8 +74,8 @@ test: test-tools test-programs ## the quick tests, with real daemons; needs no r
 test-long: $(VENV)/ready test-programs ## the same with the long simulations, and every row of the large tables
 	@BUILD= SKIP= Tests/run.sh long
 
-simulate: release-electsim ## 4,000 simulated worlds of all profiles, and a new one with each commit
-	@Tests/Search/Seeds/seeds.sh
+simulate: release-electsim ## 4,000 simulated worlds of all profiles, and a new one with each commit; QUICK=1 takes a fifth
+	@Tests/Search/Seeds/seeds.sh $(if $(QUICK),--quick)
 
 lint: $(VENV)/ready ## check the format of the code, and pages, documents and mutants against the code
 	@Packaging/need.sh $(BUILD_NEEDS)
@@ -99,7 +101,7 @@ soak: ## a long run with faults, such as NAME=chaos
 	$(call choose,Tests/Runs/targets.mk,$(NAME))
 
 deb: build ## Debian packages into dist/; likewise `rpm` and `tar`
-	Packaging/deb.sh
+	$(unless_prebuilt) Packaging/deb.sh
 
 # It builds nothing, because root often has no Swift.
 install: ## install what `make build` has built; as root, or DESTDIR=; PARTS="electd electd-http electd-dev electsim"
@@ -125,10 +127,10 @@ test-host test-services test-operations hung-disk power-cut bus-recordings long-
 	export FAST_PACKAGES = 1
 
 rpm: build ## RPM packages into dist/
-	Packaging/rpm.sh
+	$(unless_prebuilt) Packaging/rpm.sh
 
 tar: build ## a tar file with the programs and install.sh, into dist/
-	Packaging/tar.sh
+	$(unless_prebuilt) Packaging/tar.sh
 
 docs: debug-electctl ## web pages: the manual and the guides into dist/manual, the documentation of ElectClient into dist/docs
 	Packaging/manual.sh html dist/manual

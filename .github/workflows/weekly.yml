@@ -17,13 +17,14 @@ jobs:
       fail-fast: false
       matrix:
         targets:
-          - old-release test-host ALL=1
+          - old-release http test-host ALL=1
           - old-release test-services test-operations ALL=1
-          - test test-long test-clients test-outside
-          - simulate-more
+          - test-long test-clients test-outside
+          - simulate simulate-more
           - fuzz TIME=3600
           - sanitize
-          - chaos turnover MINUTES=60
+          - mutants
+          - chaos turnover lock-turns MINUTES=60
           - long-run steady MINUTES=60
           - hung-disk power-cut
     runs-on: ubuntu-24.04

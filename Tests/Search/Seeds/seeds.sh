@@ -6,12 +6,13 @@
 # and the canary, whose hosts forget their promises and must be reported.
 #
 #   seeds.sh --record    runs only the ranges, and writes their figures into ranges.txt
+#   seeds.sh --quick     runs the first fifth of each range, which is too little to judge the figures
 set -eu
 cd "$(dirname "$0")/../../.."
 
 case "$*" in
-    '' | --record) mode=${1:-check} ;;
-    *) echo "usage: $0 [--record]" >&2; exit 2 ;;
+    '' | --record | --quick) mode=${1:-check} ;;
+    *) echo "usage: $0 [--record | --quick]" >&2; exit 2 ;;
 esac
 
 electsim=${ELECTSIM:-.build/release/electsim}
@@ -37,10 +38,15 @@ compare() { # WHAT MEASURED RECORDED
 table=$(grep '^#' $here/ranges.txt)
 while read -r profile seeds excusable old_median old_tail options; do
     case $profile in '' | '#'*) continue ;; esac
+    if [ "$mode" = --quick ]; then
+        seeds=1..$((${seeds#1..} / 5))
+        options=
+    fi
     echo "seeds: $seeds of $profile"
     # shellcheck disable=SC2086
     said=$("$electsim" run --seeds "$seeds" --profile "$profile" -j $options) || { echo "$said"; exit 1; }
     echo "$said"
+    [ "$mode" != --quick ] || continue
     excused=$(echo "$said" | awk '/^excused:/ { print int(100 * $2 / $4) }')
     [ "$excused" -le "$excusable" ] || complain "$profile: $excused % of the worlds are excused; the limit is $excusable %"
     median=$(echo "$said" | sed -n 's/^failovers:.* median \([0-9.]*\) .*/\1/p')
@@ -57,7 +63,9 @@ if [ "$mode" = --record ]; then
     exit
 fi
 
-for seeds in 1..200 "$fresh..$fresh"; do
+repeated=1..200
+[ "$mode" != --quick ] || repeated=1..40
+for seeds in $repeated "$fresh..$fresh"; do
     echo "seeds: $seeds"
     first=$("$electsim" run --seeds "$seeds") || { echo "$first"; exit 1; }
     echo "$first" | tail -n 3
