@@ -108,8 +108,8 @@ install: ## install what `make build` has built; as root, or DESTDIR=; PARTS="el
 	@work=$$(mktemp -d) && trap 'rm -rf "$$work"' EXIT && Packaging/stage.sh "$$work/stage" && \
 		"$$work/stage/install.sh" $(PARTS)
 
-clean: ## remove what was built
-	rm -rf .build .build-* HTTP/.build $(VENV) dist
+clean: ## remove what was built, except the packages of earlier releases in dist/old
+	rm -rf .build .build-* HTTP/.build $(VENV) $(filter-out dist/old,$(wildcard dist/*))
 
 help-all: ## list all targets, measurements and long runs
 	@$(call describe,$(MAKEFILE_LIST)) | sed 1d
@@ -136,6 +136,9 @@ docs: debug-electctl ## web pages: the manual and the guides into dist/manual, t
 	Packaging/manual.sh html dist/manual
 	Packaging/docs.sh
 
+release-check: root ## everything that must pass before a release; continues where it has stopped (hours)
+	.ci/release
+
 release: ## packages, programs, notes and checksums of a release, into dist/; DRAFT=1 accepts unreleased changes
 	@Packaging/notes.sh >/dev/null
 	$(MAKE) http $(VENV)/ready
@@ -144,9 +147,9 @@ release: ## packages, programs, notes and checksums of a release, into dist/; DR
 
 ##@ Simulation, proofs and checks of the code
 
-simulate-more: release-electsim ## 5,000 further worlds of each profile, which SEED=1 selects
+simulate-more: release-electsim ## WORLDS=5000 further worlds of each profile, which SEED=1 selects
 	@first=$$(($(or $(SEED),1) * 5000)); for profile in $$(awk '/^[a-z]/ { print $$1 }' Tests/Search/Seeds/ranges.txt); do \
-		.build/release/electsim run --seeds $$first..$$((first + 4999)) --profile $$profile -j || exit 1; done
+		.build/release/electsim run --seeds $$first..$$((first + $(or $(WORLDS),5000) - 1)) --profile $$profile -j || exit 1; done
 
 explore: release-electsim ## visit every state of small worlds
 	.build/release/electsim explore
