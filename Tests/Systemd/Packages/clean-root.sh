@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Follows README as an ordinary user in a minimal Debian that has only Swift, make, git and sudo. Then it installs the
-# package, and three of its daemons must elect a leader. It tests the last commit, and needs root.
+# Follows README in a minimal Debian that has only Swift and the packages that README names. An ordinary user runs the
+# demo and the tests without sudo, and builds the package with it. The installed programs must then pass the demo too.
+# It tests the last commit, and needs root.
 #
 #   Tests/Systemd/Packages/clean-root.sh SUITE
 #
@@ -22,19 +23,27 @@ binds=(--bind-ro="$(realpath "$toolchain"):/usr/local/swift/usr")
 for path in ${SHARE:-}; do binds+=(--bind-ro="$path"); done
 
 inside() { # USER SCRIPT
-    local began=$SECONDS
-    systemd-nspawn --quiet --directory="$root" --register=no --keep-unit --as-pid2 --console=pipe "${binds[@]}" \
+    local TIMEFORMAT="== $suite, as $1: $2: %0R s (%0U s user, %0S s system)"
+    time systemd-nspawn --quiet --directory="$root" --register=no --keep-unit --as-pid2 --console=pipe "${binds[@]}" \
         --user="$1" --chdir=/srv/electd sh -ec "$2"
-    echo "== $suite, as $1: $2: $((SECONDS - began)) s"
 }
 
-mmdebstrap --quiet --mode=root --variant=minbase --include=make,git,sudo "$suite" "$root"
+# These belong to an installation of Swift.
+for_swift="binutils ca-certificates g++ libcurl4-openssl-dev libedit2 libncurses6 libsqlite3-0 libxml2 pkg-config"
+[ "$suite" = bookworm ] || for_swift+=" binutils-gold"
+from_readme=$(grep -oP '^.apt install \K[a-z0-9 -]+' README.md)
+mmdebstrap --quiet --mode=root --variant=minbase --include="make $for_swift $from_readme" "$suite" "$root"
 # An installer or a container engine would write this file.
 echo '127.0.0.1 localhost' >"$root/etc/hosts"
 git clone --quiet --no-hardlinks . "$root/srv/electd"
 inside root 'useradd --create-home builder; chown -R builder: .'
+targets=${TARGETS:-demo test deb}
+for target in ${targets/deb/}; do inside builder "make $target"; done
+[[ $targets == *deb* ]] || exit 0
+
+inside root 'apt-get update -qq; apt-get install -qq -y sudo'
 echo 'builder ALL=(ALL) NOPASSWD: ALL' >"$root/etc/sudoers.d/builder"
-for target in ${TARGETS:-demo test deb}; do inside builder "make $target"; done
+inside builder 'make deb'
 
 # No package is missing now, so no target may ask for root.
 rm "$root/etc/sudoers.d/builder"
