@@ -6,9 +6,9 @@
 set -euo pipefail
 
 if [ "${1:-}" != --inside ]; then
-    PATH=$(realpath "${ELECTD_BIN:-$(dirname "$0")/../.build/debug}"):$PATH
+    bin=$(realpath "${ELECTD_BIN:-$(dirname "$0")/../.build/debug}")
     echo "# Three daemons on this machine play three hosts."
-    exec electctl sandbox -- "$0" --inside
+    PATH=$bin:$PATH exec "$bin/electctl" sandbox -- bash "$0" --inside
 fi
 
 read -ra daemons <<<"$ELECTD_SANDBOX_PIDS"
@@ -17,9 +17,9 @@ cd "$(dirname "$ELECTD_SOCKET")/.."
 
 finish() {
     local status=$?
-    jobs -p | xargs -r kill 2>/dev/null || true
+    kill $(jobs -p) 2>/dev/null || true
     wait
-    [ "$status" -eq 0 ] || tail -n 5 db*/*.log >&2
+    [ "$status" -eq 0 ] || [ "$status" -eq 130 ] || tail -n 5 db*/*.log >&2
 }
 trap finish EXIT
 trap 'exit 130' INT TERM
