@@ -10,7 +10,11 @@ step() { # LIMIT COMMAND...
     shift
     local TIMEFORMAT="== $*: %0R s (%0U s user, %0S s system)"
     echo "== $*"
-    time timeout --kill-after=10 "$limit" "$@" || status=$?
+    # timeout leaves the terminal's process group, so Ctrl-C would not reach it.
+    timeout --kill-after=10 "$limit" "$@" &
+    trap 'kill $! && wait $! || true' INT TERM
+    time wait $! || status=$?
+    trap - INT TERM
     [ "$status" -eq 0 ] || { echo "== $*: failed with status $status" && exit "$status"; }
 }
 
