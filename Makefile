@@ -56,7 +56,7 @@ test-programs: debug-electd debug-electctl debug-_ElectClientArchive # the Swift
 		then $(MAKE) --no-print-directory debug-electdPackageTests debug-electsim; \
 		else Packaging/build.sh .build/debug --build-tests; fi
 
-test-tools: # the Swift tests need none of these, so Tests/run.sh reports a failure at its end
+test-tools: # without pytest, Tests/run.sh skips the Python cases, and says so at its end
 	@$(MAKE) --silent $(VENV)/ready || echo "make: cannot install pytest, so only the Swift tests will run" >&2
 
 ##@ Main targets

@@ -31,7 +31,7 @@ jobs:
       - run: apt-get update && apt-get install -y make
       - uses: actions/checkout@v7
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: make demo test
+      - run: make .venv/ready demo test
 
   # These suites create namespaces, cgroups and loop devices, which a container job may not do.
   ci:

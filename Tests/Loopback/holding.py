@@ -240,6 +240,7 @@ def works_with_asyncio():
                 break
         assert seen.get_nowait() == epoch, "the hand-over did not wait"
         assert (await aio.leader()).epoch > epoch, "no new epoch"
+        assert (await aio.status())["self"] == host.name
         job.cancel()
         await asyncio.wait([job, operator])
         assert job.cancelled(), f"{job}"

@@ -67,7 +67,6 @@ def new_hosts_move_a_failing_job():
 
 
 @pytest.mark.case
-@pytest.mark.slow
 def a_passing_observer_comes_and_goes():
     """a passing observer is down when it stops, is forgotten, and returns; a new cluster has five votes to give"""
     with new_hosts() as (first, second, _):

@@ -1,8 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The successor that `electctl transfer` chooses. The cases play the part of electd-switch."""
+"""The successor that `electctl transfer` chooses, and the pause of automatic moves."""
+
+import json
 
 import pytest
 
+from harness.electctl import alone, does
+from harness.hosts import LONG_LEASE
 from harness.switch_files import all_say, attended, install
 from harness.waiting import eventually
 
@@ -24,3 +28,13 @@ def whole_job_goes_before_priority():
         eventually("the former leader is drained", lambda: leader.electctl("drain", leader.name)[0] == 0)
         code, said = leader.electctl("transfer", "--wait")
         assert code == 0 and f"{partial.name} lacks app.service" in said, said
+
+
+@pytest.mark.case
+def a_pause_lasts_until_resume():
+    """the daemon reports the time that is left of a pause, and none after `resume`"""
+    with alone(election=LONG_LEASE) as host:
+        does(host, "pause", "10min")
+        assert 0 < json.loads(does(host, "members", "--json"))["pause_left_ms"] <= 600_000
+        does(host, "resume")
+        assert json.loads(does(host, "members", "--json"))["pause_left_ms"] is None

@@ -43,7 +43,7 @@ extension ProcessTests {
 
         @Test(
             "no process of the command outlives the lease, in whatever order its parts end",
-            arguments: Fault.all.sampled(every: 4)
+            arguments: Fault.all.sampled(every: 3)
         )
         func orders(first: Fault) throws {
             let orders = Fault.all.filter { $0.actor != first.actor }.map { [first, $0] }

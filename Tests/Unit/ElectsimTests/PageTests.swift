@@ -14,7 +14,7 @@ import Testing
         #expect(example.fits(try electsim(example.command.joined(separator: " "))))
     }
 
-    @Test("the example of 'shrink' in the guide matches the output of one of ten seeds", .long)
+    @Test("the example of 'shrink' in the guide matches the output of one of ten seeds")
     func shrink() throws {
         let example = try Example.onThePage("shrink")
         let seed = try #require(Int(example.command[1]))
