@@ -8,7 +8,7 @@
 set -eu
 cd "$(dirname "$0")/.."
 
-releases="d1de0b7 d4ef23d 176cabd3 d61960b2 3569cfdd a3401571"
+releases="d1de0b7 d4ef23d 176cabd3 d61960b2 3569cfdd a3401571 3ecacd9c"
 case "$*" in
 '') ;;
 last) releases=${releases##* } ;;

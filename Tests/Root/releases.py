@@ -34,7 +34,7 @@ def restarted_with(programs, cluster):
 @pytest.mark.case
 def back_to_each_earlier_release():
     """a cluster changes to this release, gets a new decree, and goes back, under the same leader and epoch"""
-    for release in ("d1de0b7", "d4ef23d", "d61960b2", "3569cfdd", "a3401571"):
+    for release in ("d1de0b7", "d4ef23d", "d61960b2", "3569cfdd", "a3401571", "3ecacd9c"):
         back_to(release)
 
 
