@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Paxos
 import LongTests
+import Paxos
 import Testing
 
 @testable import Election

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import GoldenFile
-import Paxos
 import LongTests
+import Paxos
 import Testing
 
 @testable import Election

@@ -4,8 +4,8 @@
 // change must always be able to start a session.
 
 import ElectTypes
-import Paxos
 import LongTests
+import Paxos
 import Testing
 
 @testable import Session

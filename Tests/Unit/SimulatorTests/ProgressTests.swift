@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
+import LongTests
 import Paxos
 import RecordFormat
-import LongTests
 import Testing
 
 @testable import Simulator

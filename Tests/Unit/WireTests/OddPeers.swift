@@ -3,8 +3,8 @@
 import Election
 import Glibc
 import GoldenFile
-import Paxos
 import LongTests
+import Paxos
 import Testing
 import Wire
 import Placement
