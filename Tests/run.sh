@@ -2,12 +2,12 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Runs the tests of `make test` on the debug build, each suite in a process of its own, and ends with their total.
-# The suites of Unit compute, and run first. Those of Loopback mostly wait, so more of them run side by side.
+# The suites that compute run first. Those of Loopback and of electctl mostly wait, so more of them run side by side.
 #
 #   Tests/run.sh         the quick suite
 #   Tests/run.sh long    also the long tests, and every row of the large tables
 #
-#   ALL=1       add the slow cases of Loopback to the quick suite, as CI does
+#   ALL=1       add the slow cases of Loopback and of electctl, as CI does
 #   BESIDE=N    how many suites of Loopback run at the same time (default: three for each processor)
 #   BUILD=DIR   run only the Swift tests, on the debug build in this directory
 #   SKIP=REGEX  leave out the Swift tests with such names
@@ -76,9 +76,11 @@ python_suites() {
 }
 
 tests=$(swift_tests | grep -Ev "${SKIP:-^$}")
-sed '/^ProcessTests/d; s/\.[^ ]*/./' <<<"$tests" | swift_suites Unit | side_by_side "$(nproc)"
+modules=$(sed '/^ProcessTests/d; s/\.[^ ]*/./' <<<"$tests")
+sed '/^ElectctlTests/d' <<<"$modules" | swift_suites Unit | side_by_side "$(nproc)"
 [ -z "${ALL:-}" ] || ELECTD_LONG=1
 {
+    sed -n '/^ElectctlTests/p' <<<"$modules" | swift_suites Unit
     [ -n "${BUILD:-}" ] || python_suites
     sed -n '/^ProcessTests/s|/[^/ ]* |/ |p' <<<"$tests" | swift_suites Loopback
 } | side_by_side "${BESIDE:-$((3 * $(nproc)))}"

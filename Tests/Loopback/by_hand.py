@@ -70,6 +70,7 @@ def init_with_another_port():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def create_and_join_with_another_port():
     """both warn on standard error if --address is not among the addresses of Listen=, and still succeed"""
     with new_hosts() as (first, second, third):
@@ -126,6 +127,7 @@ def doctor_finds_dropped_backslashes():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def init_with_another_address():
     """Address= is published although the list is right, so init warns about it, and later the doctor names the line"""
     with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:

@@ -140,6 +140,7 @@ def mistakes_take_no_lock(host):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def signals_reach_the_command(host):
     """the command gets a signal, and keeps the lock until it has ended; a signal ends a waiter"""
     script = "trap 'echo got; read _; exit 9' TERM; echo begun; while :; do sleep 0.05; done"
@@ -177,6 +178,7 @@ def a_signal_during_the_claim_ends_the_caller(hosts):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "action", "code"),
     [("TERM", "-", 128 + signal.SIGTERM), ("TERM", "'exit 1'", 1)]
@@ -199,6 +201,7 @@ def the_child_of_a_killed_script_keeps_the_lock(host, name, action, code):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def elections_and_restarts_disturb_nothing(hosts):
     """the lock survives a change of leader and a crash of electd, and its release waits for electd"""
     leader, second, third = hosts
@@ -345,6 +348,7 @@ def ephemeral_members_hold_no_lock(host):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["remove", "leave"])
 def removing_a_holder_says_so(hosts, command):
     """the removal of a member frees its lock with a warning, and its command can still end"""

@@ -53,6 +53,7 @@ def arrivals(electctl):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 @pytest.mark.parametrize("setting", ["no terminal", "terminal", "own group"])
 @pytest.mark.parametrize("command", COMMANDS)
 def each_signal_arrives_once(host, command, setting):

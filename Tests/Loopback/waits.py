@@ -44,6 +44,7 @@ def hosts():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 @pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGSTOP], ids=["absent", "hung"])
 def without_an_answer(hosts, number):
     """each command has its exit status, and a short timeout ends it before the five seconds that a plain query takes"""
@@ -63,6 +64,7 @@ def without_an_answer(hosts, number):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def across_a_restart(hosts):
     """each wait says what it waits for, outlasts a crash of the daemon, and ends when its goal is reached"""
     leader, host, third = hosts

@@ -4,6 +4,7 @@ import Control
 import ElectClient
 import FoundationEssentials
 import Glibc
+import LongTests
 import Testing
 
 extension ProcessTests {
@@ -104,7 +105,10 @@ extension ProcessTests {
             String(text.map { $0.isNumber ? "0" : $0 }).replacing(/0+/, with: "0")
         }
 
-        @Test("each command is refused with the status and text of the table, and changes nothing")
+        @Test(
+            "each command is refused with the status and text of the table, and changes nothing",
+            .long
+        )
         func page() throws {
             let cluster = try Cluster(["db1", "db2", "db3"], lease: .expiring)
             _ = try cluster.startAll()

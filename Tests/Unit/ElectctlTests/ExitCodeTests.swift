@@ -3,6 +3,7 @@
 import Control
 import FakeElectd
 import FoundationEssentials
+import LongTests
 import Testing
 
 /// Each status has the same meaning for all commands.
@@ -62,7 +63,7 @@ struct ExitCodeTests {
 
     @Test(
         "the status is 69 if electd is stopped, closes the connection or is full",
-        arguments: asking
+        arguments: asking.sampled(every: 5)
     )
     func down(command: String) throws {
         // These commands also wait for electd.
@@ -97,7 +98,7 @@ struct ExitCodeTests {
 
     @Test(
         "each error of electd has one status for all commands",
-        arguments: asking
+        arguments: asking.sampled(every: 5)
     )
     func answered(command: String) throws {
         let answers: [(ControlError, Int)] = [
