@@ -2,4 +2,4 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Prints the version of this release.
-sed -n 's/.*let version = "\(.*\)"/\1/p' "$(dirname "$0")/../Sources/API/Control/Version.swift"
+sed -n 's/.*let version = "\(.*\)"/\1/p' "$(dirname "$0")/../Sources/API/Control/Release.swift"

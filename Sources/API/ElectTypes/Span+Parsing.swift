@@ -3,25 +3,6 @@
 // Times like those of systemd.time(7): `500ms`, `.5s`, `1min 30s`. Numbers with units are added
 // up, and a number without a unit counts seconds. The printed form can be read again.
 
-/// Why a text is not a valid time span.
-public enum TimeSpanError: Error, Hashable, Sendable, CustomStringConvertible {
-    case notANumber(String)
-    case unknownUnit(String)
-    /// More than about 292 years.
-    case tooLong(String)
-
-    public var description: String {
-        switch self {
-        case .notANumber(let text):
-            "'\(text)' is not a time: write a number and a unit, as in 500ms, 2s or 1min 30s"
-        case .unknownUnit(let text):
-            "'\(text)' has no known unit: the units are us, ms, s, min, h and d, as in 1min 30s"
-        case .tooLong(let text):
-            "'\(text)' is too long: use at most 292 years"
-        }
-    }
-}
-
 private let second: Int64 = 1_000_000_000
 
 private let units: [(names: [String], nanoseconds: Int64)] = [

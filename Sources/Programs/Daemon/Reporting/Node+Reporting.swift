@@ -6,53 +6,6 @@ internal import Election
 internal import Linux
 internal import Paxos
 
-/// The state of everything that the daemon publishes: files, journal, history and metrics.
-struct Reporter: ~Copyable {
-    var publisher: Publisher
-    var status: StatusReport
-    var journal: JournalLines
-    var history: History
-    var counters = Counters()
-    var problems = ProblemLog()
-    var commands = OpenCommands()
-    var lateness = Measurements()
-    var renewals = RenewalDelays()
-    /// The last missed renewal that was logged.
-    var loggedMiss = Instant.zero
-    /// The longest lease that this host ever granted (R7, hold-off after a start).
-    var longestGrant = Span.zero
-    var sequence: UInt64 = 0
-    /// Whether the answer has changed or was renewed in this turn.
-    var hasNewAnswer = false
-    /// The expiry time of the last answer that named a leader.
-    var leaderKnownUntil = Instant.zero
-    /// During a planned hand-over, when to log "leader lost" if no successor has appeared.
-    var successorDue: Instant?
-    var cached: CachedReply?
-
-    /// The reply of GetLeader, made and encoded once for each answer.
-    mutating func leader(_ answer: Answer) -> CachedReply {
-        if let cached, cached.answer == answer { return cached }
-        let new = CachedReply(answer, status.leader(answer))
-        cached = new
-        return new
-    }
-}
-
-/// An encoded reply of GetLeader. It is a class, because copying its fields would take a tenth of
-/// the time of a call.
-final class CachedReply {
-    let answer: Answer
-    let reply: LeaderReply
-    let bytes: [UInt8]
-
-    init(_ answer: Answer, _ reply: LeaderReply) {
-        self.answer = answer
-        self.reply = reply
-        bytes = reply.reply()
-    }
-}
-
 extension Node {
     // MARK: Publishing
 

@@ -1,91 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// If the journal reads standard error, electd sends entries with fields to the journal's socket.
-// Without that socket it writes lines with a priority in front (sd-daemon(3)). A journal that hangs
-// must not block the daemon: lines are dropped, and the next line reports how many.
-
 internal import Config
 internal import Control
 internal import Election
-internal import Glibc
 internal import Linux
 internal import Paxos
-internal import SystemPackage
 internal import Systemd
-
-/// Writes to the journal or to standard error, and drops a line instead of blocking.
-struct JournalLines: ~Copyable {
-    private let descriptor: Int32
-    private let hasPriorities: Bool
-    private let entries: UnixDatagram?
-    private var lost = 0
-
-    init(_ environment: RunEnvironment) {
-        descriptor = STDERR_FILENO
-        hasPriorities = environment.hasJournal
-        entries = hasPriorities ? try? UnixDatagram(to: JournalEntry.socketPath) : nil
-    }
-
-    /// Sends structured entries, and falls back to the descriptor while the journal is unavailable.
-    init(entries: consuming UnixDatagram? = nil, descriptor: Int32, hasPriorities: Bool = true) {
-        self.descriptor = descriptor
-        self.hasPriorities = hasPriorities
-        self.entries = consume entries
-    }
-
-    /// Each line of the text becomes an entry.
-    mutating func log(_ priority: Priority, _ text: String, _ fields: [JournalField] = []) {
-        for line in Instance.current.qualify(text).split(separator: "\n") {
-            let line = line.printable
-            switch logEntry(priority, line, fields) {
-            case .bytes: break
-            case .wouldBlock: lost += 1
-            case .closed: logLine(priority, line)
-            }
-        }
-    }
-
-    private mutating func logEntry(
-        _ priority: Priority,
-        _ line: String,
-        _ fields: [JournalField]
-    ) -> SocketResult {
-        if entries == nil { return .closed }
-        if lost > 0, case .bytes = send(.warning, lossNotice, []) { lost = 0 }
-        return send(priority, line, fields)
-    }
-
-    private var lossNotice: String { "\(lost) lines were lost before this one" }
-
-    private func send(_ priority: Priority, _ line: String, _ fields: [JournalField])
-        -> SocketResult
-    {
-        var entry = JournalEntry()
-        entry.add("MESSAGE", line)
-        entry.add("PRIORITY", String(priority.rawValue))
-        entry.add("SYSLOG_IDENTIFIER", "electd")
-        for field in fields { entry.add(field.name, field.value) }
-        return entries?.send(entry.bytes) ?? .closed
-    }
-
-    private mutating func logLine(_ priority: Priority, _ line: String) {
-        let stream = FileDescriptor(rawValue: descriptor)
-        guard stream.isWritable else {
-            lost += 1
-            return
-        }
-        var text = ""
-        if lost > 0 { text += prefix(.warning) + lossNotice + "\n" }
-        text += prefix(priority) + line
-        // Truncate to PIPE_BUF, which a writable pipe accepts without blocking.
-        let bytes = text.utf8.prefix(4095) + [UInt8(ascii: "\n")]
-        lost = stream.writeOnce(bytes) ? 0 : lost + 1
-    }
-
-    private func prefix(_ priority: Priority) -> String {
-        hasPriorities ? "<\(priority.rawValue)>" : "electd: "
-    }
-}
 
 extension Event {
     /// The line for the journal.
@@ -174,17 +94,6 @@ extension Event.Ceased {
         case .votersChanged: "voters_changed"
         case .halted: "halted"
         }
-    }
-}
-
-/// A structured field of a journal entry, by which `journalctl` can filter.
-struct JournalField: Hashable {
-    var name: String
-    var value: String
-
-    init(_ name: String, _ value: String) {
-        self.name = name
-        self.value = value
     }
 }
 
