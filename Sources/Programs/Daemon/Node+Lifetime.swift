@@ -104,9 +104,9 @@ extension Node {
         }
         let now = Instant.now()
         let keepsLease = job.allowsInheritance || !leads
-        if lifetime.isRestarting, keepsLease { return reporter.publisher.recordRestart(at: now) }
+        if lifetime.isRestarting, keepsLease { return publisher.recordRestart(at: now) }
         let last = status(at: now).last(because: lifetime.exit == .removed ? .removed : .stopped)
-        reporter.publisher.close(last, at: now)
+        publisher.close(last, at: now)
     }
 
     /// Writes the tombstone and exits. Either this host has been removed and a majority knows it
@@ -133,7 +133,7 @@ extension Node {
     func storeOutlived() {
         let survivors = replica.outlived
         guard survivors != state.outlived,
-            let cluster = reporter.publisher.published.decree?.cluster
+            let cluster = publisher.published.decree?.cluster
         else { return }
         state.outlived = survivors
         let path = state.directory.path

@@ -24,6 +24,7 @@ final class Node {
     var writer: RecordWriter
     /// Holds the lock of the state directory.
     var state: OpenedState
+    var publisher: Publisher
     var reporter: Reporter
     var mistakes = SetupMistakes()
     var measurements = PeerMeasurements()
@@ -50,6 +51,7 @@ final class Node {
         network: consuming Network,
         writer: consuming RecordWriter,
         state: consuming OpenedState,
+        publisher: consuming Publisher,
         reporter: consuming Reporter,
         seed: UInt64
     ) {
@@ -60,6 +62,7 @@ final class Node {
         self.network = network
         self.writer = writer
         self.state = state
+        self.publisher = publisher
         self.reporter = reporter
     }
 
@@ -94,7 +97,7 @@ final class Node {
     }
 
     private func send(_ envelope: Envelope) {
-        if reporter.publisher.failedToWithdraw { return }
+        if publisher.failedToWithdraw { return }
         let spoken = network.sessions.session(with: envelope.to.key)?.peer.versions
         let version = ProtocolVersion.negotiatedVersion(
             agreed: clusterSettings.protocolVersion,
@@ -269,7 +272,7 @@ final class Node {
     }
 
     func connect(at now: Instant) {
-        let isLed = reporter.publisher.published.standing != .unsure
+        let isLed = publisher.published.standing != .unsure
         if isLed { network.hasReachedItself = false }
         network.update(lease: lease)
         let wanted = Contact.all(

@@ -67,14 +67,14 @@ final class NodeUnderTest {
             ),
             writer: try RecordWriter(to: disk),
             state: state,
+            publisher: Publisher(
+                directory: try Directory.open(temporary.path),
+                page: try LeasePage(in: directory, identity: identity),
+                decided: record.decided,
+                inherited: nil,
+                at: .now()
+            ),
             reporter: Reporter(
-                publisher: Publisher(
-                    directory: try Directory.open(temporary.path),
-                    page: try LeasePage(in: directory, identity: identity),
-                    decided: record.decided,
-                    inherited: nil,
-                    at: .now()
-                ),
                 status: StatusReport(
                     name: name,
                     clusterName: "test",
@@ -202,7 +202,7 @@ struct NodeTests {
                 try? host.turn(limit: .milliseconds(100))
             }
             #expect(host.node.lifetime.exit == .failure)
-            #expect(host.node.reporter.publisher.published.decree == nil)
+            #expect(host.node.publisher.published.decree == nil)
         }
     }
 
@@ -231,7 +231,7 @@ struct NodeTests {
         let host = try NodeUnderTest(settings: Settings(leaseMilliseconds: 500))
         while host.node.leader(at: .now()).role != .leader { try host.turn() }
         // The process stands still, as after SIGSTOP, and the page still has the expired answer.
-        while Instant.now() <= host.node.reporter.publisher.published.validUntil { usleep(1_000) }
+        while Instant.now() <= host.node.publisher.published.validUntil { usleep(1_000) }
         #expect(try host.page().answer == .leader)
         host.node.withdrawIfExpired()
         #expect(try host.page().answer == .unsure)

@@ -22,13 +22,13 @@ final class JobService {
 
     init(_ node: Node) {
         self.node = node
-        let directory = node.reporter.publisher.directory.path
+        let directory = node.publisher.directory.path
         let control = JobControl(
             host: node.me.name,
             holdLimit: .zero,
-            block: node.reporter.publisher.directory.jobBlock
+            block: node.publisher.directory.jobBlock
         )
-        host = JobHost(control, timerRuns: node.reporter.publisher.directory.timerRuns)
+        host = JobHost(control, timerRuns: node.publisher.directory.timerRuns)
         switchReader = SwitchFileReader(in: SwitchFile.directory(runtime: directory))
     }
 
@@ -47,7 +47,7 @@ final class JobService {
     }
 
     /// For `Recovered.savedPolicy`.
-    var savedPolicy: String { node.reporter.publisher.directory.jobMemory }
+    var savedPolicy: String { node.publisher.directory.jobMemory }
 
     // Inputs.
 
@@ -62,11 +62,11 @@ final class JobService {
     func begin(_ record: Record) {
         if let longest = record.longestOwnLease {
             let run = PreviousProcess(
-                leaseEnd: node.leads ? node.reporter.publisher.published.validUntil : nil,
-                promisedUntil: node.reporter.publisher.page.promisedUntil,
-                lostPageEndsBy: node.reporter.publisher.page.lostPageEndsBy,
-                addresses: node.reporter.publisher.page.addresses,
-                holderCount: node.reporter.publisher.page.holderCount
+                leaseEnd: node.leads ? node.publisher.published.validUntil : nil,
+                promisedUntil: node.publisher.page.promisedUntil,
+                lostPageEndsBy: node.publisher.page.lostPageEndsBy,
+                addresses: node.publisher.page.addresses,
+                holderCount: node.publisher.page.holderCount
             )
             host.control.resume(run, longestLease: longest, at: .now())
         }
@@ -102,7 +102,7 @@ final class JobService {
         guard dueAt <= now else { return }
         step()
         dueAt = min(host.control.deadline, switchReader.pollAt)
-        files.save(node.replica.inspect { $0.policy.memory }, in: node.reporter.publisher.directory)
+        files.save(node.replica.inspect { $0.policy.memory }, in: node.publisher.directory)
         reportReadiness()
         reportState()
     }
@@ -113,8 +113,8 @@ final class JobService {
             let now = Instant.now()
             let surroundings = surroundings(at: now)
             let effects = node.replica.inspect { host.step($0, surroundings, at: now) }
-            files.save(timerRuns: host.timerRuns, in: node.reporter.publisher.directory)
-            node.reporter.publisher.page.holderCount = host.control.holderCount
+            files.save(timerRuns: host.timerRuns, in: node.publisher.directory)
+            node.publisher.page.holderCount = host.control.holderCount
             if effects.isEmpty { return }
             for effect in effects { perform(effect) }
         }
@@ -128,7 +128,7 @@ final class JobService {
             at: now
         )
         var surroundings = JobHost.Surroundings()
-        surroundings.pageWrittenAt = node.reporter.publisher.writtenAt
+        surroundings.pageWrittenAt = node.publisher.writtenAt
         surroundings.files = switchReader.files
         surroundings.switchConnection = switchReader.connection
         surroundings.wallClock = UInt64(clamping: WallClock.seconds) * 1_000_000
@@ -139,12 +139,12 @@ final class JobService {
     private func perform(_ effect: JobControl.Effect) {
         switch effect {
         case .write(let block, let request):
-            let isWritten = node.reporter.publisher.directory.write(block, request)
+            let isWritten = node.publisher.directory.write(block, request)
             if !isWritten { host.control.retryWrite(at: .now()) }
         case .promise(let end):
-            let promised = node.reporter.publisher.page.promisedUntil
-            node.reporter.publisher.page.promisedUntil = max(promised, end)
-        case .noteAddresses(let note): node.reporter.publisher.page.addresses = note
+            let promised = node.publisher.page.promisedUntil
+            node.publisher.page.promisedUntil = max(promised, end)
+        case .noteAddresses(let note): node.publisher.page.addresses = note
         case .reply(let news, let token): node.control?.reply(news, to: token)
         case .log(let text): node.log(.notice, text)
         case .warn(let text): node.warn(text)

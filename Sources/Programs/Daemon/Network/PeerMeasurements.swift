@@ -213,7 +213,7 @@ extension Node {
         testDisk(at: now)
     }
 
-    private var isVoter: Bool { reporter.publisher.published.decree?.quorum.contains(me) ?? false }
+    private var isVoter: Bool { publisher.published.decree?.quorum.contains(me) ?? false }
 
     private func testDisk(at now: Instant) {
         if isVoter { writer.testDisk(at: now) }

@@ -135,7 +135,7 @@ extension Node {
     }
 
     private func record(_ kind: Obstacle.Kind, at source: SocketAddress, at now: Instant) {
-        guard reporter.publisher.published.decree == nil else { return }
+        guard publisher.published.decree == nil else { return }
         if let warning = mistakes.record(kind, at: source, at: now) { warn(warning) }
     }
 
@@ -154,7 +154,7 @@ extension Node {
 
     func joinNotice(at now: Instant) -> String? {
         let isWaiting =
-            reporter.publisher.published.decree == nil && state.record.origin == .join
+            publisher.published.decree == nil && state.record.origin == .join
         return mistakes.joinNotice.due(
             isWaiting: isWaiting,
             join: settings.join,

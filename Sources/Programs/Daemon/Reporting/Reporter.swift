@@ -4,9 +4,8 @@ internal import Control
 internal import ElectTypes
 internal import Election
 
-/// The state of everything that the daemon publishes: files, journal, history and metrics.
+/// The state of everything that the daemon reports: status, journal, history and metrics.
 struct Reporter: ~Copyable {
-    var publisher: Publisher
     var status: StatusReport
     var journal: JournalLines
     var history: History

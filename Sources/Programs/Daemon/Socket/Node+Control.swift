@@ -27,7 +27,7 @@ extension Node: ControlHost {
         facts.epochStart = reporter.history.start(of: epoch, by: WallClock.seconds, at: now)
         facts.leaderChange = reporter.history.leaderChange
         facts.withoutNewKey = withoutNewKey(of: view.decree?.state.members ?? [])
-        facts.runtimeError = reporter.publisher.writeFailure
+        facts.runtimeError = publisher.writeFailure
         facts.isSuspect = replica.inspect { $0.isSuspect(at: now) }
         facts.job = job.statusFacts(at: now)
         return Status(facts, at: now)

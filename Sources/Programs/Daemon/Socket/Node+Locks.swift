@@ -24,8 +24,8 @@ extension Node {
     /// Releases the locks of commands that ran on this host before it was rebooted. It searches every
     /// decree, because the host may have gone down before it learned of its own claim.
     func releaseLocksOfEarlierBoot(at now: Instant) {
-        guard now >= lockCleanup.retryAt, reporter.publisher.published.standing != .unsure,
-            let decree = reporter.publisher.published.decree, decree.slot != lockCleanup.slot
+        guard now >= lockCleanup.retryAt, publisher.published.standing != .unsure,
+            let decree = publisher.published.decree, decree.slot != lockCleanup.slot
         else { return }
         if let request = lockCleanup.request.take() { ask(.abandon(request)) }
         let ended = (decree.state.member(me)?.labels ?? []).filter {

@@ -10,7 +10,7 @@ extension Node {
     /// start and reload. It waits for a leader, because the decree on disk may be outdated.
     func reportIgnoredLines() {
         guard let file = settings.configurationToCompare,
-            reporter.publisher.published.standing != .unsure
+            publisher.published.standing != .unsure
         else { return }
         let status = status(at: .now())
         guard let own = status.members.first(where: { $0.name == name }) else { return }

@@ -166,14 +166,14 @@ struct Startup {
             network: try network(state.key, keys.ring, AddressBook(file: answers ?? []), &random),
             writer: try RecordWriter(to: state.recordFile),
             state: state,
+            publisher: Publisher(
+                directory: runtime,
+                page: page,
+                decided: record.decided,
+                inherited: inherited,
+                at: now
+            ),
             reporter: Reporter(
-                publisher: Publisher(
-                    directory: runtime,
-                    page: page,
-                    decided: record.decided,
-                    inherited: inherited,
-                    at: now
-                ),
                 status: StatusReport(
                     name: record.node.name,
                     clusterName: configuration.clusterName,

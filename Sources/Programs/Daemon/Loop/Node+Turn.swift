@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Systemd
+internal import Control
+internal import Election
+internal import Linux
+internal import Paxos
+
+extension Node {
+    func finishTurn() {
+        job.stepIfDue(at: .now())
+        reportIgnoredLines()
+        storeOutlived()
+        storeLeaveRequest()
+        releaseLocksOfEarlierBoot(at: .now())
+        let now = Instant.now()
+        if publisher.refreshAt(lease) <= now { writeFiles(at: now) }
+        for notice in network.dueNotices(at: now) { warn(notice) }
+        if let due = reporter.successorDue, due <= now {
+            reporter.successorDue = nil
+            log(Event.unsure.priority, Event.unsure.message(on: me), Event.unsure.fields)
+        }
+        if let notice = joinNotice(at: now) { warn(notice) }
+        if lifetime.isRestarting, replica.mayRestart(at: now) { lifetime.end(with: .success) }
+        guard reporter.hasNewAnswer else { return }
+        reporter.hasNewAnswer = false
+        control?.answerChanged()
+    }
+}
