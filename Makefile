@@ -45,7 +45,9 @@ root:
 	@[ "$$(id -u)" -eq 0 ] || { echo "make $(MAKECMDGOALS) needs root" >&2; exit 1; }
 
 # One product each. A build of everything would also build the tools of the libraries.
+# An archive is made anew, because it would keep the objects of renamed files.
 debug-%: needs
+	@rm -f .build/debug/lib$*.a
 	Packaging/build.sh .build/debug --product $*
 release-%: needs
 	$(unless_prebuilt) $(RELEASE) --product $*
