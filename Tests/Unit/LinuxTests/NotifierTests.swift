@@ -8,8 +8,7 @@ import Testing
 struct NotifierTests {
     @Test("a process without a service manager sends nothing")
     func alone() throws {
-        let notifier = Notifier()
-        // The test runner does not run as a service.
+        let notifier = Notifier(path: nil, watchdog: .seconds(5))
         #expect(!notifier.isSupervised)
         #expect(notifier.watchdogInterval == nil)
         #expect(notifier.notify("READY=1") == false)
