@@ -78,7 +78,8 @@ struct FileCommandTests {
     func makes() throws {
         let key = "\(directory.path)/new.key"
         let state = "\(directory.path)/state"
-        let text = "[Cluster]\nName=c\nKey=\(key)\n[Node]\nName=db1\n"
+        let paths = "[Paths]\nRuntime=\(directory.path)/run\n"
+        let text = "[Cluster]\nName=c\nKey=\(key)\n[Node]\nName=db1\n\(paths)"
         let file = try directory.replace("init.conf", with: Array(text.utf8))
         let call = "init --member db1=10.0.0.1 --config \(file) --state-dir \(state) --json"
         func said(_ output: String) throws -> (made: Made, status: Substring) {
