@@ -17,4 +17,5 @@ MAKEFLAGS='' make --silent .venv/ready
 [ -x .venv/bin/uvicorn ] || .venv/bin/pip install --quiet \
     fastapi==0.118.0 gevent==25.9.1 gunicorn==23.0.0 httpx==0.28.1 uvicorn==0.37.0
 
-PATH=$PATH:/usr/sbin exec Tests/Harness/pytest.sh clients Tests/Interop/Clients -vs "$@"
+# A Node that is killed leaves its output non-blocking, which would break the next programs on the same pipe.
+PATH=$PATH:/usr/sbin Tests/Harness/pytest.sh clients Tests/Interop/Clients -vs "$@" 2>&1 | cat
