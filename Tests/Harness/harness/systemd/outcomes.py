@@ -9,7 +9,7 @@ from harness.paths import ROOT
 from harness.systemd import ticks
 from harness.systemd.fleet import fleet, page
 from harness.systemd.readiness import afresh
-from harness.systemd.units import INSTALL, TICKS, installed, is_ticking
+from harness.systemd.units import INSTALL, REPORT, TICKS, installed, is_ticking, prints
 from harness.waiting import eventually
 
 MOVE_AFTER = 4
@@ -65,6 +65,8 @@ def check_outcome(case, observer=contextlib.nullcontext):
     with installed(NEIGHBOURS | {"app.service": unit}, switch=f"MoveAfter={MOVE_AFTER}s", waits=False) as leader:
         try:
             is_ticking(leader, "app")
+            # Until electd-switch has read the new unit, `job` speaks only of the old ones.
+            prints(leader, REPORT, "member app.service")
             eventually("the job runs", lambda: leader.run("electctl", "job").returncode == 0, within=15)
             since, epoch = boottime(), page(leader).epoch
             with observer(leader):
