@@ -19,7 +19,8 @@ import threading
 import time
 
 from harness.lease_page import boottime
-from harness.systemd import breakage, jobs, ticks
+from harness.long_run import breakage
+from harness.systemd import jobs, ticks
 from harness.systemd.addresses import ADDRESS, UNIT
 from harness.systemd.fleet import everywhere, fleet, page
 from harness.systemd.network_watch import GET, Answers
