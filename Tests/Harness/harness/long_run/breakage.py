@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Ways in which `long_run.py` breaks a host for good. The cluster must keep the job running without that host."""
 
+from harness.long_run.workload import LEADER_UNITS, SERVER, WEB
 from harness.systemd.addresses import ADDRESS, UNIT
 from harness.systemd.fleet import everywhere
 
@@ -31,7 +32,7 @@ def job_cannot_start(machine):
 
 
 def job_keeps_crashing(machine):
-    replace_program(machine, "web", "/usr/bin/timeout -s KILL 2 /usr/bin/perl /usr/local/bin/web")
+    replace_program(machine, "web", f"timeout -s KILL 2 perl {SERVER} {WEB} %H")
 
 
 def no_interface(machine):
@@ -40,9 +41,11 @@ def no_interface(machine):
 
 
 def no_job(machine):
-    units = "web.service ticking.service job.service"
+    units = " ".join(LEADER_UNITS)
     everywhere(f"systemctl disable {units} {UNIT}; cd /etc/systemd/system; rm {units}", [machine])
     everywhere("systemctl daemon-reload", [machine])
 
 
 WAYS = [no_power, no_cable, no_daemon, no_switch, job_cannot_start, job_keeps_crashing, no_interface, no_job]
+# A host that is broken in one of these ways cannot release its locks.
+UNREACHABLE = [no_power, no_cable, no_daemon]

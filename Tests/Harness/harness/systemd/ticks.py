@@ -9,12 +9,14 @@ LOG = "/var/log/ticks"
 PROGRAM = "/usr/local/bin/ticks"
 # Perl is on every Debian system. 228 is clock_gettime(2) on x86-64, 113 on arm64, and 7 is
 # CLOCK_BOOTTIME. After SIGTERM the job runs for another STOP seconds, like a database that closes its files.
+# With LENGTH, it ends by itself after that many seconds.
 SCRIPT = r"""
 use strict;
 my ($name, $until) = ($ARGV[0], undef);
 use Config;
 my $call = $Config{archname} =~ /^x86_64/ ? 228 : 113;
 sub now { my $t = pack('qq', 0, 0); syscall($call, 7, $t); my ($s, $n) = unpack('qq', $t); $s * 1e9 + $n }
+$until = now() + $ENV{LENGTH} * 1e9 if $ENV{LENGTH};
 $SIG{TERM} = sub { $until //= now() + ($ENV{STOP} // 0) * 1e9 };
 open(my $log, '>>', '/var/log/ticks') or die;
 my $word = 'begin';

@@ -1,0 +1,82 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The first rule of the long run: once a fault has ended, everything returns to normal, with nobody intervening."""
+
+import time
+from collections.abc import Callable, Iterator
+
+from harness.long_run.observers import ask, now, published_status
+from harness.long_run.step import Step
+from harness.long_run.workload import MOVE_AFTER, QUEUE, READER_LOG, WEB
+from harness.systemd import ticks
+from harness.systemd.addresses import ADDRESS
+from harness.systemd.fleet import fleet
+from harness.systemd.lab import Machine
+
+# Seconds for a failover, a restart of the job, the next run of the timer, and each host's turn with the lock.
+LIMIT = 30
+# Seconds for which a host stays unready at most, after its cable was pulled several times; see docs/supervision.adoc.
+RECOVERY_DELAY = 60
+# The diagnosis mentions these problems for a while after the fault, on purpose.
+REMINDERS = ("missed-renewals", "job-run-interrupted")
+
+
+def wait_until_normal(step: Step, ended: float) -> list[str]:
+    """Waits for the cluster to recover from a fault that has `ended`, and returns what is still wrong at the limit."""
+    # The job may first be tried on the broken host.
+    limit = LIMIT if step.is_whole else LIMIT + MOVE_AFTER
+    remaining = wait_out(lambda: service_symptoms(step, ended), ended, limit)
+    if remaining or not step.is_whole:
+        return remaining
+    return wait_out(diagnosis_symptoms, ended, limit + RECOVERY_DELAY)
+
+
+def wait_out(symptoms: Callable[[], Iterator[str]], ended: float, limit: int) -> list[str]:
+    while now() < ended + limit:
+        if not any(symptoms()):
+            return []
+        time.sleep(0.5)
+    return [f"{limit} s after the fault, {symptom}" for symptom in symptoms()]
+
+
+def service_symptoms(step: Step, ended: float) -> Iterator[str]:
+    server = ask(fleet.client, ADDRESS, WEB)
+    if server not in [machine.name for machine in step.healthy]:
+        yield "no healthy host answers as the web server"
+    if not ask(fleet.client, ADDRESS, QUEUE):
+        yield "the queue does not answer"
+    for machine in step.healthy:
+        yield from reader_symptoms(machine, server)
+    yield from work_symptoms(step, server, ended)
+
+
+def reader_symptoms(machine: Machine, server: str) -> Iterator[str]:
+    log = machine.file(READER_LOG)
+    lines = log.read_text().splitlines() if log.exists() else []
+    name, _, address = (lines or [""])[-1].partition(" ")
+    if not name:
+        yield f"the reader on {machine.name} has no leader"
+    elif name != server or ask(machine, address, WEB) != name:
+        yield f"the reader on {machine.name} has the leader {name} at {address}, which does not answer"
+
+
+def work_symptoms(step: Step, server: str, ended: float) -> Iterator[str]:
+    recently = now() - 0.5
+    runs = ticks.runs(step.healthy, ended * 1e9)
+    if not any(run.name == "ticking" and run.end / 1e9 > recently for run in runs):
+        yield "ticking.service does not run"
+    begun = {(run.name, run.host) for run in runs if run.begin / 1e9 > ended}
+    if ("backup", server) not in begun:
+        yield "the timer has not made a backup on the leader"
+    for machine in step.healthy:
+        if ("deploy", machine.name) not in begun:
+            yield f"{machine.name} has not had the lock 'data'"
+
+
+def diagnosis_symptoms() -> Iterator[str]:
+    for machine in fleet.machines:
+        if not (status := published_status(machine)):
+            yield f"{machine.name} has no valid status"
+            continue
+        for problem in status["diagnosis"]["problems"]:
+            if problem["code"] not in REMINDERS:
+                yield f"{machine.name} says: {problem['message']}"
