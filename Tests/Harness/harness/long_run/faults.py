@@ -10,6 +10,7 @@ from harness.long_run.workload import NO_START
 from harness.systemd import ticks
 from harness.systemd.fleet import fleet
 from harness.systemd.lab import Machine, command
+from harness.waiting import eventually
 
 OWN_SERVICES = ("electd", "electd-switch", "electd-guard")
 SERVICES = (*OWN_SERVICES, "dbus")
@@ -28,6 +29,14 @@ def reconnect(machine: Machine) -> None:
     command("ip", "-n", machine.lab.switch, "link", "set", machine.name, "master", "br0")
 
 
+def reboot_promptly(machine: Machine) -> None:
+    """Reboots a host, and fails if the shutdown hangs, for example because electctl waits to release a lock."""
+    machine.run("systemctl", "--no-block", "reboot")
+    eventually(f"{machine.name} shuts down", lambda: not machine.pid())
+    machine.cut()
+    machine.boot()
+
+
 def power_cut(step: Step) -> None:
     machine = step.victim()
     machine.cut()
@@ -36,7 +45,7 @@ def power_cut(step: Step) -> None:
 
 
 def reboot(step: Step) -> None:
-    step.victim().reboot()
+    reboot_promptly(step.victim())
 
 
 def cable(step: Step) -> None:

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 from harness import pages
 from harness.long_run import workload
+from harness.long_run.faults import reboot_promptly
 from harness.long_run.step import Step
 from harness.systemd.fleet import fleet, status
 from harness.systemd.lab import NETWORK, Machine
@@ -91,7 +92,7 @@ def patch(step: Step) -> None:
     fleet.install(machine)
     if machine.is_active("electd"):
         enter(machine, BEFORE_PATCH)
-    machine.reboot()
+    reboot_promptly(machine)
     enter(machine, AFTER_PATCH.replace("db2", machine.name))
 
 
@@ -101,7 +102,7 @@ def renumber(step: Step) -> None:
     enter(machine, "electctl ok-to-stop --wait")
     taken = {other.address for other in fleet.machines}
     machine.address = step.chance.choice(sorted({f"{NETWORK}.{number}" for number in range(20, 100)} - taken))
-    machine.reboot()
+    reboot_promptly(machine)
     enter(machine, f"electctl wait-ready && electctl transfer --to {machine.name}")
 
 
