@@ -29,7 +29,7 @@ AT_ANY_TIME: dict[Action, int] = {
     faults.sick_link: 1,
     procedures.start_by_hand: 2,
     procedures.disable: 1,
-    procedures.transfer: 2,
+    procedures.transfer: 1,
     procedures.upgrade: 1,
 }
 WITH_ALL_HOSTS: dict[Action, int] = {
@@ -40,6 +40,9 @@ WITH_ALL_HOSTS: dict[Action, int] = {
     procedures.renumber: 1,
     procedures.replace: 1,
 }
+# Two of these on one leader can add up to `MoveAfter=`. That host would then rightly be unready for five minutes or
+# more, in which the operator could do little. So each is followed by a transfer, once it has been judged.
+UNIT_FAILURES = (faults.crash, faults.job_fails_everywhere)
 # How many actions come before a host breaks, and then before it is replaced.
 BEFORE_BREAKAGE = 12
 BEFORE_REPLACEMENT = 4
@@ -81,7 +84,12 @@ def at_random(chance: random.Random, minutes: float, ways: list[Action]) -> Iter
     degraded = rounds(chance, AT_ANY_TIME)
 
     def some(actions: Iterator[Action], count: int) -> Iterator[Action]:
-        return itertools.takewhile(lambda _: now() < deadline, itertools.islice(actions, count))
+        for action in itertools.islice(actions, count):
+            if now() >= deadline:
+                return
+            yield action
+            if action in UNIT_FAILURES:
+                yield procedures.transfer
 
     for way in rounds(chance, dict.fromkeys(ways or map(breaking, breakage.WAYS), 1)):
         yield from some(whole, BEFORE_BREAKAGE)
