@@ -111,13 +111,13 @@ extension ProcessTests {
             }
 
             stopped.program?.send(SIGCONT)
-            let first = early.readReply()
-            #expect(first.contains("\"role\":\"unsure\""), "\(first)")
-            // The second connection must be accepted first. Its reply may come when this host
-            // already follows the new leader.
-            let second = late.readReply()
-            #expect(second.contains("\"role\":"))
-            #expect(!second.contains("\"role\":\"leader\""), "\(second)")
+            // Datagrams go before calls, so a busy host may already follow the new leader.
+            for reply in [early.readReply(), late.readReply()] {
+                #expect(
+                    reply.contains(#""role":"unsure""#) || reply.contains(#""role":"follower""#)
+                )
+                #expect(!reply.contains(#""leader":"\#(stopped.name)""#))
+            }
         }
 
         @Test("a leader that gets SIGTERM hands over at once, and exits with 0")
