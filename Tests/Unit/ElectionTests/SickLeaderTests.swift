@@ -131,6 +131,31 @@ import Testing
         #expect(stage.newest?.settings.lease == .milliseconds(500))
     }
 
+    @Test("one outage is one miss, however slowly its backlog of acks is read")
+    func backlog() {
+        var misses = MissedRenewals()
+        func renew(sentAt: Int, arrivedAt: Int) {
+            let sent = Instant.zero + .milliseconds(sentAt)
+            let now = Instant.zero + .milliseconds(arrivedAt)
+            if misses.dueAt <= now { misses.overdue(isOwnFault: true, Settings()) }
+            misses.renewed(
+                sentAt: sent,
+                validUntil: sent + .seconds(4),
+                .standard,
+                Settings(),
+                at: now
+            )
+        }
+        renew(sentAt: 0, arrivedAt: 1)
+        for time in stride(from: 100, to: 3000, by: 100) {
+            renew(sentAt: time, arrivedAt: time + 3950)
+        }
+        renew(sentAt: 7000, arrivedAt: 7001)
+        #expect(misses.times.count == 1)
+        renew(sentAt: 10_500, arrivedAt: 10_501)
+        #expect(misses.times.count == 2)
+    }
+
     @Test("misses and suspicion are forgotten after ten minutes", arguments: [600, 601])
     func memory(gap: Int) {
         var misses = MissedRenewals()

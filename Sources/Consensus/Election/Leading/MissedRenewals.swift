@@ -55,10 +55,11 @@ struct MissedRenewals: Hashable, Sendable {
         dueAt = JobEnd(writtenAt: now, validUntil: validUntil, warning).stopAt
     }
 
-    /// Called once `dueAt` has passed. After a stall, an old ack may renew the lease for only a
-    /// moment, so a miss within a heartbeat of the last one belongs to that one.
+    /// Called once `dueAt` has passed. After a stall, a backlog of old acks may renew the lease for
+    /// a moment each. They were requested well before the last miss ended, and belong to that one.
     mutating func overdue(isOwnFault: Bool, _ settings: Settings) {
-        isMissing = isOwnFault && times.last.map { dueAt - $0 >= settings.heartbeat } ?? true
+        let isBacklog = times.last.map { sentAt + settings.heartbeat < $0 } ?? false
+        isMissing = isOwnFault && !isBacklog
         expectNoRenewal()
     }
 
