@@ -76,7 +76,7 @@ test: test-tools test-programs ## the quick tests, with real daemons; needs no r
 test-long: $(VENV)/ready test-programs ## the same with the long simulations, and every row of the large tables
 	@BUILD= SKIP= Tests/run.sh long
 
-simulate: release-electsim ## 4,000 simulated worlds of all profiles, and a new one with each commit; QUICK=1 takes a fifth
+simulate: release-electsim ## 4,000 simulated worlds of all profiles, and a new one with each commit; QUICK=1 takes a tenth
 	@Tests/Search/Seeds/seeds.sh $(if $(QUICK),--quick)
 
 lint: $(VENV)/ready ## check the format of the code, and pages, documents and mutants against the code

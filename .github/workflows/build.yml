@@ -51,6 +51,13 @@ jobs:
       - uses: actions/checkout@v7
       - run: sudo .ci/on-debian make exhaustive
 
+  http:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v7
+      - run: sudo .ci/on-debian make test-outside SELECT=-mci
+
   packages:
     strategy:
       fail-fast: false
@@ -86,7 +93,7 @@ jobs:
           retention-days: 7
 
   release:
-    needs: [ubuntu, ci, exhaustive, packages]
+    needs: [ubuntu, ci, exhaustive, http, packages]
     runs-on: ubuntu-24.04
     permissions:
       contents: write

@@ -6,7 +6,7 @@
 # and the canary, whose hosts forget their promises and must be reported.
 #
 #   seeds.sh --record    runs only the ranges, and writes their figures into ranges.txt
-#   seeds.sh --quick     runs the first fifth of each range, which is too little to judge the figures
+#   seeds.sh --quick     runs the first tenth of each range and the first seed of each plan, and does not judge the figures
 set -eu
 cd "$(dirname "$0")/../../.."
 
@@ -39,7 +39,7 @@ table=$(grep '^#' $here/ranges.txt)
 while read -r profile seeds excusable old_median old_tail options; do
     case $profile in '' | '#'*) continue ;; esac
     if [ "$mode" = --quick ]; then
-        seeds=1..$((${seeds#1..} / 5))
+        seeds=1..$((${seeds#1..} / 10))
         options=
     fi
     echo "seeds: $seeds of $profile"
@@ -64,7 +64,7 @@ if [ "$mode" = --record ]; then
 fi
 
 repeated=1..200
-[ "$mode" != --quick ] || repeated=1..40
+[ "$mode" != --quick ] || repeated=1..20
 for seeds in $repeated "$fresh..$fresh"; do
     echo "seeds: $seeds"
     first=$("$electsim" run --seeds "$seeds") || { echo "$first"; exit 1; }
@@ -78,6 +78,7 @@ done
 
 for plan in "$here"/plans/*.plan; do
     seeds=$(sed -n 's/^# seeds: //p' "$plan")
+    [ "$mode" != --quick ] || seeds=${seeds%%..*}
     expected=$(sed -n 's/^# breaks: //p' "$plan")
     broken=nothing
     said=$("$electsim" run --seeds "$seeds" --plan "$plan") ||
