@@ -55,7 +55,11 @@ let wholeModule: [SwiftSetting] = [
 
 /// These modules are too large to compile again after each edit, so they stay incremental.
 let largeTests = ["DaemonTests", "ElectionTests"]
-let oneBatch: [SwiftSetting] = [.unsafeFlags(["-driver-batch-count", "1"])]
+
+/// Compiles all changed files of a module in one process, which reads the imports only once.
+let oneBatch: [SwiftSetting] = [
+    .unsafeFlags(["-driver-batch-count", "1"], .when(configuration: .debug))
+]
 
 let crypto = Target.Dependency.product(name: "Crypto", package: "swift-crypto")
 let system = Target.Dependency.product(name: "SystemPackage", package: "swift-system")
@@ -246,6 +250,15 @@ let simulation = modules(
 )
 
 let hostModules = consensus + job + platform + api + programs
+
+/// Only the large modules gain from several processes. Those of the client keep SwiftPM's defaults,
+/// because other packages depend on them.
+let withDefaultBatches = [
+    "Daemon", "Election", "electctl", "Simulator", "Control", "ElectClient", "ElectTypes", "Linux",
+]
+for target in hostModules + simulation where !withDefaultBatches.contains(target.name) {
+    target.swiftSettings?.append(contentsOf: oneBatch)
+}
 
 /// The program that reads generated input; its `main` is libFuzzer's.
 let fuzzing: [Target] = [
