@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Paxos
+import LongTests
 import Testing
 
 @testable import Election
@@ -61,7 +62,7 @@ import Testing
         )
     }
 
-    @Test("rebuilt hosts get their places although they are many, and keep no new one out")
+    @Test("rebuilt hosts get their places although they are many, and keep no new one out", .long)
     func manyRebuilt() {
         stage.limits.nonMemberPeersMax = 2
         stage.limits.pendingJoinsMax = 2

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Paxos
+import LongTests
 import Testing
 import Placement
 
@@ -123,6 +124,7 @@ import Placement
 
     @Test(
         "a missing unit breaks a tie between successors, and a priority outranks it only after a failure",
+        .long,
         arguments: ["crash n1", "stop n1", "unready n1", "ask n1 transfer", "ask n1 drain n1"],
         [false, true]
     )
@@ -137,7 +139,7 @@ import Placement
         )
     }
 
-    @Test("installing a service beside an address, host by host, moves nothing")
+    @Test("installing a service beside an address, host by host, moves nothing", .long)
     func installed() {
         install(address, on: "n1", "n2")
         stage.run("units n3")
@@ -194,7 +196,11 @@ import Placement
         #expect(stage.newest?.epoch == 1 && stage["n4"].replica?.heardItems(of: .timers) == [])
     }
 
-    @Test("a check that fails everywhere does not prevent a failover", arguments: [false, true])
+    @Test(
+        "a check that fails everywhere does not prevent a failover",
+        .long,
+        arguments: [false, true]
+    )
     func commonFailure(isJobFailing: Bool) {
         fail("ping", "disk", on: "n2")
         fail("ping", on: "n3")
@@ -213,6 +219,7 @@ import Placement
 
     @Test(
         "when a check fails everywhere, a hand-over avoids a host that cannot run the job",
+        .long,
         arguments: ["ask n1 transfer", "ask n1 drain n1", "stop n1"]
     )
     func avoidsBrokenHost(event: String) {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import LongTests
 import Testing
 
 @testable import Election
@@ -25,6 +26,7 @@ import Testing
 
     @Test(
         "no hand-over names the older host while the job is off",
+        .long,
         arguments: [
             "ask n2 transfer", "ask n2 drain n2", "unready n2", "stop n2",
         ]

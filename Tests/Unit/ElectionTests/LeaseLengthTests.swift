@@ -48,7 +48,7 @@ struct LeaseLengthTests {
         #expect(stage.commonLeader != nil)
     }
 
-    @Test("a short pause of the leader or of the network does not lengthen the lease")
+    @Test("a short pause of the leader or of the network does not lengthen the lease", .long)
     func paused() throws {
         let stage = Stage()
         stage.run("founded n1 n2 n3")
@@ -67,7 +67,7 @@ struct LeaseLengthTests {
         #expect(try settings(stage).lease == .milliseconds(500) && stage.newest?.epoch == 1)
     }
 
-    @Test("an explicit down-after grows with the lease, and returns with it")
+    @Test("an explicit down-after grows with the lease, and returns with it", .long)
     func downAfter() throws {
         let stage = Stage()
         stage.run("founded n1 n2 n3", "ask n1 set down-after=500ms", "advance 1s")

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Paxos
+import LongTests
 import Testing
 
 @testable import Election
@@ -118,7 +119,7 @@ extension Stage {
         #expect(stage.voters.count == 3 && stage.commonLeader != nil)
     }
 
-    @Test("a permanent voter keeps its vote, and a passing one if only two would be left")
+    @Test("a permanent voter keeps its vote, and a passing one if only two would be left", .long)
     func kept() {
         stage.run("founded n1 n2 n3 n4:passing n5", "crash n4 n5", "advance 30s")
         #expect(stage.voters == ["n1", "n2", "n3", "n5"])
@@ -128,6 +129,7 @@ extension Stage {
 
     @Test(
         "no member is forgotten in a pause, if it is drained, or if hosts must be approved",
+        .long,
         arguments: [
             ("pause 60s", "resume"), ("drain n4", "undrain n4"),
             ("set admission=approve", "set admission=open"),

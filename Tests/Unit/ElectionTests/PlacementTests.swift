@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Paxos
+import LongTests
 import Testing
 import Placement
 
@@ -91,6 +92,7 @@ import Placement
 
     @Test(
         "a leader that the operator has chosen stays, even after a restart",
+        .long,
         arguments: ["app.service", "electd-address@a.service", ""]
     )
     func chosen(units: String) {

@@ -2,6 +2,7 @@
 
 import ElectTypes
 import Election
+import LongTests
 import Testing
 
 @testable import Scenarios
@@ -16,6 +17,7 @@ struct RenewalTests {
 
     @Test(
         "without loss no heartbeat is retried, also if a near voter is down and the other is far",
+        .long,
         arguments: ["1ms", "20ms", "60ms"]
     )
     func quiet(trip: String) {

@@ -156,7 +156,11 @@ import Placement
         #expect(leaders.count == 2 && stopped == ["n3"])
     }
 
-    @Test("a mistaken recovery stops no majority, even if each host restarts", arguments: 1...3)
+    @Test(
+        "a mistaken recovery stops no majority, even if each host restarts",
+        .long,
+        arguments: 1...3
+    )
     func mistaken(_ number: Int) throws {
         stage.run("founded n1 n2 n3 lease=400ms")
         try recover("n\(number)")

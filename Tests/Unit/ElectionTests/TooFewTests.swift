@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
+import LongTests
 import Testing
 
 @testable import Scenarios
@@ -15,7 +16,7 @@ struct TooFewTests {
         return try #require(host.replica).view(at: host.clock(stage.now)).reachable
     }
 
-    @Test("hosts without a majority keep hearing each other, with any lease")
+    @Test("hosts without a majority keep hearing each other, with any lease", .long)
     func know() throws {
         for setting in ["lease=500ms", "lease=20ms heartbeat=4ms"] {
             let stage = Stage()

@@ -3,6 +3,7 @@
 import Election
 import Paxos
 import Session
+import LongTests
 import Testing
 import Wire
 
@@ -49,7 +50,7 @@ import Wire
         }
     }
 
-    @Test("a leader that stays although only other hosts are ready is reported")
+    @Test("a leader that stays although only other hosts are ready is reported", .long)
     mutating func unreadyLeader() {
         world.run()
         world.readyAtAgreement = world.hosts.map(\.node)
