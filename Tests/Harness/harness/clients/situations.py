@@ -262,9 +262,10 @@ ALL = {
     "restart": (restarted_daemons, SLACK),
     # After a restart, a hand-over also waits for the time that KeepHold had allowed before it.
     "transfer after it": (transfer, LEASE / 2 + SLACK),
-    "cut": (cut, LEASE / 2 + SLACK),
-    "short cut": (short_cut, SLACK),
+    # In this order, no host still leads after its second late renewal, when it would hand over by itself.
     "cut, transfer": (cut_and_transfer, SLACK),
+    "short cut": (short_cut, SLACK),
+    "cut": (cut, LEASE / 2 + SLACK),
     "restart in transfer": (restart_in_a_transfer, LEASE / 2 + SLACK),
     "slow restart, transfer": (slow_restart_and_transfer, LEASE / 2 + SLACK),
     "hung daemon": (hung_daemon, LEASE / 2 + SLACK),
