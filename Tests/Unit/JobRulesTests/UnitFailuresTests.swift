@@ -24,7 +24,7 @@ import Testing
         }
     }
 
-    @Test("a service that keeps failing before it becomes active is in a crash loop")
+    @Test("a service that keeps failing to start is in a crash loop until it has run for a second")
     func neverActive() {
         var failures = UnitFailures(moveAfter: .zero)
         var seen = Observation()
@@ -40,7 +40,7 @@ import Testing
             _ = failures.step(seen, at: .zero + .seconds(time))
             return UnitReport(failures.lines).firstFailure != nil
         }
-        #expect(looping == [4, 5])
+        #expect(looping == [4, 5, 6])
     }
 
     @Test("a failed unit makes the host unready for ten times MoveAfter=")

@@ -31,7 +31,7 @@ package struct UnitFailures {
     package private(set) var backoffLeft: Span?
     /// When the failing unit last came back up, and how many short runs it has had in a row.
     private var runs: (since: Instant?, short: Int) = (nil, 0)
-    /// How often systemd has restarted that unit since it was last active.
+    /// How often systemd has restarted that unit since it last started successfully.
     private var failedStarts = 0
     /// Whether that unit is between two failures of a crash loop.
     private var isLooping = false
@@ -180,8 +180,10 @@ package struct UnitFailures {
             // A task is `activating` for as long as it runs.
             runs.since = runs.since ?? now
         }
-        // A service of Type=notify can fail again and again without ever becoming active.
-        if series == nil || runs.since != nil { failedStarts = 0 }
+        // A service of Type=notify can fail again and again without ever becoming active. One of
+        // Type=simple is active for a moment even if its program cannot be executed.
+        let hasStarted: Bool = now - (runs.since ?? now) >= JobTimeout.unitRetry
+        if series == nil || hasStarted { failedStarts = 0 }
         isLooping = (runs.short >= 2 || failedStarts > 2) && isShort && seen.failure == nil
     }
 
