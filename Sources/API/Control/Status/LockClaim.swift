@@ -11,9 +11,6 @@ package import ElectTypes
 /// The last part of the key is random and never used again, so a late release cannot remove a newer
 /// claim.
 package struct LockClaim: Hashable, Sendable, Decodable, JSONWritable {
-    /// What a label's key of 63 bytes leaves for the name.
-    package static let nameLimit = 38
-
     /// The name of the lock.
     package let name: String
     package let host: String
@@ -26,21 +23,12 @@ package struct LockClaim: Hashable, Sendable, Decodable, JSONWritable {
 
     /// Returns nil if the label is not a claim.
     package init?(key: String, value: String, on host: String) {
-        guard key.hasPrefix(LockLabel.prefix) else { return nil }
-        let parts = key.dropFirst(LockLabel.prefix.count).split(separator: ".")
-        name = parts.dropLast().joined(separator: ".")
-        guard Self.isName(name) else { return nil }
+        guard let name = LockLabel.name(in: key) else { return nil }
+        self.name = name
         self.host = host
         self.key = key
-        since = Self.field("since", of: value).flatMap { UInt32($0) } ?? 0
-        pid = Self.field("pid", of: value).flatMap { Int32($0) }
-    }
-
-    package static func isName(_ name: String) -> Bool {
-        let parts = name.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
-        return name.utf8.count <= nameLimit && !name.hasPrefix("-")
-            && !parts.contains { $0.isEmpty }
-            && name.utf8.allSatisfy { HostName.isPart($0) || $0 == UInt8(ascii: "_") }
+        since = LockLabel.field("since", of: value).flatMap { UInt32($0) } ?? 0
+        pid = LockLabel.pid(in: value)
     }
 
     package func age(at unixSeconds: Int) -> Span { .seconds(max(0, unixSeconds - Int(since))) }
@@ -92,12 +80,7 @@ extension LockClaim {
     /// Whether a reboot has certainly ended the command that made the claim with this value. A claim
     /// of another identity proves nothing, because the machine that was replaced may still run.
     package static func hasEnded(_ value: String, bootID: String, identity: String) -> Bool {
-        guard let boot = field("boot", of: value) else { return false }
-        return boot != bootID && field("identity", of: value) == identity
-    }
-
-    private static func field(_ name: String, of value: String) -> String? {
-        let word = value.split(separator: " ").first { $0.hasPrefix("\(name)=") }
-        return word.map { String($0.dropFirst(name.count + 1)) }
+        guard let boot = LockLabel.field("boot", of: value) else { return false }
+        return boot != bootID && LockLabel.field("identity", of: value) == identity
     }
 }

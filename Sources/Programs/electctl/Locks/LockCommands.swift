@@ -119,9 +119,9 @@ struct UnlockCommand: ParsableCommand {
 }
 
 @Sendable private func lockName(_ text: String) throws -> String {
-    guard LockClaim.isName(text) else {
+    guard LockLabel.isName(text) else {
         throw ValidationError(
-            "use at most \(LockClaim.nameLimit) letters, digits, hyphens and underscores, with single "
+            "use at most \(LockLabel.nameLimit) letters, digits, hyphens and underscores, with single "
                 + "dots between them"
         )
     }
