@@ -257,6 +257,7 @@ struct ChangeRules {
             member.learnedAddress = nil
         }
         member.labels = change.labels(after: member.labels)
+        try checkClaims(of: member, after: was, in: state)
         if let objection = member.objection { throw Refused(objection) }
         state.members[index] = member
         if !was.role.votes, member.role.votes {
@@ -267,6 +268,31 @@ struct ChangeRules {
         }
         guard state.members.contains(where: { $0.role.votes }) else {
             throw Refused("\(name) is the only voter; make another member a voter first")
+        }
+    }
+
+    /// Refuses a new claim to a lock that is taken, because its caller would need a second decree
+    /// to withdraw it. Only a host that holds a lock without a command may repeat that claim.
+    private func checkClaims(
+        of member: MemberEntry,
+        after was: MemberEntry,
+        in state: ClusterState
+    ) throws(Refused) {
+        for claim in member.labels where !was.labels.contains(where: { $0.key == claim.key }) {
+            guard let lock = LockLabel.name(in: claim.key) else { continue }
+            for holder in state.members {
+                for rival in holder.labels where LockLabel.name(in: rival.key) == lock {
+                    let pid: Int32? = LockLabel.pid(in: claim.value) ?? LockLabel.pid(in: rival.value)
+                    if holder.id == member.id, pid == nil { continue }
+                    throw Refused("\(holder.id) holds the lock \(lock); wait until it is released")
+                }
+            }
+        }
+        if member.labels.count > MemberEntry.labelLimit, member.labels.contains(where: \.isClaim) {
+            throw Refused(
+                "\(member.id) can have at most \(MemberEntry.labelLimit) locks and labels together; "
+                    + "release a lock or remove a label first"
+            )
         }
     }
 
