@@ -12,17 +12,24 @@ internal import Paxos
 /// depends on them. After a power cut the next start drops an incomplete line, and adds the newest
 /// decree if it is missing.
 struct History: ~Copyable {
-    /// The entries, oldest first. They are kept as JSON, so that a request needs no encoding.
-    private(set) var lines: [[UInt8]] = []
+    private struct Line {
+        /// The entry as JSON, so that a request needs no encoding.
+        var json: [UInt8]
+        let isAboutLocks: Bool
+        /// Set if this process has added the entry. The boot clock time allows its timestamp to be
+        /// corrected.
+        var added: (entry: HistoryEntry, at: Instant)?
+    }
+
+    /// The entries, oldest first.
+    private var entries: [Line] = []
+    var lines: [[UInt8]] { entries.map(\.json) }
     let warning: String?
     /// The entry for the most recent change of epoch; nil if the history shows no such change.
     private(set) var leaderChange: HistoryEntry?
     /// The first entry of the newest epoch, with its boot clock time if this process has added it.
     private var epochStart: (entry: HistoryEntry, at: Instant?)?
 
-    /// The entries added since the daemon started, which are the last ones of `lines`. Their boot
-    /// clock times allow their timestamps to be corrected.
-    private var entriesSinceStart: [(entry: HistoryEntry, at: Instant)] = []
     /// When the host booted, in Unix seconds. It changes if the wall clock is set.
     private var bootTime: Int?
     private var last: ClusterState?
@@ -39,6 +46,8 @@ struct History: ~Copyable {
 
     /// How many entries are kept. The file is cut to this number when it has twice as many.
     static let count = 1024
+    /// How many entries about locks are kept in addition, if the others fill the history.
+    static let lockReserve = 64
     private static let stall = Span.seconds(1)
 
     init(in path: String) throws(SystemError) {
@@ -51,9 +60,26 @@ struct History: ~Copyable {
         let older = found.lastIndex { $0.epoch != found.last?.epoch } ?? -1
         epochStart = found[(older + 1)...].first.map { ($0, nil) }
         // Encode the entries again, which drops any keys that this release does not know.
-        lines = found.suffix(Self.count).map(\.json)
-        linesInFile = lines.count
-        needsRewriting = !isIntact || found.count > Self.count
+        entries = zip(found, [nil] + found).map { entry, previous in
+            Line(json: entry.json, isAboutLocks: entry.isAboutLocks(after: previous))
+        }
+        evictOldEntries()
+        linesInFile = entries.count
+        needsRewriting = !isIntact || found.count > entries.count
+    }
+
+    /// Entries about locks only get the room that the others leave, because a few busy hours would
+    /// otherwise erase every failover.
+    private mutating func evictOldEntries() {
+        guard entries.count > Self.count else { return }
+        let locks: Int = entries.count(where: \.isAboutLocks)
+        let others: Int = entries.count - locks
+        var excessLocks: Int = locks - max(Self.count - others, Self.lockReserve)
+        var excessOthers: Int = others - Self.count
+        entries = entries.filter { line in
+            if line.isAboutLocks { excessLocks -= 1 } else { excessOthers -= 1 }
+            return (line.isAboutLocks ? excessLocks : excessOthers) < 0
+        }
     }
 
     /// Adds the decree found on disk at startup if the history lacks it, as after a crash or
@@ -87,22 +113,20 @@ struct History: ~Copyable {
         let new = seconds - uptime(now)
         bootTime = new
         // A difference of one second may come from rounding, and does not mean a clock step.
-        guard let old, abs(new - old) > 1, !entriesSinceStart.isEmpty else { return }
+        guard let old, abs(new - old) > 1, entries.last?.added != nil else { return }
         if let at = epochStart?.at {
             epochStart?.entry.time = timestamp(unixSeconds: new + uptime(at))
         }
-        for index in entriesSinceStart.indices {
-            entriesSinceStart[index].entry.time = timestamp(
-                unixSeconds: new + uptime(entriesSinceStart[index].at)
-            )
-            lines[lines.count - entriesSinceStart.count + index] =
-                entriesSinceStart[index].entry.json
+        for index in entries.indices {
+            guard var added = entries[index].added else { continue }
+            added.entry.time = timestamp(unixSeconds: new + uptime(added.at))
+            entries[index].json = added.entry.json
         }
         needsRewriting = true
     }
 
     /// Describes what the newest decree has changed; empty if there was none since the start.
-    var lastChange: String { entriesSinceStart.last?.entry.changeWithReason ?? "" }
+    var lastChange: String { entries.last?.added?.entry.changeWithReason ?? "" }
 
     /// Notes that no decree after `slot` was chosen long before `time`. The leader's heartbeats show
     /// that, and so does a request to accept the next decree.
@@ -154,12 +178,11 @@ struct History: ~Copyable {
         }
         if newest?.epoch != decree.epoch { epochStart = (entry, now) }
         last = decree.state
-        newest = entry
         let json = entry.json
-        lines.append(json)
-        entriesSinceStart.append((entry, now))
-        if lines.count > Self.count { lines.removeFirst() }
-        if entriesSinceStart.count > lines.count { entriesSinceStart.removeFirst() }
+        let isAboutLocks: Bool = entry.isAboutLocks(after: newest)
+        newest = entry
+        entries.append(Line(json: json, isAboutLocks: isAboutLocks, added: (entry, now)))
+        evictOldEntries()
         if needsRewriting || linesInFile >= Self.count * 2 { return rewrite() }
         linesInFile += 1
         let file = file
@@ -178,7 +201,7 @@ struct History: ~Copyable {
     }
 
     private mutating func rewrite() -> Worker.Work {
-        linesInFile = lines.count
+        linesInFile = entries.count
         needsRewriting = false
         let file = file
         // Keep the start of the epoch for the next process, however many decrees have followed.
@@ -231,6 +254,7 @@ private final class HistoryFile: Sendable {
 struct DecreeChange {
     private var parts: [String] = []
 
+    static let nothing = "nothing"
     private static let lengthMax = 300
 
     static func text(from old: ClusterState?, to new: ClusterState) -> String {
@@ -243,7 +267,7 @@ struct DecreeChange {
             }
             change.parts = ["members " + members.joined(separator: " ")]
         }
-        guard !change.parts.isEmpty else { return "nothing" }
+        guard !change.parts.isEmpty else { return nothing }
         let text = change.parts.joined(separator: ", ")
         return text.count <= lengthMax ? text : text.prefix(lengthMax) + "…"
     }
@@ -318,6 +342,19 @@ struct DecreeChange {
                 setting.unit == .milliseconds ? timeSpan(value) : setting.text(value)
             }
             parts.append("\(setting.name) \(text(old[setting])) to \(text(new[setting]))")
+        }
+    }
+}
+
+extension HistoryEntry {
+    /// Whether only locks have changed. A host that repeats its lock makes no visible change.
+    fileprivate func isAboutLocks(after previous: HistoryEntry?) -> Bool {
+        guard epoch == previous?.epoch, cause == Cause.settings.description else { return false }
+        return change.split(separator: ",").allSatisfy { part in
+            switch MemberEvent.parse(String(part.drop { $0 == " " }))?.event {
+            case .claims, .releases: true
+            default: change == DecreeChange.nothing
+            }
         }
     }
 }
