@@ -43,7 +43,7 @@ extension Command {
     }
 
     /// Whether the command changes nothing but labels, which include the claims to locks.
-    var changesOnlyLabels: Bool {
+    package var changesOnlyLabels: Bool {
         guard case .set(_, let change) = self else { return false }
         return change == MemberChange(labels: change.labels, labelKeys: change.labelKeys)
     }

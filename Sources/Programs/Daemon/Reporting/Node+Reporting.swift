@@ -8,6 +8,12 @@ internal import Paxos
 
 extension Node {
     func emit(_ event: Event) {
+        let command: Command? = reporter.commands.take(answeredBy: event)
+        if case .answered(let id, let outcome) = event, command?.isLockStep == true {
+            // Nobody has typed this command, and the decrees report what becomes of the lock.
+            control?.answered(id, outcome)
+            return
+        }
         var change = ""
         if case .decided(let decree) = event {
             let isLate =
@@ -21,8 +27,8 @@ extension Node {
             reporter.successorDue = .now() + max(lease, .seconds(2))
             log(.info, "\(me.name) waits for the next leader", event.fields)
         } else {
-            let command = reporter.commands.take(answeredBy: event)
-            log(event.priority, event.message(on: me, command: command) + change, event.fields)
+            let message: String = event.message(on: me, command: command?.typed)
+            log(event.priority, message + change, event.fields)
         }
         emit(kind: event.kind, cause: event.cause, text: event.description + change)
         switch event {
