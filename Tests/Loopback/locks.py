@@ -110,6 +110,8 @@ def the_status_is_that_of_the_command(host):
         assert finish(host, "lock", "deploy", "--", *command)[0] == expected
         assert holders(host) == []
     assert finish(host, "lock", "deploy", "--", "echo", "--all", "--") == (0, "--all --\n")
+    for words in (["deploy"], ["-q", "deploy"], ["--timeout", "1h", "deploy", "-q"], ["deploy", "--timeout", "1h"]):
+        assert finish(host, "lock", *words, "echo", "-h", "--version", "--") == (0, "-h --version --\n")
 
 
 @pytest.mark.case
@@ -128,10 +130,9 @@ def the_command_keeps_the_callers_selection(host, tmp_path):
 
 @pytest.mark.case
 def mistakes_take_no_lock(host):
-    """an invalid name, a missing `--` or an empty command is a usage error"""
-    for words in (["a b"], ["x" * 39], [""], ["a..b"], ["a", "true"], ["a", "--"], ["--", "true"]):
+    """an invalid name, an unknown option or an empty command is a usage error"""
+    for words in (["a b"], ["x" * 39], [""], ["a..b"], ["a", "-c", "true"], ["a", "--"], ["--", "true"]):
         assert finish(host, "lock", *words)[0] == 2, words
-    assert "put '--' before the command" in finish(host, "lock", "a", "echo", "hi")[1]
     does(host, "lock", "a", "--no-wait", "--timeout", "1s", status=2)
     assert holders(host) == []
     longest = "db_1.a-b".ljust(38, "x")

@@ -6,6 +6,7 @@ import ArgumentParser
 //
 //      --socket PATH key rotate   ──▶   key rotate --socket PATH
 //      run --as web echo -n hi    ──▶   run --as web -- echo -n hi
+//      lock db -q psql -h db1     ──▶   lock db -q -- psql -h db1
 
 extension Electctl {
     /// The options whose next argument is their value, and therefore not the name of a command.
@@ -21,7 +22,11 @@ extension Electctl {
         var rest = arguments[...]
         var options = removeOptions(from: &rest)
         guard let name = rest.popFirst(), name != "--" else { return arguments }
-        if name == "run" {
+        if name == "lock" {
+            options += removeOptions(from: &rest)
+            if rest.first != "--", let lock = rest.popFirst() { options.append(lock) }
+        }
+        if name == "run" || name == "lock" {
             options += removeOptions(from: &rest)
             if let program = rest.first, program != "--" { options.append("--") }
         }

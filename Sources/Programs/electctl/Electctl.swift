@@ -92,9 +92,6 @@ extension Electctl {
     }
 
     static func hint(for words: [String], after message: String) -> String {
-        if words.first == "lock", message.firstRange(of: "nexpected argument") != nil {
-            return " (put '--' before the command, as in 'electctl lock deploy -- make')"
-        }
         if Selection.fileCommands.contains(words.first ?? ""), message.hasPrefix("Unknown option") {
             switch message.split(separator: "'").dropFirst().first {
             case "--socket": return " (commands that work on a daemon's files take --config FILE)"

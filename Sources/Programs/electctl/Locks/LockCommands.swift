@@ -24,7 +24,7 @@ struct LockCommand: ParsableCommand {
     @OptionGroup var waiting: WaitOption
     @Flag(name: .shortAndLong, help: "Do not print the answer.") var quiet = false
     @OptionGroup var socket: SocketOption
-    @Argument(parsing: .postTerminator, help: "The command and its arguments, after '--'.")
+    @Argument(parsing: .postTerminator, help: "The command and its arguments; '--' is optional.")
     var command: [String] = []
 
     func validate() throws {
