@@ -94,11 +94,12 @@ int clinux_stand_guard(const char *name, int signal) {
     return prctl(PR_SET_PDEATHSIG, signal) < 0 ? -errno : 0;
 }
 
-int clinux_reap(int *status) {
+int clinux_reap(int *status, int *was_killed) {
     int word;
     pid_t pid = TEMP_FAILURE_RETRY(waitpid(-1, &word, WNOHANG | WUNTRACED));
     if (pid < 0) return -errno;
     if (pid > 0) {
+        *was_killed = WIFSIGNALED(word);
         *status = WIFEXITED(word)     ? WEXITSTATUS(word)
                   : WIFSIGNALED(word) ? 128 + WTERMSIG(word)
                                       : CLINUX_STOPPED;

@@ -15,6 +15,8 @@ public enum Children {
         public var process: Int32
         /// The exit status, or 128 plus the signal that ended it; nil if it stopped (SIGSTOP).
         public var status: Int32?
+        /// Whether a signal has ended it, which an exit status above 128 only suggests.
+        package var wasKilled: Bool
     }
 
     public static func adoptOrphans() throws(SystemError) {
@@ -44,9 +46,14 @@ public enum Children {
     /// - Throws: `noChildProcess` if no descendant is left.
     public static func next() throws(SystemError) -> StateChange? {
         var status: Int32 = 0
-        let process = try checked(unsafe clinux_reap(&status), "wait")
+        var killed: Int32 = 0
+        let process = try checked(unsafe clinux_reap(&status, &killed), "wait")
         if process == 0 { return nil }
-        return StateChange(process: process, status: status == CLINUX_STOPPED ? nil : status)
+        return StateChange(
+            process: process,
+            status: status == CLINUX_STOPPED ? nil : status,
+            wasKilled: killed != 0
+        )
     }
 
     /// Waits for a child to end, and returns its exit status, or 128 plus the signal that ended it.

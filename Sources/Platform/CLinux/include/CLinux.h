@@ -198,7 +198,7 @@ int clinux_launch(
 enum { CLINUX_STOPPED = -1 };
 // Returns the next child that ended or stopped, 0 if there is none yet, or -ECHILD if there is no
 // child. `status` is its exit status, 128 plus its signal, or CLINUX_STOPPED.
-int clinux_reap(int *status);
+int clinux_reap(int *status, int *was_killed);
 
 struct clinux_process {
     int32_t pid;

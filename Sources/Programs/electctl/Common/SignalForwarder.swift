@@ -19,6 +19,8 @@ final class SignalForwarder {
     /// The signals that may have cut the command of `runToEnd` short: the requests to end, and all
     /// that electctl has sent. A resized window or `fg` is neither.
     private(set) var disturbances: Set<Int32> = []
+    /// Whether the command of `runToEnd` has died of a signal, whoever has sent it.
+    private(set) var wasCommandKilled = false
 
     /// Job control signals such as SIGTSTP are not forwarded, because the shell expects them to stop
     /// electctl itself. The numbers from 34 on are the real-time signals.
@@ -103,7 +105,10 @@ final class SignalForwarder {
             }
             while let change = try Children.next() {
                 guard let status = change.status else { continue }
-                if change.process == process { return status }
+                if change.process == process {
+                    wasCommandKilled = change.wasKilled
+                    return status
+                }
                 recordEnd(of: change.process)
             }
         }

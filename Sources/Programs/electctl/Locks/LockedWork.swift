@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ElectTypes
+import Glibc
 import Linux
 
 /// Runs the command of `electctl lock`, and decides when its work has ended.
@@ -21,7 +22,10 @@ struct LockedWork {
         // A command that handles the signal can exit with any status. Even a mere request for
         // progress counts, because it interrupts the `wait` of a shell script.
         let hadSignal = !signals.disturbances.isEmpty || signals.interruption != nil
-        if Self.statusesOfSignals.contains(status) || hadSignal {
+        // A wrapper such as su(1) reports the death of its child in its own exit status. However,
+        // SIGPIPE is an ordinary failure of a script with `pipefail`.
+        let reportsSignal: Bool = Self.statusesOfSignals.contains(status) && status != 128 + SIGPIPE
+        if signals.wasCommandKilled || reportsSignal || hadSignal {
             try waitForOrphans(except: inherited)
         }
         return status
