@@ -169,14 +169,6 @@ struct ControlGroups {
     }
 }
 
-extension UnitName {
-    /// The unit that owns a control group. systemd prefixes an underscore to names that could clash
-    /// with the kernel's files, as in `_memory.service`.
-    init(controlGroup name: String) {
-        self.init(name.hasPrefix("_") ? String(name.dropFirst()) : name)
-    }
-}
-
 /// The addresses that these units have added and that are still on an interface.
 func remainingVirtualIPs(of units: [UnitName]) -> [(unit: UnitName, entry: InterfaceAddress)] {
     units.flatMap { unit -> [(unit: UnitName, entry: InterfaceAddress)] in

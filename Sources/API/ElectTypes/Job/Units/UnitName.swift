@@ -19,6 +19,12 @@ package struct UnitName: Hashable, Sendable {
         }
     }
 
+    /// The unit that owns a control group. systemd prefixes an underscore to names that could clash
+    /// with the kernel's files, as in `_memory.service`.
+    package init(controlGroup name: String) {
+        self.init(name.hasPrefix("_") ? String(name.dropFirst()) : name)
+    }
+
     package func hash(into hasher: inout Hasher) { hasher.combine(text) }
     package static func == (a: Self, b: Self) -> Bool { a.text == b.text }
 
