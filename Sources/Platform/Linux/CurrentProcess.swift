@@ -9,6 +9,11 @@ package enum CurrentProcess {
     package static var parent: Int32 { getppid() }
     package static var group: Int32 { getpgrp() }
 
+    /// The parent, its parent and so on, as far as /proc shows them.
+    package static var ancestors: [Int32] {
+        sequence(first: parent) { ProcessStatus.ancestry(of: $0)?.parent }.filter { $0 > 0 }
+    }
+
     /// The command line with a NUL after each argument. A `String` would replace invalid UTF-8.
     package static var rawArguments: [[CChar]] {
         (0..<Int(CommandLine.argc)).map { index -> [CChar] in

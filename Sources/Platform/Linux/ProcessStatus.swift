@@ -58,6 +58,17 @@ package struct ProcessStatus: Equatable, Sendable {
         return (number(after: "\nPPid:"), number(after: "\nNSsid:"))
     }
 
+    /// Names a process for the rest of this boot, even after its ID has been reused.
+    package static func uniqueName(of process: Int32) -> String? {
+        guard Children.areVisibleInProc,
+            let namespace = SymbolicLink.target(of: "/proc/self/ns/pid"),
+            let bytes = try? File.contents("/proc/\(process)/stat", limit: 4096),
+            let afterName = bytes.split(separator: UInt8(ascii: ")")).last,
+            let startTime = afterName.split(separator: UInt8(ascii: " ")).dropFirst(19).first
+        else { return nil }
+        return "\(namespace) \(process) \(String(decoding: startTime, as: UTF8.self))"
+    }
+
     /// The process group; nil if the process has ended.
     package static func group(of process: Int32) -> Int32? {
         let group = getpgid(process)

@@ -342,6 +342,7 @@ final class Node {
                 endForHungDisk(at: $0)
             },
             probeTimer, reminderTimer, movedMembersTimer, publisherTimer, job.timer, stopTimer,
+            lockTimer,
         ]
     }
 

@@ -20,6 +20,9 @@ package struct LockClaim: Hashable, Sendable, Decodable, JSONWritable {
     package let pid: Int32?
     /// The key of the label.
     package let key: String
+    /// Whether electctl has ended without a proof that its work has ended too. It is nil unless the
+    /// reporting daemon watches the claim's record, which only that of the holder can.
+    package var isHolderGone: Bool?
 
     /// Returns nil if the label is not a claim.
     package init?(key: String, value: String, on host: String) {
@@ -36,6 +39,7 @@ package struct LockClaim: Hashable, Sendable, Decodable, JSONWritable {
     private enum CodingKeys: String, CodingKey {
         case name, host, pid, key
         case since = "since_unix"
+        case isHolderGone = "holder_gone"
     }
 
     package func write(to writer: inout JSONWriter) {
@@ -45,6 +49,7 @@ package struct LockClaim: Hashable, Sendable, Decodable, JSONWritable {
             writer.field("since_unix", since)
             writer.field("pid", pid)
             writer.field("key", key)
+            if let isHolderGone { writer.field("holder_gone", isHolderGone) }
         }
     }
 }

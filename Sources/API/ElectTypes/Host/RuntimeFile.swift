@@ -7,6 +7,8 @@ package enum RuntimeFile: String {
     case status = "status.json"
     /// Exists while `jobs=off` or `Strict=` forbids the job on this host.
     case blocked
+    /// The directory with a `LockRecord` for each command of `electctl lock`.
+    case locks
 
     package func path(in directory: String) -> String { "\(directory)/\(rawValue)" }
 

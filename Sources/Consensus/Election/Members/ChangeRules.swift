@@ -282,7 +282,8 @@ struct ChangeRules {
             guard let lock = LockLabel.name(in: claim.key) else { continue }
             for holder in state.members {
                 for rival in holder.labels where LockLabel.name(in: rival.key) == lock {
-                    let pid: Int32? = LockLabel.pid(in: claim.value) ?? LockLabel.pid(in: rival.value)
+                    let pid: Int32? =
+                        LockLabel.pid(in: claim.value) ?? LockLabel.pid(in: rival.value)
                     if holder.id == member.id, pid == nil { continue }
                     throw Refused("\(holder.id) holds the lock \(lock); wait until it is released")
                 }

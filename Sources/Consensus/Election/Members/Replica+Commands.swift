@@ -49,7 +49,7 @@ extension Replica {
         if let verdict = queue.verdict(on: queued.id) { return reply(to: queued, verdict) }
         guard !isStale else { return reply(to: queued, .noLeader) }
         if queue.add(queued, until: now + settings.commandTimeout) { return }
-        refuse(queued, .postponed("too many commands wait; try again in a moment"))
+        refuse(queued, .postponed(Refused.fullQueue))
     }
 
     /// Refuses a command, which guarantees that it will never take effect. If an earlier ballot may
@@ -190,6 +190,9 @@ extension Replica {
 }
 
 extension Refused {
+    /// Callers recognise this text, because the socket does not mark a refusal as temporary.
+    package static let fullQueue = "too many commands wait; try again in a moment"
+
     init(nonMember node: NodeID) {
         self.init("\(node) is not a member of this cluster; ask on a host that is")
     }

@@ -76,9 +76,9 @@ struct History: ~Copyable {
         let others: Int = entries.count - locks
         var excessLocks: Int = locks - max(Self.count - others, Self.lockReserve)
         var excessOthers: Int = others - Self.count
-        entries = entries.filter { line in
+        entries.removeAll { line in
             if line.isAboutLocks { excessLocks -= 1 } else { excessOthers -= 1 }
-            return (line.isAboutLocks ? excessLocks : excessOthers) < 0
+            return (line.isAboutLocks ? excessLocks : excessOthers) >= 0
         }
     }
 

@@ -12,7 +12,7 @@ extension Node {
         reportIgnoredLines()
         storeOutlived()
         storeLeaveRequest()
-        releaseLocksOfEarlierBoot(at: .now())
+        releaseEndedLocks(at: .now())
         let now = Instant.now()
         if publisher.refreshAt(lease) <= now { writeFiles(at: now) }
         for notice in network.dueNotices(at: now) { warn(notice) }

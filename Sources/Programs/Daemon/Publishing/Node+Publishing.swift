@@ -64,6 +64,7 @@ extension Node {
 
     func writeFiles(at now: Instant) {
         reporter.counters.recordAnswer(publisher.published.standing, at: now)
+        checkLocks(at: now)
         let status = status(at: now)
         manager?.update(status)
         if let error = publisher.write(status, at: now) {

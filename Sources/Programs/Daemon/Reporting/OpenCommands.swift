@@ -15,6 +15,8 @@ struct OpenCommands {
         asks.append(ask)
     }
 
+    func contains(_ id: RequestID) -> Bool { asks.contains { $0.id == id } }
+
     /// Forgets the command that the event answers, and returns it.
     mutating func take(answeredBy event: Event) -> Command? {
         guard case .answered(let id, _) = event, let index = asks.firstIndex(where: { $0.id == id })

@@ -6,6 +6,7 @@ internal import Config
 internal import Control
 internal import ElectTypes
 internal import Election
+internal import Linux
 internal import Paxos
 
 /// Everything that the daemon knows at one moment, from which its status is made.
@@ -42,6 +43,8 @@ struct StatusFacts {
     var leaderChange: HistoryEntry?
     var withoutNewKey: [String] = []
     var runtimeError: String?
+    /// The records of this host's claims, by their keys.
+    var lockRecords: [String: LockRecord.State] = [:]
     var job = Job()
 }
 
@@ -78,6 +81,9 @@ extension Status {
         isSuspect = facts.isSuspect
         settings = facts.settings
         locks = facts.agreed?.locks ?? []
+        for (index, claim) in locks.enumerated() {
+            locks[index].isHolderGone = facts.lockRecords[claim.key].map { $0 == .abandoned }
+        }
         applicants = view.applicants
         inOtherCluster = view.members.filter(\.isOfOtherCluster).map(\.id.name)
         withoutNewKey = facts.withoutNewKey

@@ -29,6 +29,7 @@ extension Node: ControlHost {
         facts.withoutNewKey = withoutNewKey(of: view.decree?.state.members ?? [])
         facts.runtimeError = publisher.writeFailure
         facts.isSuspect = replica.inspect { $0.isSuspect(at: now) }
+        for (claim, state) in lockCleanup.claims { facts.lockRecords[claim.key] = state }
         facts.job = job.statusFacts(at: now)
         return Status(facts, at: now)
     }

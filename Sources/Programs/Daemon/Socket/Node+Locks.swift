@@ -4,47 +4,70 @@ import Systemd
 internal import Control
 internal import ElectTypes
 internal import Election
+internal import Linux
 internal import Paxos
 
 // The daemon's part in `electctl lock`. The cluster stores a claim as a label, so the daemon keeps
-// claims apart from the labels of users, and releases those that a reboot has left behind.
+// claims apart from the labels of users, and releases those whose work is over.
 
-/// The progress of releasing the locks of an earlier boot.
+/// What the daemon knows about the commands that hold locks on this host.
 struct LockCleanup {
-    /// The newest decree that was searched for such locks.
+    /// Their claims in the decree of `slot`. The state is nil if a claim has no record.
+    var claims: [(claim: LockClaim, state: LockRecord.State?)] = []
     var slot: Slot?
-    /// The command that releases them, until it has a result.
+    var checkAt = Instant.never
+    /// The last command that releases locks.
     var request: RequestID?
     var retryAt = Instant.zero
 
-    static let retryInterval = Span.seconds(5)
+    static let interval = Span.seconds(1)
 }
 
 extension Node {
-    /// Releases the locks of commands that ran on this host before it was rebooted. It searches every
-    /// decree, because the host may have gone down before it learned of its own claim.
-    func releaseLocksOfEarlierBoot(at now: Instant) {
-        guard now >= lockCleanup.retryAt, publisher.published.standing != .unsure,
-            let decree = publisher.published.decree, decree.slot != lockCleanup.slot
+    var lockTimer: Timer { Timer("the locks") { [unowned self] in lockCleanup.checkAt } }
+
+    /// Releases the locks of this host's commands that have certainly ended.
+    func releaseEndedLocks(at now: Instant) {
+        checkLocks(at: now)
+        let ended: [LockClaim] = lockCleanup.claims.filter { $0.state == .ended }.map(\.claim)
+        guard !ended.isEmpty, publisher.published.standing != .unsure, now >= lockCleanup.retryAt,
+            lockCleanup.request.map(reporter.commands.contains) != true
         else { return }
-        if let request = lockCleanup.request.take() { ask(.abandon(request)) }
-        let ended = (decree.state.member(me)?.labels ?? []).filter {
-            LockClaim.hasEnded(
-                $0.value,
-                bootID: reporter.status.bootID,
-                identity: me.key.fingerprint
-            )
-        }.compactMap { $0.claim(on: name) }
-        guard !ended.isEmpty else { return lockCleanup.slot = decree.slot }
         for claim in ended {
-            log(.notice, "releasing the lock \(claim.name), because a reboot has ended its command")
+            log(.notice, "releasing the lock \(claim.name), because its command has ended")
         }
         let request = makeRequestID()
         lockCleanup.request = request
-        lockCleanup.retryAt = now + LockCleanup.retryInterval
+        lockCleanup.retryAt = now + LockCleanup.interval
         let change = MemberChange(labels: [], labelKeys: ended.map(\.key))
         let command = Ask(id: request, command: .set(name: name, change), force: false)
-        ask(.command(command, retriesIfPostponed: false))
+        ask(.command(command, retriesIfPostponed: true))
+    }
+
+    /// Reads the records of this host's claims, if that is due. It searches every decree, because a
+    /// claim can take effect after its caller has given up, or even after a reboot.
+    func checkLocks(at now: Instant) {
+        guard let decree = publisher.published.decree,
+            decree.slot != lockCleanup.slot || now >= lockCleanup.checkAt
+        else { return }
+        let directory: String = RuntimeFile.locks.path(in: publisher.directory.path)
+        let labels: [Election.Label] = decree.state.member(me)?.labels ?? []
+        // Only a claim that was seen and then removed can never need its record again.
+        for (claim, _) in lockCleanup.claims where !labels.contains(where: { $0.key == claim.key })
+        {
+            try? LockRecord.remove(claim.key, in: directory)
+        }
+        lockCleanup.claims = labels.compactMap { label in
+            guard let claim = label.claim(on: name), claim.pid != nil else { return nil }
+            let hasRebooted: Bool = LockClaim.hasEnded(
+                label.value,
+                bootID: reporter.status.bootID,
+                identity: me.key.fingerprint
+            )
+            return (claim, hasRebooted ? .ended : LockRecord.state(of: claim.key, in: directory))
+        }
+        lockCleanup.slot = decree.slot
+        lockCleanup.checkAt = lockCleanup.claims.isEmpty ? .never : now + LockCleanup.interval
     }
 }
 

@@ -82,6 +82,8 @@ struct Startup {
         configuration.nodeName = state.record.node.name
         logFirstLine(state.record)
         let runtime = try openRuntimeDirectory()
+        // With systemd, tmpfiles.d has already made this directory, and opened it to electd-admin.
+        FileSystem.createDirectoryIfMissing(RuntimeFile.locks.path(in: runtime.path), mode: 0o700)
         let listener = try listen()
         do throws(SystemError) {
             return try open(settings, rights, signals, state, runtime, listener)

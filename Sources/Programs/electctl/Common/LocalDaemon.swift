@@ -13,6 +13,8 @@ struct LocalDaemon {
     let timeout: Span?
     /// When that timeout ends, counted from the creation of this value.
     let deadline: Instant
+    /// How long the reply to a change may take beyond the timeout.
+    var replyGrace: Span = replyTime.upperBound
 
     /// How long electd may take to reply. It gets the shorter time even after the deadline, so that
     /// a very short timeout does not hide a positive answer.
@@ -84,7 +86,7 @@ struct LocalDaemon {
         _ call: (inout Electd, _ timeout: Duration?) throws(ClientError) -> Reply
     ) throws(ClientError) -> Reply {
         var electd = try Electd(socket: socket, timeout: Duration(timeForReply))
-        electd.replyGrace = Duration(Self.replyTime.upperBound)
+        electd.replyGrace = Duration(replyGrace)
         if reportsDelay {
             electd.delayNotice = (progressDelay, { reportWait(for: "the cluster to agree") })
         }

@@ -5,6 +5,7 @@
 
 import Control
 import ElectTypes
+import Linux
 
 extension Problem {
     var finding: Finding {
@@ -41,6 +42,30 @@ func examine(leaderOf status: Status, _ setup: Setup?) -> Examination {
         )
     }
     return Examination("leader", summary: "\(leader), epoch \(status.answer.epoch)", findings)
+}
+
+/// Returns nil if no lock is held. Only the holder's host can tell whether its process is gone.
+func examine(locksOf status: Status) -> Examination? {
+    guard !status.locks.isEmpty else { return nil }
+    var findings: [Finding] = []
+    for claim in status.locks where claim.host == status.selfName {
+        let holder: String = status.holder(of: claim)
+        if claim.isHolderGone == true {
+            findings.addFault(
+                "lock-holder-gone",
+                "\(holder); the lock stays, because its work may still be running",
+                remedy: claim.remedy
+            )
+        } else if claim.pid.map(ProcessStatus.exists) == false {
+            findings.addRemark(
+                "lock-holder-not-found",
+                "\(holder), but that process is gone, unless it runs in a container",
+                remedy: claim.remedy
+            )
+        }
+    }
+    let summary: String = status.locks.map(status.holder).joined(separator: "; ")
+    return Examination("locks", summary: summary, findings)
 }
 
 /// Examines the job. Returns nil if the cluster has none, or this host knows no leader.

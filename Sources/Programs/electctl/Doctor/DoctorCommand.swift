@@ -128,6 +128,7 @@ extension DoctorReport {
             ).examined(),
             examine(versions: snapshot.hosts, daemon: status.version, program: Release.version),
             examine(jobOf: status),
+            examine(locksOf: status),
             examine(readinessOf: status, setup, configuration),
             timing.examineRenewals(stopGuard: configuration?.stopGuard),
             setup.map { examine(filesOf: $0) },

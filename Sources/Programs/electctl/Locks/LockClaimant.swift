@@ -3,44 +3,57 @@
 import Control
 import ElectClient
 import ElectTypes
+import Election
 import Glibc
 import Linux
 
 // A lock needs nothing from the cluster but labels (`LockClaim`):
 //
 //   1. While the status shows a rival's claim, wait, and write nothing.
-//   2. Add a claim with a new key.
+//   2. Add a claim with a new key. If the leader refuses it because of a rival, begin again.
 //   3. Read the status. If it has this claim and no rival's, this caller holds the lock.
 //   4. Otherwise remove the claim, wait for a random time, and begin again.
 //   5. To release the lock, remove the claim.
 //
 // This is safe because the decrees form one sequence, and each has all labels. Of two holders, the
 // one that read the later decree would have seen the other's claim. No clock or lease is involved.
+// Step 4 is needed because the leaders of 0.6.0 accept every claim.
+//
+// The claim for a command also has a `LockRecord`, with which the daemon can do step 5.
 
 /// Takes and releases one lock, for this host or for this process.
 struct LockClaimant {
     let name: String
     let daemon: LocalDaemon
     let isForCommand: Bool
+    let isQuiet: Bool
     let signals: SignalForwarder
     /// The keys of this caller's recent claims. They are all removed each time, because a claim whose
     /// outcome was unknown may take effect late.
     private var keys: [String] = []
     /// Whether a claim was sent since the last removal.
     private var mayHaveClaim = false
+    /// The record of a claim that has taken effect, until that claim is removed.
+    private var record: LockRecord?
+    /// Whether the daemon will remove the last claim if this process cannot.
+    private var canDaemonRelease = false
     /// Whether the leader has confirmed that this host has the newest decree, with no outage since.
     private var isCurrent = false
-    /// The longest random delay before the next claim. It grows with each collision.
+    /// The longest random delay before the next claim. It grows only in step 4.
     private var backoff = Span.zero
 
     private static let backoffs = Backoff(from: .milliseconds(40), to: .seconds(1))
     /// How long the leader may take for a change. The shorter time applies near the deadline.
     private static let changeTime: ClosedRange<Span> = Span.milliseconds(250)...Span.seconds(5)
+    /// How long to try a release that the daemon can finish. The last call still ends within 5 s.
+    private static let releaseTime = Span.seconds(4)
 
-    init(_ name: String, at daemon: LocalDaemon, isForCommand: Bool) throws(Failure) {
+    init(_ name: String, at daemon: LocalDaemon, isForCommand: Bool, isQuiet: Bool) throws(Failure)
+    {
         self.name = name
         self.daemon = daemon
         self.isForCommand = isForCommand
+        self.isQuiet = isQuiet
         // A reader that has closed standard error must not make this process give up its claim.
         do { signals = try SignalForwarder(surviving: [SIGPIPE]) } catch {
             throw Failure(.failure, error.description)
@@ -51,12 +64,12 @@ struct LockClaimant {
     /// Returns the fencing token once this caller holds the lock.
     mutating func acquire(waits: Bool) throws -> UInt64 {
         do {
-            if waits { return try waitForTurn() }
-            switch try takeIfFree(on: daemon.status().selfName) {
-            case .done(let token): return token
-            case .waiting(let holder, let advice):
-                throw Failure(.no, [holder, advice].compactMap(\.self).joined(separator: "; "))
+            let token: UInt64 = try waits ? waitForTurn() : takeAtOnce()
+            if isForCommand {
+                try beginRecord()
+                try checkDeadline()
             }
+            return token
         } catch {
             do throws(Failure) { try release(within: Self.changeTime.upperBound) } catch {
                 standardError("electctl: \(error.message)")
@@ -66,27 +79,67 @@ struct LockClaimant {
         }
     }
 
-    /// Removes this caller's claim. That needs a leader, so it waits through an outage, until the
-    /// timeout or a signal.
+    /// Removes this caller's claim, which needs a leader. Unless the daemon can do that later, this
+    /// waits through an outage, until the timeout or a signal.
     mutating func release(within timeout: Span? = nil) throws(Failure) {
-        let daemon = daemon.within(timeout)
-        let goal = "to release the lock \(name)"
+        if record?.end() == false { canDaemonRelease = false }
+        let daemon = daemon.within(canDaemonRelease ? Self.releaseTime : timeout)
+        var wait = LocalDaemon.Wait(goal: "to release the lock \(name)", signals: signals)
+        wait.outlasts = \.mayPass
+        if isQuiet || canDaemonRelease { wait.noticeAfter = nil }
         do throws(Failure) {
-            try daemon.poll(.init(goal: goal, signals: signals, outlasts: \.mayPass)) {
-                if mayHaveClaim, !isRemoved { try removeOwnClaims(on: daemon.status().selfName) }
+            try daemon.poll(wait) {
+                guard mayHaveClaim, !isRemoved else { return .done(()) }
+                try removeOwnClaims(on: daemon.status().selfName, until: daemon.deadline)
                 return .done(())
             }
         } catch {
-            throw Failure(
-                error.status,
-                "the lock \(name) may still be held: \(error.message); to free it, run "
-                    + "'electctl unlock \(name) --force'"
+            guard canDaemonRelease else {
+                throw Failure(
+                    error.status,
+                    "the lock \(name) may still be held: \(error.message); to free it, run "
+                        + "'electctl unlock \(name) --force'"
+                )
+            }
+            if isQuiet { return }
+            standardError(
+                "electctl: electd will release the lock \(name) once it runs and has a quorum"
             )
+        }
+    }
+
+    private mutating func beginRecord() throws(Failure) {
+        guard let record else { return }
+        let witnesses = LockWitnesses(socket: daemon.socket)
+        do {
+            try record.begin(in: witnesses.leaderUnit, witnesses: witnesses.guards)
+            // LVM's commands warn about every descriptor that they inherit.
+            ProcessEnvironment["LVM_SUPPRESS_FD_WARNINGS"] = "1"
+        } catch {
+            // An empty record would tell the daemon that the command has never started.
+            do { try record.remove() } catch { throw Failure(error) }
+        }
+    }
+
+    private func checkDeadline() throws(Failure) {
+        guard daemon.deadline <= .now() else { return }
+        throw Failure(
+            .timedOut,
+            "timed out waiting for the lock \(name): the cluster has not granted it in time"
+        )
+    }
+
+    private mutating func takeAtOnce() throws -> UInt64 {
+        switch try takeIfFree(on: daemon.status().selfName) {
+        case .done(let token): return token
+        case .waiting(let holder, let advice):
+            throw Failure(.no, [holder, advice].compactMap(\.self).joined(separator: "; "))
         }
     }
 
     private mutating func waitForTurn() throws(Failure) -> UInt64 {
         var wait = LocalDaemon.Wait(goal: "for the lock \(name)", signals: signals)
+        if isQuiet { wait.noticeAfter = nil }
         wait.outlasts = { [self] error in error.mayPass && !isRemoved }
         return try daemon.wait(wait) { status in
             guard status.answer.role != .unsure else {
@@ -101,9 +154,9 @@ struct LockClaimant {
         }
     }
 
-    /// Never gives up after a collision, or all callers could leave a free lock behind.
+    /// Tries again after a collision, or all callers could leave a free lock behind.
     private mutating func takeIfFree(on host: String) throws -> Progress<UInt64> {
-        if !isCurrent { try removeOwnClaims(on: host, within: daemon.deadline - .now()) }
+        if !isCurrent { try removeOwnClaims(on: host, until: daemon.deadline) }
         isCurrent = false
         while true {
             signals.sleep(for: Span(nanoseconds: .random(in: 0...backoff.nanoseconds)))
@@ -112,11 +165,11 @@ struct LockClaimant {
                 isCurrent = true
                 return progress
             }
-            backoff = Self.backoffs.delay(after: backoff)
+            try checkDeadline()
         }
     }
 
-    /// Steps 1 to 4. Returns nil after a collision.
+    /// Steps 1 to 4. Returns nil if the caller must begin again.
     private mutating func attempt(after before: Status) throws(ClientError) -> Progress<UInt64>? {
         let host = before.selfName
         // Two callers that waited with late claims of their own would wait for each other forever.
@@ -126,23 +179,38 @@ struct LockClaimant {
         // under way. The claim keeps its age, so that a forgotten lock is still noticed.
         let older = before.claims(to: name)
         let since = older.map(\.since).min() ?? UInt32(clamping: WallClock.seconds)
-        let label = LockClaim.label(for: name, since: since, by: try process(in: before))
+        let process: LockClaim.Process? = try process(in: before)
+        var label = LockClaim.label(for: name, since: since, by: process)
+        // If the outcome stays unknown, this record is left empty and unlocked, so that the daemon
+        // removes a claim that takes effect late.
+        let directory: String = RuntimeFile.locks.path(beside: daemon.socket)
+        let newRecord: LockRecord? = isForCommand ? try? LockRecord(label.key, in: directory) : nil
+        // A failed creation may have left such a record too, so its key must not be used.
+        if newRecord == nil { label = LockClaim.label(for: name, since: since, by: process) }
         keys = keys.suffix(15) + [label.key]
         mayHaveClaim = true
+        canDaemonRelease = newRecord != nil
         do throws(ClientError) {
             try change([label.key], to: [label], on: host)
         } catch .answered(.refused(let reason)) {
             mayHaveClaim = false
-            // Other callers on this host may have used up its labels for a moment.
+            keys.removeLast()
+            try? newRecord?.remove()
+            // Usually a rival was quicker. The refusal is final only if nothing has changed.
+            if try daemon.status().answer.decree != before.answer.decree { return nil }
             try removeOwnClaims(on: host)
-            let after = try daemon.status().showingLocks()
-            if after.answer.decree != before.answer.decree { return nil }
+            if try daemon.status().answer.decree != before.answer.decree { return nil }
             throw .answered(.refused(reason))
         }
+        record = newRecord
         let after = try daemon.status().showingLocks()
-        guard rivals(in: after).isEmpty, after.locks.contains(where: { $0.key == label.key }) else {
+        guard rivals(in: after).isEmpty, let own = after.locks.first(where: { $0.key == label.key })
+        else {
+            backoff = Self.backoffs.delay(after: backoff)
             return try withdraw(on: host)
         }
+        // An older daemon ignores the record.
+        canDaemonRelease = own.isHolderGone != nil
         // After Ctrl-C, the caller must not go on with its work.
         if signals.interruption != nil { return try withdraw(on: host) }
         // If this fails, the host merely has two claims, and `unlock` removes both.
@@ -184,13 +252,15 @@ struct LockClaimant {
     }
 
     /// This also brings the local status up to date, and checks the caller's permission.
-    private mutating func removeOwnClaims(
-        on host: String,
-        within time: Span = changeTime.upperBound
-    ) throws(ClientError) {
-        let timeout = min(max(time, Self.changeTime.lowerBound), Self.changeTime.upperBound)
-        try daemon.within(timeout).changeClaims(keys, on: host)
+    private mutating func removeOwnClaims(on host: String, until end: Instant = .never)
+        throws(ClientError)
+    {
+        let time: Span = min(end, .now() + Self.changeTime.upperBound) - .now()
+        var daemon = daemon.within(max(time, Self.changeTime.lowerBound))
+        if canDaemonRelease, end != .never { daemon.replyGrace = Self.changeTime.lowerBound }
+        try daemon.changeClaims(keys, on: host)
         mayHaveClaim = false
+        try? record.take()?.remove()
     }
 
     private func change(
@@ -208,6 +278,10 @@ struct LockClaimant {
 }
 
 extension ClientError {
-    /// Whether the call may succeed after an election, an outage or a restart of electd.
-    fileprivate var mayPass: Bool { [.unreachable, .unknown, .timedOut].contains(exitCode) }
+    /// Whether the call may succeed after an election, an outage, a restart of electd, or when the
+    /// leader is less busy.
+    var mayPass: Bool {
+        [.unreachable, .unknown, .timedOut].contains(exitCode)
+            || self == .answered(.refused(Refused.fullQueue))
+    }
 }

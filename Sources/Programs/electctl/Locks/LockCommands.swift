@@ -15,14 +15,15 @@ struct LockCommand: ParsableCommand {
         discussion: """
             With a command, it waits for the lock, runs the command, releases the lock, and exits with \
             the command's status. Without one, this host holds the lock until 'electctl unlock', even \
-            across reboots. A lock never expires.
+            across reboots. A lock never expires. Unlike 'flock -w 0', '--timeout 0' waits without a \
+            limit; use --no-wait instead.
             """
     )
 
     @Argument(help: "The name of the lock.", transform: lockName) var name: String
     @Flag(help: "If the lock is held, exit with status 3.") var noWait = false
     @OptionGroup var waiting: WaitOption
-    @Flag(name: .shortAndLong, help: "Do not print the answer.") var quiet = false
+    @Flag(name: .shortAndLong, help: "Print nothing but errors.") var quiet = false
     @OptionGroup var socket: SocketOption
     @Argument(parsing: .postTerminator, help: "The command and its arguments; '--' is optional.")
     var command: [String] = []
@@ -39,7 +40,12 @@ struct LockCommand: ParsableCommand {
 
     func run() throws {
         let daemon = socket.daemon.within(waiting.timeout)
-        var claimant = try LockClaimant(name, at: daemon, isForCommand: !command.isEmpty)
+        var claimant = try LockClaimant(
+            name,
+            at: daemon,
+            isForCommand: !command.isEmpty,
+            isQuiet: quiet
+        )
         let token = try claimant.acquire(waits: !noWait)
         guard !command.isEmpty else {
             if !quiet {
@@ -77,11 +83,14 @@ struct UnlockCommand: ParsableCommand {
     @Flag(help: "Free the lock, whoever holds it. Asks first.") var force = false
     @Flag(help: "Do not ask.") var yes = false
     @OptionGroup var timeoutOption: TimeoutOption
-    @Flag(name: .shortAndLong, help: "Do not print the answer.") var quiet = false
+    @Flag(name: .shortAndLong, help: "Print nothing but errors.") var quiet = false
     @OptionGroup var socket: SocketOption
 
     func run() throws {
-        let status = try currentStatus()
+        var daemon: LocalDaemon = timeoutOption.daemon(at: socket.path)
+        // Get the newest decree first, because a host that has just booted may not know its claim.
+        try remove([], on: daemon.status().showingLocks().selfName, at: daemon)
+        let status = try daemon.status().showingLocks()
         let claims = status.claims(to: name)
         let freed = claims.filter { force || status.isHeldByThisHost($0) }
         let holders = claims.map(status.holder).joined(separator: "; ")
@@ -90,8 +99,9 @@ struct UnlockCommand: ParsableCommand {
                 "\(holders). If its work is still running, the next holder runs beside it.",
                 "--force"
             )
+            daemon = daemon.within(daemon.timeout)
         }
-        for claim in freed { try remove([claim.key], on: claim.host) }
+        for claim in freed { try remove([claim.key], on: claim.host, at: daemon) }
         guard !quiet else { return }
         if !freed.isEmpty {
             standardOutput("the lock \(name) is released")
@@ -103,17 +113,22 @@ struct UnlockCommand: ParsableCommand {
         }
     }
 
-    /// The status with the newest decree, because a host that has just booted may not know its claim.
-    private func currentStatus() throws -> Status {
-        try remove([], on: try daemon.status().showingLocks().selfName)
-        return try daemon.status().showingLocks()
-    }
-
-    private var daemon: LocalDaemon { timeoutOption.daemon(at: socket.path) }
-
-    private func remove(_ keys: [String], on host: String) throws(Failure) {
-        do { try daemon.changeClaims(keys, on: host) } catch {
-            throw Failure(changing: error, doubt: "it is safe to repeat this command")
+    /// Waits for a quorum, because the network may come late during a boot.
+    private func remove(_ keys: [String], on host: String, at daemon: LocalDaemon) throws(Failure) {
+        var wait = LocalDaemon.Wait(goal: "to release the lock \(name)")
+        if quiet { wait.noticeAfter = nil }
+        try daemon.poll(wait) { () throws -> Progress<Void> in
+            let left: Span? = daemon.timeout.map { _ in
+                max(daemon.deadline - .now(), .milliseconds(250))
+            }
+            do throws(ClientError) {
+                return .done(try daemon.within(left).changeClaims(keys, on: host))
+            } catch {
+                guard error.mayPass, error.exitCode != .unreachable, .now() < daemon.deadline else {
+                    throw Failure(changing: error, doubt: "it is safe to repeat this command")
+                }
+                return .waiting(error.explanation)
+            }
         }
     }
 }

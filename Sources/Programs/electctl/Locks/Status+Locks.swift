@@ -40,14 +40,30 @@ extension Status {
     /// Whether the claim is that of this host itself, and not of one of its commands.
     func isHeldByThisHost(_ claim: LockClaim) -> Bool { claim.host == selfName && claim.pid == nil }
 
-    /// Says who holds the lock, for how long, and whether that host is down.
+    /// Says who holds the lock, for how long, and whether that holder is gone or down.
     func holder(of claim: LockClaim) -> String {
         let owner = claim.pid.map { "process \($0) on \(claim.host)" } ?? claim.host
         let age = claim.age(at: WallClock.seconds).roundedText
         let condition = members.first { $0.name == claim.host }?.condition
         let caveat =
-            if case .down = condition { ", and electd on \(claim.host) is down" } else { "" }
+            if case .down = condition {
+                ", and electd on \(claim.host) is down"
+            } else if claim.isHolderGone == true { ", but that process is gone" } else { "" }
         return "\(owner) has held \(claim.name) for \(age)\(caveat)".printable
+    }
+
+    /// The lines of `electctl status`.
+    var lockLines: [String] {
+        locks.map {
+            "Lock     \(holder(of: $0))" + ($0.isHolderGone == true ? "; \($0.remedy)" : "")
+        }
+    }
+
+    /// What `ok-to-stop` adds to its answer. It leaves out the locks under which it runs itself.
+    var noteOnLockedCommands: String {
+        let ancestors: [Int32] = CurrentProcess.ancestors
+        return locks.filter { $0.host == selfName && $0.pid.map(ancestors.contains) == false }
+            .map { "; note that a command holds a lock here: \(holder(of: $0))" }.joined()
     }
 }
 

@@ -70,10 +70,15 @@ struct OkToStopCommand: AwaitedCheck {
 
     func ask(_ daemon: LocalDaemon, _ runs: inout RunWait) throws(ClientError) -> Verdict {
         let survey = try MaintenanceCheck(asking: daemon)
+        let note: String = survey.status.noteOnLockedCommands
         if let run = runs.obstacle(in: survey.status), survey.status.answer.role == .leader {
-            return .no(run)
+            return .no(run + note)
         }
-        return survey.mayStop(survey.status.selfName)
+        return switch survey.mayStop(survey.status.selfName) {
+        case .yes(let reason): .yes(reason + note)
+        case .no(let reason): .no(reason + note)
+        case .unknown(let reason): .unknown(reason + note)
+        }
     }
 
     private func report(_ answer: String) {

@@ -22,7 +22,6 @@ extension ScheduledRun {
             let groups = HostProbe.file("/proc/self/cgroup") ?? ""
             return groups.split { $0 == "/" || $0 == "\n" }.contains { $0 == name }
         }
-        return sequence(first: CurrentProcess.parent) { ProcessStatus.ancestry(of: $0)?.parent }
-            .contains { $0 > 0 && UInt64($0) == id }
+        return CurrentProcess.ancestors.contains { UInt64($0) == id }
     }
 }

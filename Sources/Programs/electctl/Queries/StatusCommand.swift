@@ -70,7 +70,7 @@ extension Status {
             width == nil
                 ? factsForScripts(change, outage, at: now, paint)
                 : factsForPeople(change, outage, at: now, paint),
-            pause(at: now, paint), locks.map { "Lock     \(holder(of: $0))" }, keyChange(paint),
+            pause(at: now, paint), lockLines, keyChange(paint),
             readiness(paint), wait(at: now), units.page(paint), [""],
             memberTable(at: now, paint, width: width),
         ]

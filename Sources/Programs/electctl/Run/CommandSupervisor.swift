@@ -83,8 +83,13 @@ struct CommandSupervisor: ~Copyable {
             lockMemory()
             let electctl = CurrentProcess.id
             let guardPID = try Children.fork()
+            let guardName: String? = ProcessStatus.uniqueName(
+                of: guardPID == 0 ? CurrentProcess.id : guardPID
+            )
+            let locks = LockWitnesses(socket: socket)
             if guardPID == 0 {
                 try runGuard(for: electctl)
+                locks.confirmEnd(below: guardName)
                 exit(0)
             }
             let failure = try supervise(guardPID)
@@ -92,6 +97,7 @@ struct CommandSupervisor: ~Copyable {
                 standardError("electctl: a virtual IP may stay until it expires: \(error)")
             }
             hold?.letGo()
+            locks.confirmEnd(below: guardName)
             addresses.close()
             signals.stopWatchingGroup()
             while try nextSignal() != nil {}

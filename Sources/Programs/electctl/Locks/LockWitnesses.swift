@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import JobRules
+import Linux
+import VirtualIP
+
+/// Finds out who can confirm the end of a locked command if `electctl lock` is killed with it: the
+/// guard of an `electctl run` above it, or the kernel for a leader unit.
+struct LockWitnesses {
+    let socket: String
+
+    /// The guards adopt all orphans of the command, so they know when no process of it is left.
+    var guards: [String] {
+        CurrentProcess.ancestors.filter { ProcessStatus(of: $0)?.name == AddressGuard.processName }
+            .compactMap(ProcessStatus.uniqueName)
+    }
+
+    /// The control group of the leader unit that contains this process. Other units do not count,
+    /// because nothing requires their work to stay in their group.
+    var leaderUnit: ControlGroup? {
+        let path: [String] = ControlGroup.ownPath?.split(separator: "/").map(String.init) ?? []
+        guard let depth = path.firstIndex(where: { UnitName($0).kind != .slice }) else {
+            return nil
+        }
+        let unit = UnitName(controlGroup: path[depth])
+        let listed: [UnitName] = runtimeDirectories.flatMap {
+            [UnitName](text: HostProbe.file(SwitchFile.units.path(runtime: $0)) ?? "")
+        }
+        guard listed.contains(unit) || listed.contains(unit.template) else { return nil }
+        return ControlGroup(at: "/" + path[...depth].joined(separator: "/"))
+    }
+
+    /// Lets the daemon release all locks that were taken below this guard. Call it only once wait(2)
+    /// has reported that no process is left there.
+    func confirmEnd(below guardName: String?) {
+        guard let guardName else { return }
+        for runtime in runtimeDirectories {
+            LockRecord.end(witnessedBy: guardName, in: RuntimeFile.locks.path(in: runtime))
+        }
+    }
+
+    /// Includes the other instances, because the job of one cluster may take a lock of another.
+    private var runtimeDirectories: Set<String> {
+        let own: String = SymbolicLink.resolve(
+            socket.lastIndex(of: "/").map { "\(socket[...$0])" } ?? "."
+        )
+        let all: [String] = ((try? FileSystem.entries(of: "/run")) ?? []).map { "/run/\($0)" }
+        return Set(all.filter { $0.hasPrefix(Instance.default.runtimeDirectory) } + [own])
+    }
+}
