@@ -4,6 +4,7 @@
 import concurrent.futures
 import contextlib
 import functools
+import itertools
 import json
 import os
 import pathlib
@@ -16,7 +17,7 @@ import uuid
 import pytest
 
 from harness import pages, turns
-from harness.electctl import advised, alone, does, hears, restart, result, started
+from harness.electctl import advised, alone, does, findings, hears, restart, result, started
 from harness.hosts import LONG_LEASE, Cluster
 from harness.paths import PROGRAMS
 from harness.socket_calls import call, status
@@ -41,6 +42,10 @@ def host():
 
 def holders(host):
     return [(claim["name"], claim["host"], claim["pid"]) for claim in status(host).get("locks", [])]
+
+
+def records(host):
+    return list((host.runtime / "locks").iterdir())
 
 
 def is_connected(process):
@@ -72,7 +77,33 @@ def callers_take_turns(hosts, tmp_path):
     callers = [turns.start_caller(host.socket, log, 2) for host in hosts + hosts[:2]]
     assert [caller.wait(4 * PATIENCE) for caller in callers] == [0] * 5
     turns.judge(log, 10)
-    assert holders(hosts[0]) == []
+    eventually("no claim or record is left", lambda: not holders(hosts[0]) and not any(map(records, hosts)))
+
+
+@pytest.mark.case
+@pytest.mark.slow
+def a_crowd_needs_few_decrees(hosts, tmp_path):
+    """thirty callers on three hosts need at most 90 decrees"""
+    log = tmp_path / "turns"
+    before = status(hosts[0])["decree"]
+    callers = [turns.start_caller(host.socket, log, 1) for host in hosts * 10]
+    assert [caller.wait(8 * PATIENCE) for caller in callers] == [0] * 30
+    turns.judge(log, 30)
+    assert status(hosts[0])["decree"] - before <= 90
+
+
+@pytest.mark.case
+def the_leader_refuses_a_rival(hosts):
+    """a second claim is refused, unless a host repeats its own lock without a command"""
+    leader, other, _ = hosts
+
+    def claim(host, name, value):
+        label = {f"electd.lock.{name}.{uuid.uuid4().hex[:12]}": f"since=1{value}"}
+        return "error" not in call(host, "SetMember", name=host.name, labels=label, label_keys=list(label))
+
+    assert claim(leader, "a", "") and claim(leader, "a.b", " pid=1")
+    rivals = itertools.product((leader, other), ("a", "a.b"), ("", " pid=2"))
+    assert [rival for rival in rivals if claim(*rival)] == [(leader, "a", "")]
 
 
 @pytest.mark.case
@@ -123,7 +154,7 @@ def the_command_keeps_the_callers_selection(host, tmp_path):
     for environment in ({}, {"ELECTD_SOCKET": "other.sock"}):
         lines = subprocess.check_output(command, env=environment, text=True, timeout=PATIENCE).splitlines()
         variables = dict(line.split("=", 1) for line in lines)
-        del variables["ELECTD_LOCK_TOKEN"]
+        del variables["ELECTD_LOCK_TOKEN"], variables["LVM_SUPPRESS_FD_WARNINGS"]
         assert variables == environment
         assert holders(host) == []
 
@@ -204,7 +235,7 @@ def the_child_of_a_killed_script_keeps_the_lock(host, name, action, code):
 @pytest.mark.case
 @pytest.mark.slow
 def elections_and_restarts_disturb_nothing(hosts):
-    """the lock survives a change of leader and a crash of electd, and its release waits for electd"""
+    """the lock survives a change of leader and a crash of electd, which releases it once it is back"""
     leader, second, third = hosts
     with holding(second) as holder, started(third, "lock", "deploy", "--", "echo", "ran") as waiter:
         eventually("the leader moves", lambda: leader.electctl("transfer", "--to", third.name)[0] == 0)
@@ -213,10 +244,10 @@ def elections_and_restarts_disturb_nothing(hosts):
         second.kill()
         assert holder.poll() is None
         holder.stdin.close()
-        hears(holder, b"waiting to release the lock deploy")
+        hears(holder, b"electd will release the lock deploy")
+        assert holder.wait(PATIENCE) == 0
         assert waiter.poll() is None
         second.start()
-        assert holder.wait(PATIENCE) == 0
         code, said = result(waiter)
         assert code == 0 and said.endswith(b"ran\n"), said
 
@@ -309,6 +340,7 @@ def claims_are_not_labels(host):
     assert "n1 claims the lock reboot" in does(host, "history")
     for words in (["members"], ["members", "--json"], ["leader", "--json"], ["history"]):
         assert "electd.lock" not in does(host, *words)
+    assert "electd.lock" not in host.journal and "n1 claims the lock reboot" in host.journal
     assert "LOCK" not in (host.runtime / "status.env").read_text()
     key = json.loads(does(host, "status", "--json"))["locks"][0]["key"]
     does(host, "set", "n1", f"label={key}=", status=2)
@@ -318,7 +350,7 @@ def claims_are_not_labels(host):
     does(host, "set", "n1", "label=")
     assert holders(host) == [("reboot", "n1", None)]
     does(host, "set", "n1", *(f"label=l{number}=x" for number in range(15)))
-    assert "at most 16" in does(host, "lock", "another", status=5)
+    assert "at most 16 locks" in does(host, "lock", "another", status=5)
 
 
 @pytest.mark.case
@@ -375,3 +407,125 @@ def hand_over_of_a_job_with_a_lock(hosts: list, command: str) -> None:
         does(leader, command)
         eventually("the lock is free", lambda: not holders(leader))
         assert status(leader)["leader"] != leader.name
+
+
+# This work closes the inherited descriptor, survives SIGTERM, and ends with its input.
+STUBBORN = ["bash", "-c", "trap '' TERM; exec 100<&-; echo $PPID; exec cat"]
+
+
+@pytest.mark.case
+@pytest.mark.slow
+def a_killed_electctl_is_reported(host):
+    """a free file lock does not release the lock, but `status` and `doctor` say how to do that"""
+    with started(host, "lock", "deploy", *STUBBORN) as holder:
+        hears(holder, str(holder.pid).encode())
+        assert "gone" not in does(host, "status")
+        holder.kill()
+        eventually("electd notices", lambda: status(host)["locks"][0]["holder_gone"])
+        said = does(host, "status")
+        assert "that process is gone" in said and "unlock deploy --force" in advised(said)
+        assert "lock-holder-gone" in findings(host)
+        does(host, "lock", "deploy", "--no-wait", status=HELD)
+    does(host, "unlock", "deploy", "--force", "--yes")
+    eventually("the record is deleted", lambda: not records(host))
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("victim", ["lock", *(pytest.param(one, marks=pytest.mark.slow) for one in ("run", "guard"))])
+def run_witnesses_the_end(host, victim):
+    """either process of `run` frees a killed electctl's lock once the work has ended, and no other `run` does"""
+    with started(host, "run", "--grace=5s", f"{PROGRAMS}/electctl", "lock", "deploy", *STUBBORN) as run:
+        lock = int(run.stdout.readline())
+        guard = int(pathlib.Path(f"/proc/{lock}/stat").read_text().split()[3])
+        assert finish(host, "run", "--no-wait", "true")[0] == 0
+        assert records(host)[0].read_text()
+        for process in {lock, {"lock": lock, "run": run.pid, "guard": guard}[victim]}:
+            os.kill(process, signal.SIGKILL)
+        run.stdin.close()
+        eventually("the lock is released", lambda: not holders(host) and not records(host))
+
+
+@pytest.mark.case
+@pytest.mark.slow
+def without_a_record_the_release_waits(host):
+    """a caller that cannot keep a record outlasts an absent daemon, because nobody else could release its lock"""
+    with started(host, "lock", "deploy", *STUBBORN, inside=["prlimit", "--nofile=64"]) as holder:
+        hears(holder, str(holder.pid).encode())
+        assert not records(host)
+        host.kill()
+        holder.stdin.close()
+        hears(holder, b"waiting to release the lock deploy")
+        host.start()
+        assert holder.wait(PATIENCE) == 0
+    assert holders(host) == []
+
+
+@pytest.mark.case
+@pytest.mark.slow
+def a_hung_daemon_releases_later(host):
+    """electctl exits quietly with the command's status, and a daemon that the command has left keeps no lock"""
+    script = "exec 3<&0; echo begun; read _; cat <&3 >/dev/null 2>&1 & exit 141"
+    with started(host, "lock", "-q", "deploy", "sh", "-c", script) as holder:
+        hears(holder, b"begun")
+        host.send(signal.SIGSTOP)
+        holder.stdin.write(b"\n")
+        assert holder.wait(PATIENCE) == 141 and holder.stdout.read() == b""
+        host.send(signal.SIGCONT)
+        eventually("the lock is released", lambda: not holders(host))
+
+
+@pytest.mark.case
+@pytest.mark.slow
+@pytest.mark.parametrize("end", ["kill -PIPE $$", "exit 137"])
+def a_signal_from_elsewhere_counts(host, end):
+    """the children are awaited if the command dies of SIGPIPE, or reports that a signal has killed its child"""
+    with started(host, "lock", "deploy", "sh", "-c", f"exec 3<&0; cat <&3 & {end}") as holder:
+        hears(holder, b"keeping the lock until process")
+
+
+@pytest.mark.case
+@pytest.mark.slow
+@pytest.mark.parametrize("end", ["kill", "timeout"])
+def a_late_claim_runs_nothing(hosts, end):
+    """a claim that takes effect after its caller's death or timeout is removed, and the command does not start"""
+    leader, *followers = hosts
+    for follower in followers:
+        follower.send(signal.SIGSTOP)
+    with started(leader, "lock", "deploy", "--timeout=3s", "echo", "ran") as caller:
+        eventually("the claim is made", lambda: records(leader) or caller.poll() is not None)
+        time.sleep(3)
+        if end == "kill":
+            caller.kill()
+        for follower in followers:
+            follower.send(signal.SIGCONT)
+        code, said = result(caller)
+    assert code in (124, -signal.SIGKILL) and b"ran\n" not in said, said
+    assert finish(leader, "lock", "deploy", "true")[0] == 0
+
+
+@pytest.mark.case
+@pytest.mark.slow
+def unlock_waits_for_a_quorum(hosts):
+    """a host that boots before the others releases its lock when they come, unless its timeout ends first"""
+    does(hosts[1], "lock", "reboot")
+    for host in hosts:
+        host.kill()
+    hosts[1].start()
+    eventually("the timeout ends the wait", lambda: hosts[1].electctl("unlock", "reboot", "--timeout=1s")[0] == 4)
+    with started(hosts[1], "unlock", "reboot") as caller:
+        hears(caller, b"waiting to release the lock reboot")
+        hosts[0].start()
+        assert caller.wait(2 * PATIENCE) == 0
+    assert holders(hosts[1]) == []
+
+
+@pytest.mark.case
+@pytest.mark.slow
+def ok_to_stop_mentions_a_command(hosts):
+    """the answer is still yes, and leaves out the lock under which it runs; with -q, a waiter only reports failure"""
+    host = hosts[1]
+    with holding(host) as holder:
+        code, said = finish(host, "lock", "patch", f"{PROGRAMS}/electctl", "ok-to-stop", "--wait")
+        assert code == 0 and f"process {holder.pid} on {host.name} has held deploy" in said, said
+        assert "held patch" not in said
+        assert does(host, "lock", "deploy", "-q", "--timeout=4s", status=124).startswith("electctl: timed out")

@@ -231,6 +231,7 @@ def runtime_directory_is_recreated():
             watch.ends_with("n1")
         host.send(signal.SIGTERM)
         host.ended()
+        (host.runtime / "locks").rmdir()
         for file in host.runtime.iterdir():
             file.unlink()
         for watch in watches:

@@ -14,6 +14,7 @@ import json
 import os
 import pathlib
 import random
+import re
 import signal
 import socket
 import socketserver
@@ -46,7 +47,9 @@ def messages(stream: socket.socket) -> Iterator[bytes]:
 
 @contextlib.contextmanager
 def blind_socket(host: Host, path: pathlib.Path) -> Iterator[pathlib.Path]:
-    """A proxy for one caller, which hides all other claims from a status that has the caller's own."""
+    """A proxy for one caller, which hides all other claims from a status that has the caller's own.
+
+    The leader would refuse the second claim, so each caller's lock gets another name in the cluster."""
     own: set[str] = set()
 
     class Relay(socketserver.BaseRequestHandler):
@@ -56,9 +59,9 @@ def blind_socket(host: Host, path: pathlib.Path) -> Iterator[pathlib.Path]:
                 replies = messages(daemon)
                 for call in messages(self.request):
                     own.update(json.loads(call).get("parameters", {}).get("labels", {}))
-                    daemon.sendall(call + b"\0")
+                    daemon.sendall(call.replace(b"lock.turn.", f"lock.turn{path.stem}.".encode()) + b"\0")
                     for text in replies:
-                        reply = json.loads(text)
+                        reply = json.loads(re.sub(rb"\bturn\d\b", b"turn", text))
                         seen = reply.get("parameters", {}).get("status", {})
                         if claims := [claim for claim in seen.get("locks", []) if claim["key"] in own]:
                             seen["locks"] = claims

@@ -176,6 +176,28 @@ struct HistoryTests {
         #expect(try found() == Array(1978...3001))
     }
 
+    @Test("locks displace only each other, also across a restart", arguments: [1000, 500])
+    func locks(others: Int) throws {
+        try write(1...UInt64(others))
+        var history = try History(in: temporary.path)
+        try history.begin(Samples.decree(slot: UInt64(others)))?()
+        for slot in UInt64(others + 1)...1100 {
+            var state = Samples.decree(slot: slot, cause: .settings).state
+            // A host claims a lock, repeats that, and releases it.
+            if slot % 3 > 0 {
+                state.members[0].labels.append(
+                    Label(key: "electd.lock.a.\(slot)", value: "since=1")
+                )
+            }
+            try history.record(Decree(state, digest: SHA256Digest.self), at: 1_795_224_001)()
+        }
+        let expected: [UInt64] =
+            Array(1...UInt64(others)) + Array((others == 500 ? 577 : 1037)...1100)
+        let kept: [UInt64] = slots(history)
+        #expect(kept == expected)
+        #expect(try found() == expected)
+    }
+
     @Test("a start adds the decree of the record if its line is missing")
     func begun() throws {
         try write(1...3)

@@ -105,8 +105,10 @@ struct ExitCodeTests {
             (.refused("no"), 5), (.permissionDenied("no"), 5), (.timedOut("late"), 124),
             (.noQuorum("alone", needed: 2, reachable: 1), 4), (.malformed("what"), 1),
         ]
+        // unlock waits for a quorum.
+        let typed = command + (command.hasPrefix("unlock") ? " --timeout 100ms" : "")
         for (error, expected) in answers {
-            #expect(try status(command, .send(error.reply())) == "exit \(expected)", "\(error)")
+            #expect(try status(typed, .send(error.reply())) == "exit \(expected)", "\(error)")
         }
     }
 
