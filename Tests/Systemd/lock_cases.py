@@ -129,7 +129,11 @@ def check(context: str, event: str, rows: list[str], kept: set[str], within: flo
             host.run("systemctl", "start", "electd.service", check=True)
             eventually("the holder knows a leader", lambda: (seen := page(host)) and seen.holds(seen.seen_at))
             began = time.monotonic()
-            eventually("the locks are free", lambda: held() <= kept, within=within)
+            try:
+                eventually("the locks are free", lambda: held() <= kept, within=within)
+            except AssertionError as failure:
+                failure.add_note(host.run("sh", "-c", "head -v /run/electd/locks/*; ps -eo pid,unit,args").stdout)
+                raise
             print(f"free after {time.monotonic() - began:.1f} s")
             observe(2 if kept else 0)
             for row in rows:

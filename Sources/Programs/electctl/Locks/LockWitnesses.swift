@@ -24,11 +24,23 @@ struct LockWitnesses {
             return nil
         }
         let unit = UnitName(controlGroup: path[depth])
-        let listed: [UnitName] = runtimeDirectories.flatMap {
-            [UnitName](text: HostProbe.file(SwitchFile.units.path(runtime: $0)) ?? "")
+        guard runtimeDirectories.contains(where: { isLeaderUnit(unit, runtime: $0) }) else {
+            return nil
         }
-        guard listed.contains(unit) || listed.contains(unit.template) else { return nil }
         return ControlGroup(at: "/" + path[...depth].joined(separator: "/"))
+    }
+
+    private func isLeaderUnit(_ unit: UnitName, runtime: String) -> Bool {
+        let names: [UnitName] = [unit, unit.template]
+        let listed = [UnitName](text: HostProbe.file(SwitchFile.units.path(runtime: runtime)) ?? "")
+        if names.contains(where: listed.contains) { return true }
+        // After `systemctl enable --now`, a unit has its gate before electd-switch has listed it.
+        let instance = Instance(owning: RuntimeFile.socket.path(in: runtime))
+        let gate: String = DropIn.gate(.leader, of: unit, in: instance).name
+        let texts: [String] = names.compactMap {
+            HostProbe.file("/run/systemd/generator/\($0).d/\(gate)")
+        }
+        return texts.first?.isEmpty == false
     }
 
     /// Lets the daemon release all locks that were taken below this guard. Call it only once wait(2)
