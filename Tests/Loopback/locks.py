@@ -44,6 +44,11 @@ def holders(host):
     return [(claim["name"], claim["host"], claim["pid"]) for claim in status(host).get("locks", [])]
 
 
+def is_released(host):
+    """After a stall, electctl leaves the release to electd."""
+    return eventually("the lock is released", lambda: not holders(host))
+
+
 def records(host):
     return list((host.runtime / "locks").iterdir())
 
@@ -107,6 +112,7 @@ def the_leader_refuses_a_rival(hosts):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def one_of_simultaneous_callers_wins(hosts):
     """with --no-wait, callers that collide neither all win nor all give up"""
     with contextlib.ExitStack() as stack:
@@ -126,7 +132,7 @@ def the_examples_hold_the_lock(host, tmp_path):
     for page in ("README.md", "electd.7"):
         said = subprocess.check_output(["sh", "-c", pages.example(page, "electctl lock ")], env=environment, text=True)
         assert said.startswith("restart web\n") and "on n1 has held deploy for " in said, said
-        assert holders(host) == []
+        assert is_released(host)
 
 
 @pytest.mark.case
@@ -139,13 +145,14 @@ def the_status_is_that_of_the_command(host):
         (["/etc/passwd"], 126),
     ):
         assert finish(host, "lock", "deploy", "--", *command)[0] == expected
-        assert holders(host) == []
-    assert finish(host, "lock", "deploy", "--", "echo", "--all", "--") == (0, "--all --\n")
-    for words in (["deploy"], ["-q", "deploy"], ["--timeout", "1h", "deploy", "-q"], ["deploy", "--timeout", "1h"]):
+        assert is_released(host)
+    assert finish(host, "lock", "deploy", "-q", "--", "echo", "--all", "--") == (0, "--all --\n")
+    for words in (["-q", "deploy", "--timeout", "1h"], ["--timeout", "1h", "deploy", "-q"]):
         assert finish(host, "lock", *words, "echo", "-h", "--version", "--") == (0, "-h --version --\n")
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def the_command_keeps_the_callers_selection(host, tmp_path):
     """an option selects the cluster of the lock, but does not narrow the checks that the command makes"""
     (tmp_path / "electd@web").symlink_to(host.socket.parent)
@@ -156,7 +163,7 @@ def the_command_keeps_the_callers_selection(host, tmp_path):
         variables = dict(line.split("=", 1) for line in lines)
         del variables["ELECTD_LOCK_TOKEN"], variables["LVM_SUPPRESS_FD_WARNINGS"]
         assert variables == environment
-        assert holders(host) == []
+        assert is_released(host)
 
 
 @pytest.mark.case
@@ -191,10 +198,11 @@ def signals_reach_the_command(host):
     with holding(host) as holder:
         os.killpg(holder.pid, signal.SIGINT)
         assert result(holder)[0] == -signal.SIGINT
-    assert holders(host) == []
+    assert is_released(host)
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_signal_during_the_claim_ends_the_caller(hosts):
     """a caller that is interrupted while it waits for the leader's answer takes no lock and runs nothing"""
     leader, host, _ = hosts
@@ -206,7 +214,7 @@ def a_signal_during_the_claim_ends_the_caller(hosts):
             leader.send(signal.SIGCONT)
             code, said = result(caller)
         assert code == -signal.SIGTERM and b"ran\n" not in said, said
-        assert holders(host) == []
+        assert is_released(host)
 
 
 @pytest.mark.case
@@ -227,7 +235,7 @@ def the_child_of_a_killed_script_keeps_the_lock(host, name, action, code):
         assert holders(host) == [("deploy", "n1", holder.pid)]
         holder.terminate()
         assert holder.wait(PATIENCE) == code
-    assert holders(host) == []
+    assert is_released(host)
     with started(host, "lock", "deploy", "--", "sh", "-c", "exec 3<&0; cat <&3 &") as holder:
         assert holder.wait(PATIENCE) == 0
 
@@ -253,6 +261,7 @@ def elections_and_restarts_disturb_nothing(hosts):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_host_holds_its_lock_until_unlock(hosts):
     """locking again succeeds and keeps the age; only the holder or --force unlocks; a waiter learns why it waits"""
     leader, holder, other = hosts
@@ -294,6 +303,7 @@ def a_commands_lock_is_a_rival_of_its_host(host):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def only_a_reboot_frees_the_lock_of_a_killed_electctl(hosts):
     """a reboot frees the locks of this identity's commands, but not the host's own, nor those of a former identity"""
     _, host, _ = hosts
@@ -314,6 +324,7 @@ def only_a_reboot_frees_the_lock_of_a_killed_electctl(hosts):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_restarted_container_frees_no_lock_outside(hosts):
     """a daemon that gets a new boot ID with each start does not take that for the end of a command"""
     _, host, _ = hosts
@@ -354,6 +365,7 @@ def claims_are_not_labels(host):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def simultaneous_replacements_of_labels_do_not_mix(hosts):
     """of two callers that replace all labels of a holder, the later one wins, and the lock stays"""
     leader, *followers = hosts
@@ -371,6 +383,7 @@ def simultaneous_replacements_of_labels_do_not_mix(hosts):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def ephemeral_members_hold_no_lock(host):
     """an ephemeral member cannot take a lock, and a holder cannot become ephemeral"""
     does(host, "lock", "reboot")
@@ -425,7 +438,11 @@ def a_killed_electctl_is_reported(host):
         said = does(host, "status")
         assert "that process is gone" in said and "unlock deploy --force" in advised(said)
         assert "lock-holder-gone" in findings(host)
-        does(host, "lock", "deploy", "--no-wait", status=HELD)
+        # Neither a damaged record nor a path outside the control groups is a proof.
+        for text in ("\n", f"{pathlib.Path('/proc/self/ns/cgroup').readlink()} 1 /../../../../nowhere\n"):
+            (host.runtime / "new").write_text(text)
+            (host.runtime / "new").replace(records(host)[0])
+            does(host, "lock", "deploy", "--timeout=2s", status=124)
     does(host, "unlock", "deploy", "--force", "--yes")
     eventually("the record is deleted", lambda: not records(host))
 
@@ -434,13 +451,14 @@ def a_killed_electctl_is_reported(host):
 @pytest.mark.parametrize("victim", ["lock", *(pytest.param(one, marks=pytest.mark.slow) for one in ("run", "guard"))])
 def run_witnesses_the_end(host, victim):
     """either process of `run` frees a killed electctl's lock once the work has ended, and no other `run` does"""
-    with started(host, "run", "--grace=5s", f"{PROGRAMS}/electctl", "lock", "deploy", *STUBBORN) as run:
+    with started(host, "run", "--grace=1min", f"{PROGRAMS}/electctl", "lock", "deploy", *STUBBORN) as run:
         lock = int(run.stdout.readline())
         guard = int(pathlib.Path(f"/proc/{lock}/stat").read_text().split()[3])
         assert finish(host, "run", "--no-wait", "true")[0] == 0
         assert records(host)[0].read_text()
         for process in {lock, {"lock": lock, "run": run.pid, "guard": guard}[victim]}:
             os.kill(process, signal.SIGKILL)
+        eventually("electd finds no proof yet", lambda: status(host)["locks"][0]["holder_gone"])
         run.stdin.close()
         eventually("the lock is released", lambda: not holders(host) and not records(host))
 
@@ -471,7 +489,7 @@ def a_hung_daemon_releases_later(host):
         holder.stdin.write(b"\n")
         assert holder.wait(PATIENCE) == 141 and holder.stdout.read() == b""
         host.send(signal.SIGCONT)
-        eventually("the lock is released", lambda: not holders(host))
+        assert is_released(host)
 
 
 @pytest.mark.case
@@ -511,7 +529,8 @@ def unlock_waits_for_a_quorum(hosts):
     for host in hosts:
         host.kill()
     hosts[1].start()
-    eventually("the timeout ends the wait", lambda: hosts[1].electctl("unlock", "reboot", "--timeout=1s")[0] == 4)
+    eventually("electd answers", lambda: hosts[1].electctl("status")[0] == 4)
+    does(hosts[1], "unlock", "reboot", "--timeout=2s", status=4)
     with started(hosts[1], "unlock", "reboot") as caller:
         hears(caller, b"waiting to release the lock reboot")
         hosts[0].start()

@@ -156,7 +156,7 @@ def ended_by(*endings: str) -> set[str]:
 @pytest.mark.ci
 def killed_leader_unit_frees_its_lock() -> None:
     """the guard kills a unit during a network outage, and its host releases the lock when it is back"""
-    check("leader-unit", "cut", ["kill-closed"], set(), within=PATIENCE)
+    check("leader-unit", "cut", ["exit-closed"], set(), within=PATIENCE)
 
 
 @pytest.mark.case

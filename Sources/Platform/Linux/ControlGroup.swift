@@ -42,6 +42,10 @@ package struct ControlGroup {
     init?(text: String) {
         let words: [Substring] = text.split(separator: " ", maxSplits: 2)
         guard words.count == 3, let inode = UInt64(words[1]) else { return nil }
+        // Another user has written the text, and must not lead the daemon to a disk that hangs.
+        let parts = words[2].utf8.split { $0 == UInt8(ascii: "/") || $0 == 0 }
+        guard words[2].hasPrefix("/"), !parts.contains(where: { $0.elementsEqual("..".utf8) })
+        else { return nil }
         namespace = String(words[0])
         path = String(words[2])
         self.inode = inode

@@ -84,7 +84,7 @@ package final class LockRecord {
         // Test the file lock first, because its holder can still fill or delete the record.
         guard clinux_lock(file.descriptor.rawValue) == 0 else { return .inUse }
         guard let lines = lines(of: file) else { return nil }
-        guard let group = lines.first else { return .ended }
+        guard lines != [""], let group = lines.first else { return .ended }
         return ControlGroup(text: group)?.isGone == true ? .ended : .abandoned
     }
 
@@ -92,7 +92,10 @@ package final class LockRecord {
         guard let status = try? file.status(), status.type == .regular, status.linkCount == 1,
             let bytes = try? file.contents(limit: 1 << 16)
         else { return nil }
-        return String(decoding: bytes, as: UTF8.self).split(separator: "\n").map(String.init)
+        return String(decoding: bytes, as: UTF8.self).split(
+            separator: "\n",
+            omittingEmptySubsequences: false
+        ).map(String.init)
     }
 
     /// Follows no links, because root shares the directory with other users.

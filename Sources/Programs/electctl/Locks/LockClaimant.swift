@@ -101,6 +101,14 @@ struct LockClaimant {
                         + "'electctl unlock \(name) --force'"
                 )
             }
+            // An unanswered claim has not shown whether the daemon is new enough to remove it.
+            guard record != nil else {
+                throw Failure(
+                    error.status,
+                    "the lock \(name) may be granted late, and electd should then release it; if it "
+                        + "stays, run 'electctl unlock \(name) --force'"
+                )
+            }
             if isQuiet { return }
             standardError(
                 "electctl: electd will release the lock \(name) once it runs and has a quorum"

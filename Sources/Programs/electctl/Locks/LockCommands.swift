@@ -75,7 +75,8 @@ struct UnlockCommand: ParsableCommand {
         abstract: "Release a lock that this host holds.",
         discussion: """
             It also succeeds if this host does not hold the lock, so it can run at every boot. The lock \
-            of another host or of a command is freed only with --force.
+            of another host or of a command is freed only with --force. It waits for a quorum, and exits \
+            with status 4 if there is still none at the timeout.
             """
     )
 
@@ -117,7 +118,8 @@ struct UnlockCommand: ParsableCommand {
     private func remove(_ keys: [String], on host: String, at daemon: LocalDaemon) throws(Failure) {
         var wait = LocalDaemon.Wait(goal: "to release the lock \(name)")
         if quiet { wait.noticeAfter = nil }
-        try daemon.poll(wait) { () throws -> Progress<Void> in
+        // The attempts watch the deadline, so that a lost quorum keeps its own exit status.
+        try daemon.within(nil).poll(wait) { () throws -> Progress<Void> in
             let left: Span? = daemon.timeout.map { _ in
                 max(daemon.deadline - .now(), .milliseconds(250))
             }
