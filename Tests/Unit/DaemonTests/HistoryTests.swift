@@ -176,7 +176,7 @@ struct HistoryTests {
         #expect(try found() == Array(1978...3001))
     }
 
-    @Test("locks displace only each other, also across a restart", arguments: [1000, 500])
+    @Test("locks displace only each other, also across a restart", arguments: [1000, 30])
     func locks(others: Int) throws {
         try write(1...UInt64(others))
         var history = try History(in: temporary.path)
@@ -191,8 +191,7 @@ struct HistoryTests {
             }
             try history.record(Decree(state, digest: SHA256Digest.self), at: 1_795_224_001)()
         }
-        let expected: [UInt64] =
-            Array(1...UInt64(others)) + Array((others == 500 ? 577 : 1037)...1100)
+        let expected: [UInt64] = others == 30 ? Array(1...30) + Array(77...1100) : Array(1...1100)
         let kept: [UInt64] = slots(history)
         #expect(kept == expected)
         #expect(try found() == expected)

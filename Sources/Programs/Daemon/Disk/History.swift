@@ -44,10 +44,9 @@ struct History: ~Copyable {
     private var hasLostLines = false
     private let file: HistoryFile
 
-    /// How many entries are kept. The file is cut to this number when it has twice as many.
+    /// How many entries about locks are kept, and how many others. The file is rewritten when it
+    /// has this many evicted entries.
     static let count = 1024
-    /// How many entries about locks are kept in addition, if the others fill the history.
-    static let lockReserve = 64
     private static let stall = Span.seconds(1)
 
     init(in path: String) throws(SystemError) {
@@ -68,13 +67,13 @@ struct History: ~Copyable {
         needsRewriting = !isIntact || found.count > entries.count
     }
 
-    /// Entries about locks only get the room that the others leave, because a few busy hours would
-    /// otherwise erase every failover.
+    /// Entries about locks are counted separately, because a few busy hours would otherwise erase
+    /// every failover.
     private mutating func evictOldEntries() {
         guard entries.count > Self.count else { return }
         let locks: Int = entries.count(where: \.isAboutLocks)
         let others: Int = entries.count - locks
-        var excessLocks: Int = locks - max(Self.count - others, Self.lockReserve)
+        var excessLocks: Int = locks - Self.count
         var excessOthers: Int = others - Self.count
         entries.removeAll { line in
             if line.isAboutLocks { excessLocks -= 1 } else { excessOthers -= 1 }
@@ -183,7 +182,7 @@ struct History: ~Copyable {
         newest = entry
         entries.append(Line(json: json, isAboutLocks: isAboutLocks, added: (entry, now)))
         evictOldEntries()
-        if needsRewriting || linesInFile >= Self.count * 2 { return rewrite() }
+        if needsRewriting || linesInFile >= entries.count + Self.count { return rewrite() }
         linesInFile += 1
         let file = file
         let line = json + [UInt8(ascii: "\n")]

@@ -124,7 +124,7 @@ struct HistoryCommand: ParsableCommand {
         abstract: "Show what has changed in the cluster, and why.",
         discussion:
             "Each line is one decree, a numbered revision of the cluster state. The oldest is "
-            + "first, and electd keeps the last 1,024."
+            + "first, and electd keeps at least the last 1,024."
     )
 
     @OptionGroup var socket: SocketOption
