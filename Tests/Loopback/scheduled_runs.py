@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Maintenance waits for `electctl run --no-wait`, and every host reports a run that was interrupted."""
 
+import subprocess
+
 import pytest
 
 from harness.electctl import does, findings, hand_over, hears, result, started
@@ -69,6 +71,24 @@ def verification_waits_on_another_host():
             run.finish()
             assert result(waiting)[0] == 0
         cluster.led_by(standby)
+
+
+@pytest.mark.case
+@pytest.mark.long
+def the_default_timeout_spares_only_a_run():
+    """transfer --verify outlasts its default timeout, here 21 s, while a run is at work, but not without a leader"""
+    with Checked("") as cluster:
+        leader = cluster.start()
+        standby, third = cluster.others(leader)
+        Run(cluster, leader)
+        settings = ["env", f"ELECTD_CONF_CLUSTER_NAME={status(standby)['cluster']}", "ELECTD_CONF_NODE_HOLDLIMIT=1s"]
+        with started(standby, "transfer", "--verify", standby.name, inside=settings) as waiting:
+            hears(waiting, b"is at work")
+            with pytest.raises(subprocess.TimeoutExpired):
+                waiting.wait(25)
+            third.kill()
+            leader.kill()
+            assert waiting.wait(100) == TIMED_OUT
 
 
 @pytest.mark.case

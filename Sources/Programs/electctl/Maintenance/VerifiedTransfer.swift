@@ -16,20 +16,25 @@ struct VerifiedTransfer {
     /// It is left to expire, because resuming would also end a pause that an operator began meanwhile.
     private static let pause = Span.seconds(6)
 
-    /// Waits for the scheduled runs that the transfer would interrupt.
+    /// Waits for the scheduled runs that the transfer would interrupt. A backup may take hours, so
+    /// the default timeout limits only how long the cluster may be without a leader meanwhile.
     init(to successor: String?, _ options: TimeoutOption, _ socket: SocketOption) throws {
         let limit =
             options.timeout ?? TimeoutOption.standardLimit(at: socket.path) + JobTimeout.steadyRun
         let daemon = socket.daemon.within(limit)
         // Like every change, this one fails at once if electd is not running.
         _ = try daemon.status()
+        let wait: LocalDaemon.Wait = .init(goal: "until the job may move")
         var runs = RunWait()
         // The end of a scheduled run has no event.
-        before = try daemon.poll(.init(goal: "until the job may move")) {
-            let status = try daemon.status()
-            guard let leader = status.answer.leader else { return .waiting(status.text) }
-            if leader != successor, let run = runs.obstacle(in: status) { return .waiting(run) }
-            return .done(status)
+        before = try daemon.within(options.timeout).poll(wait) {
+            let attempt: LocalDaemon = options.timeout == nil ? daemon.within(limit) : daemon
+            let status: Status = try attempt.poll(wait) {
+                let status: Status = try attempt.status()
+                return status.answer.leader == nil ? .waiting(status.text) : .done(status)
+            }
+            if status.answer.leader == successor { return .done(status) }
+            return runs.obstacle(in: status).map { .waiting($0) } ?? .done(status)
         }
         self.daemon = daemon
     }
