@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The recipe for unattended upgrades, with Debian's unattended-upgrades and nginx, and a local package archive."""
+"""The recipe for unattended upgrades, with Debian's unattended-upgrades, needrestart and nginx, and a local archive."""
 
+import contextlib
 import ctypes
+import os
 import shutil
 import socket
 import threading
+import time
 
 import pytest
 
@@ -13,6 +16,16 @@ from harness.systemd.following import follow
 from harness.systemd.site_lab import CLONE_NEWNET, VIRTUAL_IP, Site, shell, status
 from harness.waiting import eventually
 
+pytestmark = pytest.mark.timeout(1200)
+
+SERVICE = "apt-daily-upgrade.service"
+# The timer never elapses by itself. A case fires it by making it believe that it has missed this date.
+TIMER = "[Timer]\nOnCalendar=\nOnCalendar=2020-01-01\nRandomizedDelaySec=0\nAccuracySec=1ms\n"
+FIRE = """systemctl stop apt-daily-upgrade.timer &&
+touch -d 2019-01-01 /var/lib/systemd/timers/stamp-apt-daily-upgrade.timer && systemctl start apt-daily-upgrade.timer"""
+# The default timeout of `transfer --verify`, in seconds.
+DEFAULT_TIMEOUT = 140
+UNTIL_RELEASED = "until [ -e /root/released ]; do sleep 1; done"
 # Each host answers on this port while its electd runs, so the client sees a host as down throughout its upgrade.
 PRESENCE_PORT = 8080
 PRESENCE = f"""[Unit]
@@ -22,18 +35,21 @@ ExecStart=busybox httpd -f -p {PRESENCE_PORT}
 [Install]
 WantedBy=electd.service
 """
-PUBLISH = """rm -rf /srv/archive /tmp/site
-mkdir -p /srv/archive /tmp/site/DEBIAN /tmp/site/usr/share/site
-cd /tmp/site
-printf 'Package: site\nVersion: %s\nArchitecture: all\nMaintainer: root\nDescription: a site\n' "$0" >DEBIAN/control
-echo "$1" >usr/share/site/nginx.conf
-printf '#!/bin/sh\n%s\n' "$2" >DEBIAN/postinst
+PUBLISH = """rm -rf /tmp/package
+mkdir -p /srv/archive /tmp/package/DEBIAN /tmp/package/etc
+cd /tmp/package
+printf 'Package: %s\nVersion: %s\nArchitecture: all\nMaintainer: root\nDescription: a test\n' "$0" "$1" >DEBIAN/control
+echo "$2 # version $1" >"etc/$0.conf"
+echo "/etc/$0.conf" >DEBIAN/conffiles
+printf '#!/bin/sh\n%s\n' "$3" >DEBIAN/postinst
 chmod 755 DEBIAN/postinst
 cd /srv/archive
-dpkg-deb --build /tmp/site site.deb
+dpkg-deb --build /tmp/package "$0.deb"
 sum() { sha256sum <"$1" | cut -d ' ' -f 1; }
-cat /tmp/site/DEBIAN/control >Packages
-printf 'Filename: ./site.deb\nSize: %s\nSHA256: %s\n' "$(wc -c <site.deb)" "$(sum site.deb)" >>Packages
+for file in *.deb; do
+    dpkg-deb --field "$file"
+    printf 'Filename: ./%s\nSize: %s\nSHA256: %s\n\n' "$file" "$(wc -c <"$file")" "$(sum "$file")"
+done >Packages
 printf 'Origin: lab\nDate: %s\nSHA256:\n %s %s Packages\n' "$(date -Ru)" "$(sum Packages)" "$(wc -c <Packages)" >Release
 """
 
@@ -63,94 +79,248 @@ class Presence(threading.Thread):
             self.seen.add(self.down())
 
 
-def publish(site, version, configuration="", script=""):
+def publish(site, version, configuration="", script="", name="site"):
+    """Puts a package into the archive. nginx includes the configuration file of the package `site`."""
     for machine in site.machines:
-        machine.run("sh", "-ec", PUBLISH, version, configuration, script, check=True)
+        machine.run("sh", "-ec", PUBLISH, name, version, configuration, script, check=True)
 
 
-def versions(site):
-    return [machine.run("dpkg-query", "-Wf", "${Version}", "site").stdout for machine in site.machines]
+def versions(site, name="site"):
+    return [machine.run("dpkg-query", "-Wf", "${Version}", name).stdout for machine in site.machines]
 
 
-def upgrade(site, until):
-    """Starts the recipe on all hosts at once. Returns the sets of hosts that were down together, and the reboots."""
-    rebooted = []
+def fire(*machines):
+    for machine in machines:
+        shell(machine, FIRE)
 
-    def look():
-        for machine in site.machines:
-            if not machine.pid():
-                rebooted.append(machine.name)
-                site.boot(machine)
-        return until()
 
+def state(machine):
+    return machine.run("systemctl", "is-active", SERVICE).stdout.strip()
+
+
+def has_turn(machine):
+    return machine.file(f"/etc/systemd/system/multi-user.target.wants/{SERVICE}").is_symlink()
+
+
+def holders(site):
+    return [claim["host"] for claim in status(site.server()).get("locks", [])]
+
+
+def logs(site, machine, text):
+    site.wait(f"{machine.name} logs '{text}'", lambda: text in machine.journal("-u", SERVICE))
+
+
+def standby_first(site):
+    leader = site.server()
+    return sorted(site.machines, key=lambda machine: machine is leader)
+
+
+@contextlib.contextmanager
+def upgraded_in_turn(site, version):
+    """What the block has begun must bring all hosts to this version without help, and with one host down at a time."""
     presence = Presence(site)
     presence.start()
     try:
-        for process in [machine.start("systemctl", "start", "--no-block", "upgrade") for machine in site.machines]:
-            assert process.communicate()[0] == ""
-        eventually("the upgrade ends", look, within=400, longest_pause=1)
+        yield
+        site.wait("all turns end", lambda: not any(map(has_turn, site.machines)) and is_finished(site, version))
     finally:
         presence.done.set()
         presence.join()
-    return presence.seen - {frozenset()}, sorted(rebooted)
+    assert presence.seen - {frozenset()} == {frozenset([machine.name]) for machine in site.machines}
+    assert holders(site) == []
+    for machine in site.machines:
+        assert machine.is_active("electd")
+        logs(site, machine, f"{machine.name} leads, and the job has run there")
 
 
 def is_finished(site, version):
-    unverified = [machine.file("/var/lib/upgrade-unverified").exists() for machine in site.machines]
-    return versions(site) == [version] * 3 and not any(unverified)
+    return versions(site) == [version] * 3 and all(state(machine) == "inactive" for machine in site.machines)
 
 
 @pytest.mark.case
-@pytest.mark.timeout(1200)
 @pytest.mark.example(
     "electd-recipes.7",
-    "# /usr/local/sbin/upgrade-in-turn",
-    "# /etc/systemd/system/upgrade.service",
-    "# /etc/systemd/system/upgrade.timer",
-    "# /etc/systemd/system/upgrade-verify.service",
-    "systemctl disable --now apt-daily-upgrade.timer",
+    "# /etc/systemd/system/apt-daily-upgrade.service.d/",
+    "systemctl daemon-reload\nsystemctl enable --now apt-daily-upgrade.timer",
 )
-def hosts_upgrade_in_turn(site):
-    """one host at a time is down; an upgrade that breaks nginx stops at the first host, until that is repaired"""
-    follow("Unattended upgrades", site.machines)
-    names = [machine.name for machine in site.machines]
-
+def hosts_upgrade_and_reboot_in_turn(site):
+    """each host reboots once; a day without upgrades neither moves the job nor starts an electd that was stopped"""
     publish(site, "2", script="touch /run/reboot-required")
-    down, rebooted = upgrade(site, until=lambda: is_finished(site, "2"))
-    assert down == {frozenset([name]) for name in names} and rebooted == names
-    assert "locks" not in status(site.server())
+    with upgraded_in_turn(site, "2"):
+        fire(*site.machines)
+    assert sorted(site.rebooted) == ["db1", "db2", "db3"]
 
-    def failed():
-        return [one for one in site.machines if not one.run("systemctl", "is-failed", "upgrade-verify").returncode]
-
-    publish(site, "3", configuration="nonsense;")
-    down, rebooted = upgrade(site, until=failed)
-    [broken] = failed()
-    assert down == {frozenset([broken.name])} and not rebooted
-    assert site.server() is not broken
-    assert [claim["host"] for claim in status(site.server())["locks"]] == [broken.name]
+    leader = site.server()
+    stopped = standby_first(site)[0]
+    shell(stopped, "systemctl stop electd")
     for machine in site.machines:
-        if machine is not broken:
-            assert f"{broken.name} has held upgrade" in shell(machine, "electctl status")
-            assert machine.show("upgrade", "ActiveState") == {"ActiveState": "activating"}
-    assert versions(site) == ["3" if machine is broken else "2" for machine in site.machines]
+        shell(machine, f"systemctl start {SERVICE}")
+    assert site.server() is leader and holders(site) == []
+    assert stopped.show("electd", "ActiveState", "Job") == {"ActiveState": "inactive", "Job": ""}
 
-    publish(site, "4")
+
+@pytest.mark.case
+def needrestart_spares_the_turn(site):
+    """after an upgrade of the C library, needrestart restarts services by itself, but not the one that upgrades"""
     for machine in site.machines:
-        shell(machine, "apt-get update")
-    shell(broken, "apt-get install --yes site && systemctl start --no-block upgrade-verify")
-    down, _ = upgrade(site, until=lambda: is_finished(site, "4"))
-    assert down == {frozenset([name]) for name in names if name != broken.name}
+        machine.write("/etc/needrestart/conf.d/automatic.conf", "$nrconf{restart} = 'a';\n")
+    before = {machine: machine.show("electd-switch", "InvocationID") for machine in site.machines}
+    publish(site, "2", script="cd /usr/lib/*-linux-gnu && cp -p libc.so.6 new && mv new libc.so.6")
+    with upgraded_in_turn(site, "2"):
+        fire(*site.machines)
+    for machine in site.machines:
+        log = machine.file("/var/log/unattended-upgrades/unattended-upgrades-dpkg.log").read_text()
+        restarted, deferred = log.split("Service restarts being deferred")
+        assert "electd-switch.service" in restarted and SERVICE in deferred
+        assert machine.show("electd-switch", "InvocationID") != before[machine]
+
+
+@pytest.mark.case
+def an_edited_file_holds_back_only_its_package(site):
+    """the other package is upgraded, the edit stays, and the journal names the package that was skipped"""
+    publish(site, "1", name="edited")
+    for machine in site.machines:
+        shell(machine, "dpkg -i /srv/archive/edited.deb && echo mine >/etc/edited.conf")
+    publish(site, "2", name="edited")
+    publish(site, "2")
+    with upgraded_in_turn(site, "2"):
+        fire(*site.machines)
+    assert versions(site, "edited") == ["1"] * 3
+    for machine in site.machines:
+        assert machine.file("/etc/edited.conf").read_text() == "mine\n"
+        logs(site, machine, "Package edited has conffile prompt")
+
+    # The skipped package alone is no reason for another turn.
+    leader = site.server()
+    shell(standby_first(site)[0], f"systemctl start {SERVICE}")
+    assert site.server() is leader
+
+
+@pytest.mark.case
+def a_dead_archive_does_not_stop_the_others(site):
+    """`apt-get update` fails, but the upgrades of the remaining archive are installed"""
+    for machine in site.machines:
+        machine.write("/etc/apt/sources.list.d/dead.list", "deb file:/srv/gone stable main\n")
+        assert machine.run("apt-get", "update").returncode == 100
+    publish(site, "2")
+    with upgraded_in_turn(site, "2"):
+        fire(*site.machines)
+
+
+@pytest.mark.case
+def an_inhibitor_only_delays_the_reboot(site):
+    """electd runs while the reboot is refused, and the turn continues when the inhibitor ends"""
+    if site.suite == "bookworm":
+        pytest.skip("before systemd 257, an inhibitor does not block root")
+    first, *others = standby_first(site)
+    shell(first, f"systemd-run systemd-inhibit --what=shutdown --why=copying sh -c '{UNTIL_RELEASED}'")
+    site.wait("the inhibitor is active", lambda: "copying" in shell(first, "systemd-inhibit --list"))
+    publish(site, "2", script="touch /run/reboot-required")
+    with upgraded_in_turn(site, "2"):
+        fire(first)
+        site.wait("the reboot is refused twice", lambda: first.journal("-u", SERVICE).count("Reboot failed") >= 2)
+        fire(*others)
+        assert first.is_active("electd") and holders(site) == [first.name] and not site.rebooted
+        first.write("/root/released", "")
+    assert sorted(site.rebooted) == ["db1", "db2", "db3"]
+
+
+@pytest.mark.case
+def a_long_backup_only_delays_the_verification(site):
+    """a timer's service on the leader outlasts the default timeout of `transfer`, and is not interrupted"""
+    backup = f"[Service]\nType=oneshot\nExecStart=sh -c '{UNTIL_RELEASED}; touch /root/complete'\n"
+    for machine in site.machines:
+        machine.write("/etc/systemd/system/backup.service", backup)
+        machine.write("/etc/systemd/system/backup.timer", "[Timer]\nOnActiveSec=1d\n")
+        shell(machine, "systemctl add-wants electd-leader.target backup.timer && systemctl start backup.timer")
+    first, second, leader = standby_first(site)
+    shell(leader, "systemctl start --no-block backup")
+    site.wait("the backup is known", lambda: status(first).get("runs"))
+    publish(site, "2")
+    with upgraded_in_turn(site, "2"):
+        fire(first)
+        logs(site, first, f"is at work on {leader.name}")
+        fire(second, leader)
+        time.sleep(DEFAULT_TIMEOUT + 10)
+        assert state(first) == "activating" and first.is_active("electd") and site.server() is leader
+        leader.write("/root/released", "")
+    assert leader.file("/root/complete").exists()
+
+
+@pytest.mark.case
+@pytest.mark.parametrize(
+    ("patch", "reason"),
+    [({"configuration": "nonsense;"}, "the job does not work"), ({"script": "exit 1"}, "only half configured")],
+    ids=["job", "installation"],
+)
+def a_bad_patch_stops_at_the_first_host(site, patch, reason):
+    """that host keeps the lock and its vote, also on the next day, until a corrected package appears"""
+    publish(site, "2", **patch)
+    with upgraded_in_turn(site, "3"):
+        fire(*site.machines)
+        [broken] = site.wait("a turn fails", lambda: [one for one in site.machines if state(one) == "failed"])
+        logs(site, broken, reason)
+        assert broken.run("systemctl", "start", SERVICE).returncode == 1
+        assert broken.is_active("electd") and site.server() is not broken and holders(site) == [broken.name]
+        assert versions(site) == ["2" if machine is broken else "1" for machine in site.machines]
+        assert all(state(machine) == "activating" for machine in site.machines if machine is not broken)
+        publish(site, "3")
+        fire(broken)
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("event", ["stop", "kill", "power-cut"])
+def an_interrupted_turn_leaves_electd_running(site, event):
+    """electd returns if the installation is interrupted, and the next run finishes the turn"""
+    first, second, _ = standby_first(site)
+    publish(site, "2", script=f"touch /root/installing; {UNTIL_RELEASED}")
+    fire(first)
+    site.wait("the installation begins", first.file("/root/installing").exists)
+    assert not first.is_active("electd")
+    if event == "stop":
+        # apt's service has KillMode=process. A waiter that survived the stop would take the lock, and keep it.
+        fire(second)
+        logs(site, second, "waiting for the lock")
+        shell(second, f"systemctl stop {SERVICE} && ! pgrep -f '^electctl lock'")
+        shell(first, f"systemctl stop --no-block {SERVICE}")
+    elif event == "kill":
+        shell(first, f"systemctl kill --signal=KILL {SERVICE}")
+    else:
+        first.cut()
+    first.write("/root/released", "")
+    site.wait("electd runs again", lambda: state(first) in ("inactive", "failed") and first.is_active("electd"))
+    if event == "stop":
+        assert shell(first, "dpkg --audit") == "" and holders(site) == [first.name]
+    if event != "power-cut":
+        fire(first)
+    site.wait("the turn ends", lambda: not has_turn(first))
+    assert site.server() is first and holders(site) == [] and shell(first, "dpkg --audit") == ""
 
 
 class UpgradeSite(Site):
     def __init__(self):
         super().__init__(3)
-        self.packages = ("busybox", "nginx-light", "unattended-upgrades")
+        self.suite = os.environ.get("ELECTD_LAB_SUITE", "trixie")
+        self.packages = ("busybox", "needrestart", "nginx-light", "unattended-upgrades")
+        self.rebooted = []
 
     def journals(self):
-        units = ("-u", "electd*", "-u", "upgrade*")
+        units = ("-u", "electd*", "-u", SERVICE)
         return "\n".join(machine.journal("-n", "60", "-o", "short", *units) for machine in self.machines)
+
+    def wait(self, what, condition):
+        """Waits for the condition. A machine of the lab stays off after `reboot`, so this also switches it on."""
+
+        def poll():
+            for machine in self.machines:
+                if not machine.pid():
+                    self.rebooted.append(machine.name)
+                    # systemd reports the end of the boot only after the turn.
+                    self.boot(machine, waits=False)
+                    eventually("it boots", lambda machine=machine: machine.is_active("multi-user.target"), within=120)
+            return condition()
+
+        return eventually(what, poll, within=400, longest_pause=1)
 
 
 @pytest.fixture
@@ -162,9 +332,11 @@ def site():
             shutil.copy(package("electd"), machine.root / "root/electd.deb")
             machine.write("/etc/apt/sources.list", "deb [trusted=yes] file:/srv/archive ./\n")
             machine.write("/etc/apt/apt.conf.d/60lab", 'Unattended-Upgrade::Origins-Pattern { "o=lab"; };\n')
-            machine.write("/etc/nginx/conf.d/site.conf", "include /usr/share/site/nginx.conf;\n")
+            machine.write("/etc/nginx/conf.d/site.conf", "include /etc/site.conf;\n")
             machine.write("/var/www/html/index.html", machine.name)
             machine.write("/etc/systemd/system/presence.service", PRESENCE)
+            machine.write("/etc/systemd/system/apt-daily-upgrade.timer.d/lab.conf", TIMER)
+            shell(machine, "systemctl disable --now apt-daily.timer")
             shell(machine, "dpkg -i /root/electd.deb /srv/archive/site.deb && systemctl enable presence")
             if machine is first:
                 shell(first, "electctl create prod-db && electctl set lease=5s")
@@ -173,5 +345,6 @@ def site():
         for machine in site.machines:
             shell(machine, "systemctl disable --now nginx && systemctl add-wants electd-leader.target nginx")
             shell(machine, f"systemctl enable --now electd-address@{VIRTUAL_IP}-24 && systemctl start nginx presence")
+        follow("Unattended upgrades", site.machines)
         site.server()
         yield site

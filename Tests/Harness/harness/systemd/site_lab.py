@@ -132,9 +132,9 @@ class Site(Lab):
         name = eventually("the instance answers", self.ask_instance, within=120).split()[0]
         return next(machine for machine in self.machines if machine.name == name)
 
-    def boot(self, machine):
+    def boot(self, machine, waits=True):
         machine.cut()
-        machine.boot()
+        machine.boot(waits)
         # Unlike a real host, it returns with another MAC address.
         for namespace in [self.switch, *(other.namespace for other in self.machines)]:
             subprocess.run(["ip", "-n", namespace, "neighbour", "flush", "to", machine.address], capture_output=True)
