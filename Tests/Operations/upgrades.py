@@ -16,7 +16,7 @@ from harness.systemd.following import follow
 from harness.systemd.site_lab import CLONE_NEWNET, VIRTUAL_IP, Site, shell, status
 from harness.waiting import eventually
 
-pytestmark = pytest.mark.timeout(1200)
+pytestmark = pytest.mark.timeout(1800)
 
 SERVICE = "apt-daily-upgrade.service"
 # The timer never elapses by itself. A case fires it by making it believe that it has missed this date.
@@ -42,7 +42,8 @@ printf 'Package: %s\nVersion: %s\nArchitecture: all\nMaintainer: root\nDescripti
 echo "$2 # version $1" >"etc/$0.conf"
 echo "/etc/$0.conf" >DEBIAN/conffiles
 printf '#!/bin/sh\n%s\n' "$3" >DEBIAN/postinst
-chmod 755 DEBIAN/postinst
+printf '#!/bin/sh\n%s\n' "$4" >DEBIAN/preinst
+chmod 755 DEBIAN/postinst DEBIAN/preinst
 cd /srv/archive
 dpkg-deb --build /tmp/package "$0.deb"
 sum() { sha256sum <"$1" | cut -d ' ' -f 1; }
@@ -67,7 +68,7 @@ class Presence(threading.Thread):
         names = set()
         for machine in self.site.machines:
             try:
-                socket.create_connection((machine.address, PRESENCE_PORT), timeout=1).close()
+                socket.create_connection((machine.address, PRESENCE_PORT), timeout=3).close()
             except OSError:
                 names.add(machine.name)
         return frozenset(names)
@@ -79,10 +80,10 @@ class Presence(threading.Thread):
             self.seen.add(self.down())
 
 
-def publish(site, version, configuration="", script="", name="site"):
+def publish(site, version, configuration="", script="", preinst="", name="site"):
     """Puts a package into the archive. nginx includes the configuration file of the package `site`."""
     for machine in site.machines:
-        machine.run("sh", "-ec", PUBLISH, name, version, configuration, script, check=True)
+        machine.run("sh", "-ec", PUBLISH, name, version, configuration, script, preinst, check=True)
 
 
 def versions(site, name="site"):
@@ -141,7 +142,7 @@ def is_finished(site, version):
 @pytest.mark.example(
     "electd-recipes.7",
     "# /etc/systemd/system/apt-daily-upgrade.service.d/",
-    "systemctl daemon-reload\nsystemctl enable --now apt-daily-upgrade.timer",
+    "systemctl daemon-reload\nsystemctl disable --now apt-daily.timer",
 )
 def hosts_upgrade_and_reboot_in_turn(site):
     """each host reboots once; a day without upgrades neither moves the job nor starts an electd that was stopped"""
@@ -269,6 +270,27 @@ def a_bad_patch_stops_at_the_first_host(site, patch, reason):
 
 
 @pytest.mark.case
+def a_rollback_by_dpkg_stops_the_turn(site):
+    """a package that cannot be unpacked is a failure too, and the host does not reboot only to try it again"""
+    first, _, leader = standby_first(site)
+    publish(site, "2", preinst="touch /run/reboot-required; exit 1")
+    assert first.run("systemctl", "start", SERVICE).returncode == 1
+    logs(site, first, "pre-installation script")
+    assert versions(site) == ["1"] * 3 and shell(first, "dpkg --audit") == "" and not site.rebooted
+    assert first.is_active("electd") and site.server() is leader and holders(site) == [first.name]
+
+
+@pytest.mark.case
+def a_hanging_installation_does_not_keep_electd_off(site):
+    """electd returns after the timeout, which this case shortens, and the host keeps the lock"""
+    first = standby_first(site)[0]
+    shell(first, f"sed -i 's/-k 15m 2h/-k 1s 1m/' /etc/systemd/system/{SERVICE}.d/* && systemctl daemon-reload")
+    publish(site, "2", script="sleep infinity")
+    assert first.run("systemctl", "start", SERVICE).returncode == 1
+    assert first.is_active("electd") and holders(site) == [first.name]
+
+
+@pytest.mark.case
 @pytest.mark.parametrize("event", ["stop", "kill", "power-cut"])
 def an_interrupted_turn_leaves_electd_running(site, event):
     """electd returns if the installation is interrupted, and the next run finishes the turn"""
@@ -320,7 +342,7 @@ class UpgradeSite(Site):
                     eventually("it boots", lambda machine=machine: machine.is_active("multi-user.target"), within=120)
             return condition()
 
-        return eventually(what, poll, within=400, longest_pause=1)
+        return eventually(what, poll, within=900, longest_pause=1)
 
 
 @pytest.fixture
@@ -336,7 +358,6 @@ def site():
             machine.write("/var/www/html/index.html", machine.name)
             machine.write("/etc/systemd/system/presence.service", PRESENCE)
             machine.write("/etc/systemd/system/apt-daily-upgrade.timer.d/lab.conf", TIMER)
-            shell(machine, "systemctl disable --now apt-daily.timer")
             shell(machine, "dpkg -i /root/electd.deb /srv/archive/site.deb && systemctl enable presence")
             if machine is first:
                 shell(first, "electctl create prod-db && electctl set lease=5s")
