@@ -74,7 +74,7 @@ def verification_waits_on_another_host():
 
 
 @pytest.mark.case
-@pytest.mark.long
+@pytest.mark.slow
 def the_default_timeout_spares_only_a_run():
     """transfer --verify outlasts its default timeout, here 21 s, while a run is at work, but not without a leader"""
     with Checked("") as cluster:
