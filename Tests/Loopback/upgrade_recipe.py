@@ -35,7 +35,8 @@ def begin_turn(host):
     """Runs the steps before the installation. A call of systemctl only creates the file `changed`."""
     unit = pages.example("electd-recipes.7", "# /etc/systemd/system/apt-daily-upgrade.service.d/")
     steps = re.findall(r"(?m)^ExecStartPre=(.*)", unit)
-    return run(host, " && ".join(steps), {"apt-get": "", "dpkg": "", "systemctl": f"touch {host.directory}/changed"})
+    stand_ins = {"apt-get": "", "dpkg": "", "touch": "", "systemctl": f": >{host.directory}/changed"}
+    return run(host, " && ".join(steps), stand_ins)
 
 
 @pytest.mark.case

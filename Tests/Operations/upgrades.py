@@ -291,7 +291,7 @@ def a_hanging_installation_does_not_keep_electd_off(site):
 
 
 @pytest.mark.case
-@pytest.mark.parametrize("event", ["stop", "kill", "power-cut"])
+@pytest.mark.parametrize("event", ["stop", "disable", "kill", "power-cut"])
 def an_interrupted_turn_leaves_electd_running(site, event):
     """electd returns if the installation is interrupted, and the next run finishes the turn"""
     first, second, _ = standby_first(site)
@@ -305,6 +305,8 @@ def an_interrupted_turn_leaves_electd_running(site, event):
         logs(site, second, "waiting for the lock")
         shell(second, f"systemctl stop {SERVICE} && ! pgrep -f '^electctl lock'")
         shell(first, f"systemctl stop --no-block {SERVICE}")
+    elif event == "disable":
+        shell(first, f"systemctl disable --now --no-block {SERVICE}")
     elif event == "kill":
         shell(first, f"systemctl kill --signal=KILL {SERVICE}")
     else:
@@ -313,6 +315,8 @@ def an_interrupted_turn_leaves_electd_running(site, event):
     site.wait("electd runs again", lambda: state(first) in ("inactive", "failed") and first.is_active("electd"))
     if event == "stop":
         assert shell(first, "dpkg --audit") == "" and holders(site) == [first.name]
+    if event == "disable":
+        shell(first, f"systemctl enable {SERVICE}")
     if event != "power-cut":
         fire(first)
     site.wait("the turn ends", lambda: not has_turn(first))
