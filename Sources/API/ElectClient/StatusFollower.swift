@@ -72,6 +72,14 @@ package struct StatusFollower: ~Copyable {
             let sources = [connection?.descriptor.rawValue, directory?.descriptor]
             waitForInput(at: sources + [timer.descriptor.rawValue, wakeup], output: output)
         }
+        while true {
+            let readAt = Instant.now()
+            let current: Status? = try read(until: end)
+            if !hasExpired(since: readAt) { return current }
+        }
+    }
+
+    private mutating func read(until end: Instant) throws(ClientError) -> Status? {
         mayHaveMore = false
         do { try readSocket(until: end) } catch { try readFiles(after: error) }
         // A daemon that hangs may have renewed its lease since its last reply.
@@ -95,11 +103,7 @@ package struct StatusFollower: ~Copyable {
         guard connection == nil || askAt <= .now() else { return }
         while true {
             let askedAt = Instant.now()
-            // A reply that was valid when it was asked for, but no longer is, shows only that this
-            // process was paused.
-            guard try ask(until: end), isExpired, let answer = status?.answer,
-                askedAt < Instant(answer.validUntil)
-            else { return }
+            guard try ask(until: end), hasExpired(since: askedAt) else { return }
         }
     }
 
@@ -124,6 +128,11 @@ package struct StatusFollower: ~Copyable {
     }
 
     private var isExpired: Bool { status?.isExpired ?? false }
+
+    /// An answer that expires while it is being read may show only that this process was paused.
+    private func hasExpired(since time: Instant) -> Bool {
+        isExpired && time < Instant(status?.answer.validUntil ?? 0)
+    }
 
     /// Takes the status from the next event. Returns false if there is none.
     private mutating func receive(until end: Instant) throws(ClientError) -> Bool {
