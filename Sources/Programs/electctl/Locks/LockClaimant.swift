@@ -211,6 +211,7 @@ struct LockClaimant {
             throw .answered(.refused(reason))
         }
         record = newRecord
+        canDaemonRelease = false
         let after = try daemon.status().showingLocks()
         guard rivals(in: after).isEmpty, let own = after.locks.first(where: { $0.key == label.key })
         else {
