@@ -9,6 +9,7 @@ from harness import pages
 from harness.long_run import workload
 from harness.long_run.faults import reboot_promptly
 from harness.long_run.step import Step
+from harness.systemd import ticks
 from harness.systemd.fleet import fleet, status
 from harness.systemd.lab import NETWORK, Machine
 from harness.waiting import eventually
@@ -108,9 +109,13 @@ def renumber(step: Step) -> None:
 
 def reinstall(machine: Machine) -> None:
     """Gives a host an empty disk, the package, and a join token in /root/token."""
+    # The search for overlaps still needs the old host's log. Its last line may be incomplete.
+    log = machine.root / ticks.LOG.lstrip("/")
+    work = "".join(log.read_text().splitlines(keepends=True)[:-1]) if log.exists() else ""
     machine.remove()
     shutil.rmtree(machine.directory)
     machine.boot()
+    machine.write(ticks.LOG, work)
     fleet.install(machine)
     machine.write("/root/token", enter(fleet.others(machine)[0], "electctl token"), mode=0o600)
 

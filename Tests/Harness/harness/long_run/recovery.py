@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 
 from harness.long_run.observers import ask, now, published_status
 from harness.long_run.step import Step
-from harness.long_run.workload import MOVE_AFTER, QUEUE, READER_LOG, WEB
+from harness.long_run.workload import HOST_UNITS, MOVE_AFTER, QUEUE, READER_LOG, WEB
 from harness.systemd import ticks
 from harness.systemd.addresses import ADDRESS
 from harness.systemd.fleet import fleet
@@ -27,7 +27,10 @@ def wait_until_normal(step: Step, ended: float) -> list[str]:
     remaining = wait_out(lambda: service_symptoms(step, ended), ended, limit)
     if remaining or not step.is_whole:
         return remaining
-    return wait_out(diagnosis_symptoms, ended, limit + RECOVERY_DELAY)
+    remaining = wait_out(diagnosis_symptoms, ended, limit + RECOVERY_DELAY)
+    # The job may have moved meanwhile, and the diagnosis does not show a unit that waits for its lock.
+    again = now()
+    return remaining or wait_out(lambda: service_symptoms(step, ended), again, LIMIT)
 
 
 def wait_out(symptoms: Callable[[], Iterator[str]], ended: float, limit: int) -> list[str]:
@@ -47,6 +50,10 @@ def service_symptoms(step: Step, ended: float) -> Iterator[str]:
     for machine in step.healthy:
         yield from reader_symptoms(machine, server)
     yield from work_symptoms(step, server, ended)
+    for machine in step.healthy:
+        yield from (f"{unit} has ended on {machine.name}" for unit in HOST_UNITS if not machine.is_active(unit))
+        if any(lock["name"] == "schema" for lock in (published_status(machine) or {}).get("locks", [])):
+            yield f"{machine.name} says that the lock 'schema' is still held"
 
 
 def reader_symptoms(machine: Machine, server: str) -> Iterator[str]:
