@@ -74,16 +74,18 @@ package struct StatusFollower: ~Copyable {
         }
         while true {
             let readAt = Instant.now()
-            let current: Status? = try read(until: end)
+            let current: Status? = try read(from: readAt, until: end)
             if !hasExpired(since: readAt) { return current }
         }
     }
 
-    private mutating func read(until end: Instant) throws(ClientError) -> Status? {
+    private mutating func read(from start: Instant, until end: Instant) throws(ClientError)
+        -> Status?
+    {
         mayHaveMore = false
         do { try readSocket(until: end) } catch { try readFiles(after: error) }
         // A daemon that hangs may have renewed its lease since its last reply.
-        if isExpired, let newer = try? files.status() { status = newer }
+        if isExpired, !hasExpired(since: start), let newer = try? files.status() { status = newer }
         if replyDue <= .now() {
             replyDue = .never
             outage = .silent(socket: files.socket)
