@@ -190,7 +190,9 @@ def lock_ends_with_its_work(context: str, event: str) -> None:
 
 @pytest.mark.case
 @pytest.mark.services(lab="locks")
-@pytest.mark.parametrize(("context", "event"), [("plain", "stop"), ("plain", "cut"), ("run", "nothing")])
+@pytest.mark.parametrize(
+    ("context", "event"), [("plain", "stop"), ("plain", "cut"), ("run", "nothing"), ("leader-unit", "nothing")]
+)
 @pytest.mark.parametrize("older", ["caller", "daemon"])
 def lock_with_the_last_release(older: str, context: str, event: str) -> None:
     """with a caller or a daemon of 0.6.0, an electctl that survives still waits until it has released its lock"""
