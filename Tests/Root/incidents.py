@@ -12,6 +12,7 @@ import pytest
 
 from harness.electctl import hand_over, on_terminal, restart
 from harness.hosts import EXPIRING_LEASE, Cluster
+from harness.injection import injecting
 from harness.machine import Network
 from harness.paths import PROGRAMS
 from harness.processes import become, someone
@@ -94,12 +95,22 @@ def a_crash_a_hand_over_and_a_return():
             all_say(left, elected, election)
 
 
+def freeze_while_busy(host):
+    """Stops the daemon in the middle of a turn of its event loop, as it accepts a connection."""
+    with subprocess.Popen([*injecting("accept4:signal=SIGSTOP"), "-p", str(host.process.pid)]) as tracer:
+        eventually("the freeze", lambda: host.electctl("wait-leader", "--timeout", "1s")[0] != 0)
+        tracer.terminate()
+
+
 @pytest.mark.case
-def a_hand_over_while_a_host_is_frozen():
+@pytest.mark.parametrize("moment", ["any", "busy"])
+def a_hand_over_while_a_host_is_frozen(moment):
     """the messages that have waited for a frozen host do not make it date the election to its return"""
     with Cluster(PROGRAMS, election=EXPIRING_LEASE) as cluster:
         leader = cluster.start()
         successor, victim = cluster.others(leader)
+        if moment == "busy":
+            freeze_while_busy(victim)
         victim.send(signal.SIGSTOP)
         hand_over(leader, successor)
         let_time_pass()

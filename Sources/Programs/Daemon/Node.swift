@@ -240,7 +240,7 @@ final class Node {
             case .message(let message):
                 reporter.counters.countReceived(message, from: node, at: now)
                 if case .accept = message.body {
-                    reporter.history.confirm(message.slot, until: now, at: now)
+                    reporter.confirm(message.slot, until: now, at: now)
                 }
                 step(.received(message, from: node, session: session.begun), at: now)
                 if case .heartbeat = message.body {

@@ -33,12 +33,7 @@ struct History: ~Copyable {
     /// When the host booted, in Unix seconds. It changes if the wall clock is set.
     private var bootTime: Int?
     private var last: ClusterState?
-    private var newest: HistoryEntry?
-    /// Until when `newest` is known to have been the newest decree of the cluster.
-    private var currentUntil: Instant?
-    /// Until when messages may have waited in the socket, because this process was frozen.
-    private var backlogUntil = Instant.zero
-    private var turnBegan = Instant.never
+    private(set) var newest: HistoryEntry?
     private var linesInFile = 0
     private var needsRewriting = false
     private var hasLostLines = false
@@ -47,7 +42,6 @@ struct History: ~Copyable {
     /// How many entries about locks are kept, and how many others. The file is rewritten when it
     /// has this many evicted entries.
     static let count = 1024
-    private static let stall = Span.seconds(1)
 
     init(in path: String) throws(SystemError) {
         let file = HistoryFile(try Directory.open(path))
@@ -126,28 +120,6 @@ struct History: ~Copyable {
 
     /// Describes what the newest decree has changed; empty if there was none since the start.
     var lastChange: String { entries.last?.added?.entry.changeWithReason ?? "" }
-
-    /// Notes that no decree after `slot` was chosen long before `time`. The leader's heartbeats show
-    /// that, and so does a request to accept the next decree.
-    mutating func confirm(_ slot: Slot, until time: Instant, at now: Instant) {
-        if now - turnBegan > Self.stall { beginTurn(due: turnBegan, at: now) }
-        guard slot == newest?.decree ?? 0, now >= backlogUntil else { return }
-        currentUntil = max(currentUntil ?? time, time)
-    }
-
-    /// Notes a turn of the event loop, so that a stall before or during it is noticed.
-    mutating func beginTurn(due: Instant, at now: Instant) {
-        turnBegan = now
-        if now - due > Self.stall { backlogUntil = now + Self.stall }
-    }
-
-    /// Whether this host only catches up with a decree that it learns now. A decree carries no time,
-    /// so the host then cannot tell when the change happened.
-    func isCatchingUp(with decree: Decree, at now: Instant) -> Bool {
-        // An observer hears nothing between the end of a lease and the result of the election.
-        let election = max(decree.state.settings.lease / 2, .seconds(1))
-        return currentUntil.map { now > $0 + election } ?? true
-    }
 
     /// Adds a decree, which must be on disk.
     mutating func record(

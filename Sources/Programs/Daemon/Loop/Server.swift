@@ -62,6 +62,7 @@ final class Server {
         while true {
             let due = limiter.wakeTime(for: timers.deadline, at: .now(), report: reportSpin)
             try timer.arm(at: due)
+            node.reporter.catchUp.noteLoop(at: .now(), sleepingUntil: due)
             let ready = try poller.wait(timeout: control.hasUnfinishedCalls ? .zero : nil)
             node.withdrawIfExpired()
             // A timer may name any time in the past to be fired at once. It cannot have waited for

@@ -44,7 +44,7 @@ extension Node {
             reporter.leaderKnownUntil = answer.validUntil
             reporter.successorDue = nil
             let listEnd = replica.inspect { $0.membersUntil }
-            reporter.history.confirm(answer.decree?.slot ?? 0, until: listEnd, at: now)
+            reporter.confirm(answer.decree?.slot ?? 0, until: listEnd, at: now)
         }
         reporter.renewals.observe(answer, renewedAt: renewedAt, at: now)
         if let miss = replica.inspect({ $0.lastMissedRenewal }), miss > reporter.loggedMiss {

@@ -17,7 +17,8 @@ extension Node {
         var change = ""
         if case .decided(let decree) = event {
             let isLate =
-                decree.leader != me && reporter.history.isCatchingUp(with: decree, at: .now())
+                decree.leader != me
+                && reporter.catchUp.isCatchingUp(lease: decree.state.settings.lease, at: .now())
             let work = reporter.history.record(decree, isLate: isLate, at: WallClock.seconds)
             writer.submit(.history, work)
             change = ": \(reporter.history.lastChange)"
@@ -74,6 +75,6 @@ extension Node {
     func recordWake(due: Instant) {
         let now = Instant.now()
         if now >= due { reporter.lateness.record(now - due) }
-        reporter.history.beginTurn(due: due, at: now)
+        reporter.catchUp.noteLoop(at: now)
     }
 }

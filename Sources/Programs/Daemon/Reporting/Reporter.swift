@@ -3,12 +3,14 @@
 internal import Control
 internal import ElectTypes
 internal import Election
+internal import Paxos
 
 /// The state of everything that the daemon reports: status, journal, history and metrics.
 struct Reporter: ~Copyable {
     var status: StatusReport
     var journal: JournalLines
     var history: History
+    var catchUp = CatchUpDetector()
     var counters = Counters()
     var problems = ProblemLog()
     var commands = OpenCommands()
@@ -26,6 +28,11 @@ struct Reporter: ~Copyable {
     /// During a planned hand-over, when to log "leader lost" if no successor has appeared.
     var successorDue: Instant?
     var cached: CachedReply?
+
+    /// Notes that no decree after `slot` was chosen long before `time`.
+    mutating func confirm(_ slot: Slot, until time: Instant, at now: Instant) {
+        if slot == history.newest?.decree ?? 0 { catchUp.confirm(until: time, at: now) }
+    }
 
     /// The reply of GetLeader, made and encoded once for each answer.
     mutating func leader(_ answer: Answer) -> CachedReply {
