@@ -117,42 +117,9 @@ def http_service():
 
 
 @pytest.mark.case
-def upgraded_from_the_first_release():
-    """the job keeps running during an upgrade from the first release, and follows the leader after that"""
-    upgraded_from("d1de0b7")
-
-
-@pytest.mark.case
-def upgraded_from_the_second_release():
-    """the job keeps running during an upgrade from the second release, and follows the leader after that"""
-    upgraded_from("d4ef23d")
-
-
-@pytest.mark.case
-def upgraded_from_the_third_release():
-    """the job keeps running during an upgrade from the third release, and follows the leader after that"""
-    upgraded_from("176cabd3")
-
-
-@pytest.mark.case
-def upgraded_from_the_fourth_release():
-    """the job keeps running during an upgrade from the fourth release, and follows the leader after that"""
-    upgraded_from("d61960b2")
-
-
-@pytest.mark.case
-def upgraded_from_the_fifth_release():
-    """the job keeps running during an upgrade from the fifth release, and follows the leader after that"""
-    upgraded_from("3569cfdd")
-
-
-@pytest.mark.case
-def upgraded_from_the_sixth_release():
-    """the job keeps running during an upgrade from the sixth release, and follows the leader after that"""
-    upgraded_from("a3401571")
-
-
+@pytest.mark.parametrize("commit", ["d1de0b7", "d4ef23d", "176cabd3", "d61960b2", "3569cfdd", "a3401571", "3ecacd9c"])
 def upgraded_from(commit):
+    """the job keeps running during an upgrade from an earlier release, and follows the leader after that"""
     with earlier_release(commit) as leader:
         for machine in fleet.machines:
             machine.run("rm", "-rf", ticks.LOG)
