@@ -16,7 +16,7 @@ package struct PublicFiles {
 
     package init(beside socket: String) { self.socket = socket }
 
-    var directory: String { "\(socket.lastIndex(of: "/").map { socket[...$0] } ?? "")." }
+    package var directory: String { "\(socket.lastIndex(of: "/").map { socket[...$0] } ?? "")." }
 
     /// Why the daemon has exited, if it has said so. Only the code is taken from the file, so its
     /// writer cannot make root read advice of its own.

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectClient
 import ElectTypes
 import JobRules
 import Linux
@@ -54,9 +55,7 @@ struct LockWitnesses {
 
     /// Includes the other instances, because the job of one cluster may take a lock of another.
     private var runtimeDirectories: Set<String> {
-        let own: String = SymbolicLink.resolve(
-            socket.lastIndex(of: "/").map { "\(socket[...$0])" } ?? "."
-        )
+        let own: String = SymbolicLink.resolve(PublicFiles(beside: socket).directory)
         let all: [String] = ((try? FileSystem.entries(of: "/run")) ?? []).map { "/run/\($0)" }
         return Set(all.filter { $0.hasPrefix(Instance.default.runtimeDirectory) } + [own])
     }
