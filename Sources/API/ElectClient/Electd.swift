@@ -61,12 +61,7 @@ public struct Electd: ~Copyable {
     ///
     /// - Parameter socket: the path of its socket, or nil for ``socket``.
     public init(socket: String? = nil) throws(ClientError) {
-        self.init(
-            over: try Connection(
-                socket: socket ?? Electd.socket,
-                deadline: deadline(after: .seconds(5))
-            )
-        )
+        try self.init(socket: socket ?? Electd.socket, timeout: .seconds(5))
     }
 
     /// Connects within `timeout`, which then also limits each call.
