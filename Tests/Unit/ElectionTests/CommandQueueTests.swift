@@ -26,7 +26,7 @@ import Testing
 
     /// Begins the next command.
     private mutating func begin() throws -> QueuedCommand {
-        let next = queue.next()
+        let next = queue.next(during: .idle, isHeld: false)
         let order = try #require(next)
         queue.begin(order)
         return order
@@ -49,7 +49,7 @@ import Testing
         let areAdded = [add(1), add(2)]
         #expect(areAdded == [true, true])
         let first = try begin()
-        let second = queue.next()
+        let second = queue.next(during: .idle, isHeld: false)
         #expect(first.id == RequestID(1) && second == nil)
         let other = queue.settle(by: decree(9))
         #expect(other == nil && queue.waiting.map(\.id.number) == [1, 2])

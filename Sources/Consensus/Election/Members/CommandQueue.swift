@@ -97,7 +97,7 @@ struct CommandQueue: Hashable, Sendable {
     ///
     /// A job may need to change a label or release a lock before it can stop. So while a command
     /// waits for the job, such changes pass it. Once the job has ended, that command goes first.
-    mutating func next(during handover: Handover = .idle, isHeld: Bool = false) -> QueuedCommand? {
+    mutating func next(during handover: Handover, isHeld: Bool) -> QueuedCommand? {
         guard proposed == nil, !waiting.isEmpty else { return nil }
         guard let waiter = index(awaiting: handover) else { return waiting.removeFirst() }
         return waiting.remove(at: isHeld ? firstLabelChange ?? waiter : waiter)
