@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 import Election
 import Linux
 import Synchronization
@@ -84,6 +85,20 @@ struct RecordWriterTests {
         #expect(try outcomes(&writer).isEmpty, "a job that succeeds is not reported")
         writer.write(record(2))
         #expect(try outcomes(&writer) == [.stored(RecordID(2))])
+    }
+
+    @Test("a test that hangs does not use up the time of the next record")
+    func hangingTest() throws {
+        var writer = try RecordWriter(to: disk)
+        disk.gate.withLock { _ in
+            writer.testDisk(at: .now())
+            while disk.state.withLock({ $0.testsBegun }) == 0 { sleep(for: .milliseconds(1)) }
+            let whileIdle = writer.busySince
+            let queuedAt = Instant.now()
+            writer.write(record(2))
+            let withRecord = writer.busySince ?? .zero
+            #expect(whileIdle == nil && withRecord >= queuedAt)
+        }
     }
 
     @Test("a disk that hangs does not block the caller")

@@ -79,6 +79,7 @@ final class TestDisk: RecordDestination {
     struct State {
         var written: [UInt64] = []
         var mirrored = 0
+        var testsBegun = 0
         var failure: SystemError?
         /// Whether a record waits at the gate.
         var hangs: @Sendable (Record) -> Bool = { _ in true }
@@ -101,6 +102,7 @@ final class TestDisk: RecordDestination {
     }
 
     func test() throws(SystemError) {
+        state.withLock { $0.testsBegun += 1 }
         gate.withLock { _ in }
         if let failure = state.withLock({ $0.failure }) { throw failure }
     }

@@ -48,6 +48,7 @@ struct RecordWriter: ~Copyable {
     private let worker: Worker
     private let destination: any RecordDestination
     private var recordInProgress: RecordID?
+    private var recordQueuedAt = Instant.zero
     private var mirrorAt: Instant?
     private(set) var syncs = Measurements()
     /// When the test of the disk that is under way began, and when the last one that passed ended.
@@ -70,7 +71,8 @@ struct RecordWriter: ~Copyable {
     /// A test that hangs counts only once a record waits behind it, so that a question cannot end a leader.
     var busySince: Instant? {
         guard let since = worker.busySince else { return nil }
-        return isBusy || since < testingSince ?? .never ? since : nil
+        if since < testingSince ?? .never { return since }
+        return isBusy ? max(since, recordQueuedAt) : nil
     }
 
     var isBusy: Bool { recordInProgress != nil }
@@ -84,6 +86,7 @@ struct RecordWriter: ~Copyable {
         )
         invariant(record.id.number != Self.mirrorID, "a record without a number: \(record)")
         recordInProgress = record.id
+        recordQueuedAt = .now()
         mirrorAt = nil
         let destination = destination
         worker.submit(id: record.id.number) { () throws(SystemError) in
