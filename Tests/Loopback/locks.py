@@ -242,6 +242,24 @@ def the_child_of_a_killed_script_keeps_the_lock(host, name, action, code):
 
 @pytest.mark.case
 @pytest.mark.slow
+@pytest.mark.parametrize("name", ["WINCH", "CONT"])
+def a_resize_or_a_resume_keeps_no_lock(host, name):
+    """the command has its own process group, as under timeout(1), and leaves a daemon that reads the terminal"""
+    script = f"trap 'exit 0' {name}; exec 3<&0; setsid sh -c 'echo begun; exec cat' <&3 & wait"
+    command = [f"{PROGRAMS}/electctl", "lock", "--socket", host.socket, "deploy", "setsid", "sh", "-c", script]
+    keyboard, terminal = os.openpty()
+    holder = subprocess.Popen(["setsid", "--ctty", *command], stdin=terminal, stdout=subprocess.PIPE, bufsize=0)
+    with holder, open(keyboard), open(terminal):
+        hears(holder, b"begun")
+        if name == "WINCH":
+            subprocess.run(["stty", "rows", "30"], stdin=terminal, check=True)
+        else:
+            holder.send_signal(signal.SIGCONT)
+        assert holder.wait(PATIENCE) == 0 and is_released(host)
+
+
+@pytest.mark.case
+@pytest.mark.slow
 def elections_and_restarts_disturb_nothing(hosts):
     """the lock survives a change of leader and a crash of electd, which releases it once it is back"""
     leader, second, third = hosts

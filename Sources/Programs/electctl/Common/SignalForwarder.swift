@@ -17,7 +17,7 @@ final class SignalForwarder {
     private var group: GroupSignals?
     private var firstInterruption: Int32?
     /// The signals that may have cut the command of `runToEnd` short: the requests to end, and all
-    /// that electctl has sent. A resized window or `fg` is neither.
+    /// that electctl has sent, except for a resized window and `fg`.
     private(set) var disturbances: Set<Int32> = []
     /// Whether the command of `runToEnd` has died of a signal, whoever has sent it.
     private(set) var wasCommandKilled = false
@@ -99,7 +99,8 @@ final class SignalForwarder {
             sleep()
             while let received = try next() {
                 if isIgnored(signal: received.signal) { continue }
-                if forward(received, to: process) || interrupts(received.signal) {
+                let wasSent: Bool = forward(received, to: process)
+                if (wasSent && !isResizeOrResume(received)) || interrupts(received.signal) {
                     disturbances.insert(received.signal)
                 }
             }
@@ -112,6 +113,10 @@ final class SignalForwarder {
                 recordEnd(of: change.process)
             }
         }
+    }
+
+    private func isResizeOrResume(_ received: Signal) -> Bool {
+        received.signal == SIGCONT || (received.signal == SIGWINCH && received.isFromKernel)
     }
 
     /// Whether the command has died of a SIGINT that electctl got too. Then electctl must die of it
