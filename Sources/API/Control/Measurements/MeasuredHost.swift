@@ -20,7 +20,7 @@ public struct MeasuredHost: Hashable, Sendable, Decodable, JSONWritable {
     /// The slot of a decree that this member lacks, although another has had it for a second.
     public var missingDecree: UInt64?
     /// Whether a test write to its disk has just succeeded; nil for an observer or an older release.
-    public var canWrite: Bool?
+    package var canWrite: Bool?
 
     public init(
         name: String,
