@@ -43,6 +43,18 @@ def lab(request):
         yield fleet
 
 
+@pytest.fixture(autouse=True)
+def forget_missed_renewals(lab):
+    """Restarts each daemon that the case has disconnected, because it remembers a missed renewal for ten minutes.
+
+    Otherwise a single stall of the test machine would make that host hand over its leadership in a later case."""
+    yield
+    for machine in lab.machines:
+        if machine.was_pulled_out:
+            machine.was_pulled_out = False
+            machine.run("systemctl", "try-restart", "electd.service")
+
+
 @pytest.fixture(autouse=bool(named.INSTANCE))
 def bystander(request, lab):
     """Checks that a case in a named instance leaves the default cluster's job alone."""

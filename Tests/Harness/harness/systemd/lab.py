@@ -113,6 +113,7 @@ class Machine:
         self.address = f"{NETWORK}.{10 + number}"
         self.directory = lab.directory / self.name
         self.root = self.directory / "root"
+        self.was_pulled_out = False
         self._scope = f"{lab.prefix}-{self.name}"
         self._nspawn = None
 
@@ -228,6 +229,7 @@ class Machine:
 
     def pull_out(self):
         """Disconnects the machine from the switch."""
+        self.was_pulled_out = True
         command("ip", "-n", self.lab.switch, "link", "set", self.name, "down")
 
     def plug_in(self):
