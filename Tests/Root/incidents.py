@@ -150,6 +150,8 @@ def all_daemons_dead():
     root, user = users()
     with Cluster(PROGRAMS, election=EXPIRING_LEASE) as cluster:
         before = cluster.start().status()
+        # The status files follow the lease pages, for which `start` has waited.
+        all_say(cluster.hosts, "^Leader +n")
         *first, last = cluster.hosts
         for host in first:
             host.kill()
@@ -158,6 +160,8 @@ def all_daemons_dead():
         for host in cluster.hosts:
             assert "electd is not running" in page(host, root)
             says(host, user, "^Quorum +unknown", None, "status")
+            # The list of members has its own expiry.
+            says(host, user, " voter +unknown", None, "members")
             for command in ("status", "members"):
                 assert re.findall(r" voter +(\w+)", page(host, user, command)) == ["unknown"] * 3
             after = json.loads(host.electctl("status", "--json", inside=user)[1])
