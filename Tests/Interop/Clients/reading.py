@@ -8,11 +8,14 @@ take that many seconds.
 
 import contextlib
 import json
+import math
 import os
+import pathlib
 import signal
 import socket
 import subprocess
 import sys
+import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -26,6 +29,8 @@ from harness.paths import PROGRAMS, TEST_PROGRAMS
 from harness.waiting import PATIENCE, eventually
 
 LEASE = 3
+# How long the least patient client waits for a reply once its view has expired.
+REPLY_TIME = 0.1
 SOURCES = TEST_PROGRAMS / "follower"
 
 
@@ -223,13 +228,15 @@ def a_saturated_reader_keeps_a_healthy_leader(cluster, commands, monkeypatch):
         eventually("unknown", lambda: leaders_after_a_turn() == {"unknown"}, LEASE + 6 * turn, longest_pause=0)
 
 
-def views_of_replies(command, path, status, replies):
+def views_of_replies(command, directory, status, replies):
     """Plays electd for a reader, and returns the leaders that it prints.
 
     A `late` reply expires in its socket. So does a `renewed` one, but status.json then shows a longer lease.
+    Returns None if this function has itself been so slow that the reader may rightly say "unknown".
     """
     validity = 1
-    path.parent.mkdir()
+    due = math.inf
+    path = pathlib.Path(tempfile.mkdtemp(dir=directory), "socket")
     with socket.socket(socket.AF_UNIX) as listener, contextlib.ExitStack() as stack:
         listener.bind(str(path))
         listener.listen()
@@ -243,17 +250,24 @@ def views_of_replies(command, path, status, replies):
             if kind != "fresh":
                 reader.send_signal(signal.SIGSTOP)
                 os.waitpid(reader.pid, os.WUNTRACED)
+            made = time.monotonic()
             answer = {**status, "leader": leader, "valid_until_boottime_ns": electd.now() + validity * 10**9}
             snapshot = {"seq": 1, "kind": "snapshot", "cause": "elected", "text": "", "status": answer}
             connection.sendall(json.dumps({"parameters": snapshot, "continues": True}).encode() + b"\0")
+            if time.monotonic() > due:
+                return None
+            due = made + validity
             if kind != "fresh":
                 time.sleep(1.1 * validity)
                 if kind == "renewed":
                     answer["valid_until_boottime_ns"] = electd.now() + validity * 10**9
                 path.with_name("status.json").write_text(json.dumps(answer))
+                due = time.monotonic() + REPLY_TIME
                 reader.send_signal(signal.SIGCONT)
         stack.enter_context(listener.accept()[0])
         reader.kill()
+        if time.monotonic() > due:
+            return None
         return [line.split()[1].split(",")[0] for line in reader.stdout]
 
 
@@ -265,11 +279,12 @@ def a_reply_that_expires_in_the_socket_is_replaced(cluster, commands):
     status = socket_calls.status(cluster.agreed())
     first, second, third = (host.name for host in cluster.hosts)
     replies = [(first, "fresh"), (first, "late"), (second, "renewed"), (third, "late"), (first, "fresh")]
+
+    def views(command):
+        return eventually("a punctual trial", lambda: views_of_replies(command, cluster.directory, status, replies))
+
     with ThreadPoolExecutor(len(commands)) as pool:
-        runs = {
-            name: pool.submit(views_of_replies, command, cluster.directory / name / "socket", status, replies)
-            for name, command in commands.items()
-        }
+        runs = {name: pool.submit(views, command) for name, command in commands.items()}
     # Swift's own thread keeps asking until it has a fresh reply.
     expected = {**dict.fromkeys(commands, [first, second, "unknown", first]), "Swift": [first]}
     assert {name: run.result() for name, run in runs.items()} == expected
