@@ -43,13 +43,16 @@ def remove(machine, unit):
 
 @pytest.mark.case
 @pytest.mark.example("electd.8", "systemctl enable ")
+@pytest.mark.example("electd-operations.7", "electctl lock upgrade")
 def started_as_the_pages_say():
     """the commands in the pages that start electd succeed, and so does the procedure for maintenance"""
     leader = fleet.ready()
     for machine in fleet.machines:
         does(machine, example("electd.8", "systemctl enable "))
-    does(leader, example("electd-operations.7", "electctl ok-to-stop "))
-    assert fleet.agreed() is not leader, "the stopped host still leads"
+    leader.run("sh", "-c", example("electd-operations.7", "electctl lock upgrade"), check=True)
+    assert fleet.agreed(fleet.others(leader)) is not leader, "the stopped host still leads"
+    fleet.ready()
+    leader.run("electctl", "unlock", "upgrade", check=True)
 
 
 @pytest.mark.case
