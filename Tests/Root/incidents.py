@@ -98,8 +98,10 @@ def a_crash_a_hand_over_and_a_return():
 def freeze_while_busy(host):
     """Stops the daemon in the middle of a turn of its event loop, as it accepts a connection."""
     with subprocess.Popen([*injecting("accept4:signal=SIGSTOP"), "-p", str(host.process.pid)]) as tracer:
-        eventually("the freeze", lambda: host.electctl("wait-leader", "--timeout", "1s")[0] != 0)
-        tracer.terminate()
+        try:
+            eventually("the freeze", lambda: host.electctl("wait-leader", "--timeout", "1s")[0] != 0)
+        finally:
+            tracer.terminate()
 
 
 @pytest.mark.case

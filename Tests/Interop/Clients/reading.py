@@ -253,7 +253,9 @@ def views_of_replies(command, directory, status, replies):
             made = time.monotonic()
             answer = {**status, "leader": leader, "valid_until_boottime_ns": electd.now() + validity * 10**9}
             snapshot = {"seq": 1, "kind": "snapshot", "cause": "elected", "text": "", "status": answer}
-            connection.sendall(json.dumps({"parameters": snapshot, "continues": True}).encode() + b"\0")
+            # A reader may have hung up on a reply that is past due.
+            with contextlib.suppress(BrokenPipeError):
+                connection.sendall(json.dumps({"parameters": snapshot, "continues": True}).encode() + b"\0")
             if time.monotonic() > due:
                 return None
             due = made + validity
