@@ -40,9 +40,9 @@ extension Placement {
     /// How long a host must have been ready before the job moves there for a unit that the leader
     /// lacks. The move interrupts the rest of the job, so the host should be stable.
     private static var lostUnitDelay: Span { .seconds(2) }
-    /// If the job has moved for a lost unit, and that host then became unready, a job that still
-    /// serves clients is not interrupted for another attempt within this time.
-    private static var lostUnitRetryInterval: Span { .seconds(600) }
+    /// A job that serves clients is not interrupted for another attempt within this time, if the
+    /// successor did not answer, or became unready after a move for a lost unit.
+    private static var interruptionInterval: Span { .seconds(600) }
 
     /// Returns nil if this leader should stay. electd(7) lists the five rules.
     package func move(from leader: LeaderReport, among candidates: [NodeID]) -> Move? {
@@ -144,13 +144,13 @@ extension Placement {
         }
         let hasFailedReturn =
             leader.memory.origin == .unreadyLeader
-            && leader.returnedAgo.map { $0 < Self.lostUnitRetryInterval } == true
+            && leader.returnedAgo.map { $0 < Self.interruptionInterval } == true
         return hosts.first { host in
             // Without its service or its virtual IP, the job has no clients to protect.
             let servesClients = self[me].hasService && (self[me].hasAddress || !host.hasAddress)
             return host.restores(leader.memory.lostUnits, missingOn: self[me])
                 && isSteady(host, for: Self.lostUnitDelay, leader)
-                && !(hasFailedReturn && servesClients)
+                && !(servesClients && (hasFailedReturn || hasMissedHandover(host)))
         }
     }
 
@@ -159,8 +159,13 @@ extension Placement {
         let job = self[me].units + leader.memory.lostUnits
         return ready.first { host in
             !host.isSuspect && outranksLeader(host) && isSteady(host, for: delay, leader)
+                && !hasMissedHandover(host)
                 && !hosts.contains { $0.mayLead && $0.restores(job, missingOn: host) }
         }
+    }
+
+    private func hasMissedHandover(_ host: HostReport) -> Bool {
+        host.missedHandoverAgo.map { $0 < Self.interruptionInterval } ?? false
     }
 
     /// Keeps the hosts that have the job. If neither they nor the leader have it, keeps them all.

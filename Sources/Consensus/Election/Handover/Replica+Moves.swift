@@ -2,6 +2,25 @@
 
 import Paxos
 
+// A move is a hand-over without a command. The leader asks its policy again at each heartbeat while
+// the job stops, and chooses the successor only when the job has ended.
+
+/// Whether a leader waits for a successor that is silent, or has not confirmed the newest decree.
+enum SuccessorWait: Hashable, Sendable {
+    /// No job has been stopped for a move, so giving up costs nothing.
+    case ruledOut
+    case allowed
+    case waiting(until: Instant)
+
+    var end: Instant? { if case .waiting(let end) = self { end } else { nil } }
+
+    /// Returns the end of the wait, which may have begun earlier; nil if it is ruled out.
+    mutating func begin(until deadline: Instant) -> Instant? {
+        if self == .allowed { self = .waiting(until: deadline) }
+        return end
+    }
+}
+
 extension Replica {
     /// Hands over if the `LeaderPolicy` finds a better host.
     mutating func preempt(
@@ -9,14 +28,15 @@ extension Replica {
         after decided: Decree,
         at now: Instant
     ) -> Bool {
-        handover.withdraw(.leader)
-        guard let move = dueMove(by: decided, at: now) else { return false }
-        // The job may take minutes to stop, and the reason must last until it has.
-        if move.reason == .missedRenewals { misses.keepGivingWay(settings, at: now) }
-        guard !leader.isHeld, !awaitsAcksAfterMiss(by: decided, at: now) else {
-            handover.endJob(for: .leader)
+        guard let move = dueMove(by: decided, at: now) else {
+            awaitSuccessorOrStay(by: decided, at: now)
             return false
         }
+        guard !leader.isHeld, !awaitsAcksAfterMiss(by: decided, at: now) else {
+            endJob(for: move, wait: .allowed, at: now)
+            return false
+        }
+        stopWaitingForMove()
         withPeer(move.successor) { $0.report.nominated() }
         if let index = state.index(of: move.successor) { state.members[index].isUp = true }
         state.leader = move.successor
@@ -24,5 +44,57 @@ extension Replica {
         state.cause = .transfer
         state.initiator = .policy(reason: move.reason.text)
         return true
+    }
+
+    /// Begins the move of a sick leader in this step, so that the job does not start here once more.
+    mutating func giveWay(at now: Instant) {
+        maintenance.scheduleCheck(at: now)
+        guard phase == .holdingBallot, !handsOver, let decided = learner.decided,
+            let move = dueMove(by: decided, toSlowHosts: true, at: now),
+            move.reason == .missedRenewals
+        else { return }
+        // A decree that is under way needs one more round trip.
+        let roundTrip = min(now - renewedAt, settings.lease)
+        endJob(for: move, wait: .waiting(until: now + settings.lease + roundTrip), at: now)
+    }
+
+    /// Whether changes of labels must wait, because each would leave the successor a decree behind.
+    /// Any other command may be meant to change the move, so it is not delayed.
+    func holdsLabelsBack(at now: Instant) -> Bool {
+        guard let end = maintenance.successorWait.end else { return false }
+        return now < end && handover.waiters.contains(.leader)
+            && queue.waiting.allSatisfy(\.ask.command.changesOnlyLabels)
+    }
+
+    /// Lets the job start here again if the wait for a successor has run out.
+    mutating func abandonOverdueMove(at now: Instant) {
+        guard let end = maintenance.successorWait.end, end <= now else { return }
+        misses.stopGivingWay()
+        stopWaitingForMove()
+    }
+
+    /// Called when no host can take over right now. If the job has been told to stop, a successor
+    /// that is only slow gets one lease. Otherwise a job that makes a decree whenever it stops could
+    /// keep its successor a decree behind, and restart forever.
+    private mutating func awaitSuccessorOrStay(by decided: Decree, at now: Instant) {
+        guard handover.waiters.contains(.leader),
+            let end = maintenance.successorWait.begin(until: now + settings.lease),
+            let move = dueMove(by: decided, toSlowHosts: true, at: now)
+        else { return stopWaitingForMove() }
+        if now < end { return endJob(for: move, wait: .waiting(until: end), at: now) }
+        withPeer(move.successor) { $0.report.missedHandover(at: now) }
+        abandonOverdueMove(at: now)
+    }
+
+    private mutating func endJob(for move: Move, wait: SuccessorWait, at now: Instant) {
+        // The job may take minutes to stop, and the reason must last until it has.
+        if move.reason == .missedRenewals { misses.keepGivingWay(settings, at: now) }
+        handover.endJob(for: .leader)
+        maintenance.successorWait = wait
+    }
+
+    private mutating func stopWaitingForMove() {
+        handover.withdraw(.leader)
+        maintenance.successorWait = .ruledOut
     }
 }

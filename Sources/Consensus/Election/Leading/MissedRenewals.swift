@@ -124,8 +124,7 @@ extension Replica {
         guard misses.isRenewal(sentAt: renewedAt, validUntil: answer.validUntil) else { return }
         let warning = JobEnd.Warning(stopGuard: report.local.stopGuard)
         misses.renewed(sentAt: renewedAt, validUntil: answer.validUntil, warning, settings, at: now)
-        // Begin the hand-over in this step, so that the job does not start here once more.
-        if misses.shouldGiveWay(at: now) { maintenance.scheduleCheck(at: now) }
+        if misses.shouldGiveWay(at: now) { giveWay(at: now) }
     }
 
     /// Whether a better successor may be about to answer. A miss ends with the first acks that form a

@@ -35,6 +35,7 @@ extension Replica {
 
     /// The decree for a command or for an automatic change, which take turns.
     mutating func nextChange(after decided: Decree, at now: Instant) -> Decree? {
+        if holdsLabelsBack(at: now) { return nextMaintenance(after: decided, at: now) }
         guard let turnEnd = maintenance.turnEndsAt, !isStopping else {
             return nextCommandDecree(at: now) ?? nextMaintenance(after: decided, at: now)
         }
@@ -46,7 +47,8 @@ extension Replica {
             return nil
         }
         maintenance.takeTurn(at: now)
-        return nextMaintenance(after: decided, at: now) ?? nextCommandDecree(at: now)
+        if let decree = nextMaintenance(after: decided, at: now) { return decree }
+        return holdsLabelsBack(at: now) ? nil : nextCommandDecree(at: now)
     }
 
     /// Whether the turn should begin or continue to wait for confirmations of the newest decree.

@@ -182,7 +182,7 @@ extension Replica {
     mutating func answerProposedCommand(_ decree: Decree, at now: Instant) {
         // Give a hand-over more time, because its successor must first confirm this decree.
         queue.setStopDeadline(until: now + settings.stopTimeout)
-        queue.setDeadline(of: handover, until: now + settings.commandTimeout)
+        queue.setDeadline(of: handover, until: now + settings.commandTimeout + settings.lease)
         guard let queued = queue.settle(by: decree) else { return }
         maintenance.beginTurn(until: now + settings.commandTimeout)
         reply(to: queued, .done(slot: decree.slot))

@@ -12,13 +12,18 @@ extension Replica {
     mutating func updatePolicy() { policy.update(with: reports()) }
 
     /// The hand-over that this leader should make now, if any.
-    mutating func dueMove(by decided: Decree, at now: Instant) -> Move? {
+    ///
+    /// - Parameter toSlowHosts: Whether to include hosts that have yet to confirm the newest decree.
+    mutating func dueMove(by decided: Decree, toSlowHosts: Bool = false, at now: Instant) -> Move? {
         guard misses.shouldGiveWay(at: now) || policy.considersMove(report.local, settings) else {
             return nil
         }
         let reports = reports()
+        let candidates = candidatesForMove(by: decided, reports, at: now).filter {
+            $0.canTakeOver(settings) || (toSlowHosts && $0.isHeard && $0.understands(settings))
+        }
         return policy.move(
-            to: candidatesForMove(by: decided, reports, at: now),
+            to: candidates.map(\.id),
             with: reports,
             ledFor: now - maintenance.since,
             hasAborted: maintenance.handoverRetryAt != nil
@@ -27,15 +32,15 @@ extension Replica {
 
     /// No host may take over during a pause, or during the back-off after an aborted move.
     private func candidatesForMove(by decided: Decree, _ reports: Reports, at now: Instant)
-        -> [NodeID]
+        -> [HostHealth]
     {
         guard pauseEnd(at: now) == nil, maintenance.handoverRetryAt ?? now <= now else { return [] }
         let onProbation = decided.state.members.filter {
             $0.mayLead && !$0.isUp && !shouldMarkUp($0.id, at: now)
         }
         let successors = Succession.successors(of: decided, Policy.ranking(of: reports).handicap)
-        return (successors + onProbation.map(\.id)).filter { node in
-            peer(node).map { health(of: $0, by: decided, at: now).canTakeOver(settings) } ?? false
+        return (successors + onProbation.map(\.id)).compactMap { node in
+            peer(node).map { health(of: $0, by: decided, at: now) }
         }
     }
 

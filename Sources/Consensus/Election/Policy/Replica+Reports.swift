@@ -144,5 +144,6 @@ extension Peer {
         host.readyFor = heartbeatHistory.answeredAt.map { _ in now - heartbeatHistory.readySince }
         host.ledAgo = report.ledAt.map { now - $0 }
         host.failedHandovers = report.failedHandovers
+        host.missedHandoverAgo = report.missedHandoverAt.map { now - $0 }
     }
 }

@@ -49,6 +49,8 @@ package struct HostReport: Hashable, Sendable {
     package var ledAgo: Span?
     /// How often this host has handed over to it without hearing it lead afterwards.
     package var failedHandovers = 0
+    /// The time since this leader stopped the job for the host, which then did not answer in time.
+    package var missedHandoverAgo: Span?
 
     package init(id: NodeID) { self.id = id }
 }
