@@ -13,7 +13,7 @@ struct CatchUpDetector {
 
     private static let stall = Span.seconds(1)
 
-    /// Notes that the event loop runs. It calls this on both sides of its wait, so that a freeze is
+    /// Notes that the daemon runs. The loop calls this on both sides of its wait, so that a freeze is
     /// noticed wherever it strikes.
     mutating func noteLoop(at now: Instant, sleepingUntil due: Instant = .zero) {
         if now > loopDue + Self.stall { backlogUntil = now + Self.stall }
