@@ -138,9 +138,21 @@ extension World {
             plan.seed.isMultiple(of: 25) && plan.settings.heartbeat >= .milliseconds(100)
         let waits = plan.profile == .sick || (isSampled && traceWriter == nil)
         if waive(.longRecovery, if: !waits) { return }
+        let epoch = history.newest?.epoch
+        idleWhileAbnormal()
+        // When a suspicion ends, a priority may bring the job back. That leader has other round
+        // trips, so it measures for ten minutes of its own before it shortens the lease.
+        if let state = history.newest?.state, state.epoch != epoch,
+            state.settings.preemptAfter != nil, state.settings.configuredLeaseMilliseconds != nil
+        {
+            idleWhileAbnormal()
+        }
+        clusterReturnsToNormal()
+    }
+
+    private mutating func idleWhileAbnormal() {
         let end = now + 720 * Self.second
         while violation == nil, abnormality != nil, now < end { _ = pass(plan.lease) }
-        clusterReturnsToNormal()
     }
 
     mutating func count(_ host: Int, _ bytes: Int, to node: NodeID) {
