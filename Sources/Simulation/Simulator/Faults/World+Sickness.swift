@@ -64,9 +64,15 @@ extension World {
         }
         let symptom = faultDice.choose(Sickness.Symptom.allCases) ?? .paused
         let time = faultDice.pick(plan.lease / 2...plan.lease * 3 / 2)
-        let before = jobsStarted
+        let before = jobStartTimes.count
         for _ in 0..<Self.episodes { suffer(Sickness(host: host, symptom: symptom, time: time)) }
-        sickHostStopsFewJobs(host, restarts: jobsStarted - before, allowed: allowedRestarts)
+        var starts = Array(jobStartTimes[before...])
+        if symptom == .latePackets, let first = starts.first {
+            // Until the acks from before the first restart have arrived, the leader cannot tell a
+            // second miss from the backlog of the first; see `MissedRenewals.overdue`.
+            starts.removeAll { first < $0 && $0 <= first + time }
+        }
+        sickHostStopsFewJobs(host, restarts: starts.count, allowed: allowedRestarts)
     }
 
     /// The fault follows the leadership, as if the job itself overloaded its host. The pauses are too

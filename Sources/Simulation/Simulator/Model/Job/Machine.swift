@@ -213,7 +213,7 @@ extension World {
             "the job starts under epoch \(decree.epoch)"
         )
         if !setup.usesUnits, machine.decree?.epoch == decree.epoch { jobsEnded += 1 }
-        jobsStarted += 1
+        jobStartTimes.append(now)
         machine.decree = decree
         jobsNeverOverlap(host)
     }
