@@ -81,7 +81,7 @@ struct World {
     @CheckRecord var mustRefuse: NodeID?
     /// How often a job was ended although its host stayed the leader.
     var jobsEnded = 0
-    var jobStartTimes: [Moment] = []
+    var startedJobs: [JobStart] = []
     let setup: JobSetup
     var installation: Installation
     @CheckRecord var jobWatch = JobWatch()

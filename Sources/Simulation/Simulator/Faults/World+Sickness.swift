@@ -64,13 +64,14 @@ extension World {
         }
         let symptom = faultDice.choose(Sickness.Symptom.allCases) ?? .paused
         let time = faultDice.pick(plan.lease / 2...plan.lease * 3 / 2)
-        let before = jobStartTimes.count
+        let before = startedJobs.count
         for _ in 0..<Self.episodes { suffer(Sickness(host: host, symptom: symptom, time: time)) }
-        var starts = Array(jobStartTimes[before...])
-        if symptom == .latePackets, let first = starts.first {
+        var starts = Array(startedJobs[before...])
+        if symptom == .latePackets, let first = starts.first, first.host == host {
             // Until the acks from before the first restart have arrived, the leader cannot tell a
             // second miss from the backlog of the first; see `MissedRenewals.overdue`.
-            starts.removeAll { first < $0 && $0 <= first + time }
+            let backlog = first.time + 1...first.time + time
+            starts.removeAll { $0.epoch == first.epoch && backlog.contains($0.time) }
         }
         sickHostStopsFewJobs(host, restarts: starts.count, allowed: allowedRestarts)
     }

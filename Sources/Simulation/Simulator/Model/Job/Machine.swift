@@ -201,6 +201,12 @@ extension World {
     }
 }
 
+struct JobStart {
+    let host: Int
+    let epoch: UInt64
+    let time: Moment
+}
+
 extension World {
     mutating func jobStarts(_ host: Int) {
         let machine = hosts[host].machine
@@ -213,7 +219,7 @@ extension World {
             "the job starts under epoch \(decree.epoch)"
         )
         if !setup.usesUnits, machine.decree?.epoch == decree.epoch { jobsEnded += 1 }
-        jobStartTimes.append(now)
+        startedJobs.append(JobStart(host: host, epoch: decree.epoch, time: now))
         machine.decree = decree
         jobsNeverOverlap(host)
     }

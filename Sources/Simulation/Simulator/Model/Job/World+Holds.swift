@@ -228,7 +228,7 @@ extension World {
         guard let process = hosts[host].process, process.isStarted, !process.isPaused else {
             return
         }
-        let label = Label(key: "stops", value: "\(jobStartTimes.count)")
+        let label = Label(key: "stops", value: "\(startedJobs.count)")
         let change = MemberChange(labels: [label], labelKeys: [label.key])
         let ask = Ask(
             id: RequestID(jobDice.next()),
