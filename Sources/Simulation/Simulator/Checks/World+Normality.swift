@@ -7,12 +7,18 @@ import Paxos
 
 extension World {
     /// What still distinguishes this cluster from one that never had a fault; nil if nothing does.
-    var abnormality: String? {
-        guard let state = history.newest?.state else { return nil }
+    var abnormality: String? { hostAbnormality ?? leaseAbnormality }
+
+    private var leaseAbnormality: String? {
         // In the profile `far`, the network stays too slow for the configured lease.
-        if state.settings.configuredLeaseMilliseconds != nil, plan.profile != .far {
-            return "the lease is still \(state.settings.lease)"
-        }
+        guard let settings = history.newest?.state.settings,
+            settings.configuredLeaseMilliseconds != nil, plan.profile != .far
+        else { return nil }
+        return "the lease is still \(settings.lease)"
+    }
+
+    var hostAbnormality: String? {
+        guard let state = history.newest?.state else { return nil }
         for host in hosts where !host.staysDown {
             guard let process = host.process, let member = state.member(host.node) else { continue }
             if !member.isUp { return "\(host.node) still counts as down" }

@@ -143,7 +143,7 @@ extension World {
         // When a suspicion ends, a priority may bring the job back. That leader has other round
         // trips, so it measures for ten minutes of its own before it shortens the lease.
         if let state = history.newest?.state, state.epoch != epoch,
-            state.settings.preemptAfter != nil, state.settings.configuredLeaseMilliseconds != nil
+            state.settings.preemptAfter != nil, hostAbnormality == nil
         {
             idleWhileAbnormal()
         }
