@@ -8,10 +8,9 @@
 set -eu
 cd "$(dirname "$0")/.."
 
-releases="d1de0b7 d4ef23d 176cabd3 d61960b2 3569cfdd a3401571 3ecacd9c"
 case "$*" in
-'') ;;
-last) releases=${releases##* } ;;
+'') releases=$(cat Packaging/releases.txt) ;;
+last) releases=$(tail -n 1 Packaging/releases.txt) ;;
 *) echo "usage: Packaging/old-release.sh [last]" >&2 && exit 2 ;;
 esac
 # One tree serves all releases, so that their libraries are built once.

@@ -13,7 +13,7 @@ from harness.electctl import does
 from harness.hosts import Cluster, free_ports
 from harness.lease_page import boottime
 from harness.paths import PROGRAMS
-from harness.releases import old_cluster, unpack
+from harness.releases import RELEASES, old_cluster, unpack
 from harness.setting_up import blank, has_left, run, set_up
 from harness.socket_calls import call, names, status
 from harness.waiting import eventually
@@ -32,13 +32,9 @@ def restarted_with(programs, cluster):
 
 
 @pytest.mark.case
-def back_to_each_earlier_release():
-    """a cluster changes to this release, gets a new decree, and goes back, under the same leader and epoch"""
-    for release in ("d1de0b7", "d4ef23d", "d61960b2", "3569cfdd", "a3401571", "3ecacd9c"):
-        back_to(release)
-
-
+@pytest.mark.parametrize("release", RELEASES)
 def back_to(release):
+    """a cluster changes to this release, gets a new decree, and goes back, under the same leader and epoch"""
     with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
         last = pathlib.Path(name)
         unpack(release, last)

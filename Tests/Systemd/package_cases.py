@@ -8,6 +8,7 @@ import time
 
 import pytest
 
+from harness.releases import RELEASES
 from harness.systemd import ticks
 from harness.systemd.fleet import fleet, next_release, package, page, says_unreachable
 from harness.systemd.jobs import UNIT, WANTED, runs_on
@@ -117,7 +118,7 @@ def http_service():
 
 
 @pytest.mark.case
-@pytest.mark.parametrize("commit", ["d1de0b7", "d4ef23d", "176cabd3", "d61960b2", "3569cfdd", "a3401571", "3ecacd9c"])
+@pytest.mark.parametrize("commit", RELEASES)
 def upgraded_from(commit):
     """the job keeps running during an upgrade from an earlier release, and follows the leader after that"""
     with earlier_release(commit) as leader:

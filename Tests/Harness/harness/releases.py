@@ -12,6 +12,8 @@ import pytest
 from harness.hosts import Cluster
 from harness.paths import ROOT
 
+RELEASES = (ROOT / "Packaging/releases.txt").read_text().split()
+
 
 def unpack(release, directory):
     """Unpacks the programs of an earlier release into the directory."""
