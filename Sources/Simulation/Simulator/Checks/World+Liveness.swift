@@ -150,16 +150,25 @@ extension World {
                 // Over a long way a leader may lose its lease until the lease is long enough.
                 !waive(.shortLease, if: plan.profile == .far && decree.state.cause == .expired)
             else { continue }
-            let old = before.state.member(before.leader)?.priority ?? 0
-            let new = decree.state.member(decree.leader)?.priority ?? 0
-            if decree.state.settings.preemptAfter == nil || new <= old {
+            if !decree.preempts(before) {
                 violate(
                     "leadershipIsStable",
-                    "\(before.leader) (priority \(old)) led in epoch \(before.epoch), then "
-                        + "\(decree.leader) (priority \(new)) did, and nothing was wrong"
+                    "\(before.leader) (priority \(before.leaderPriority)) led in epoch "
+                        + "\(before.epoch), then \(decree.leader) (priority "
+                        + "\(decree.leaderPriority)) did, and nothing was wrong"
                 )
             }
         }
+    }
+}
+
+extension Decree {
+    fileprivate var leaderPriority: Int { Int(state.member(leader)?.priority ?? 0) }
+
+    /// Whether `preempt-after` explains a change of leader since an earlier decree.
+    func preempts(_ earlier: Decree) -> Bool {
+        leader != earlier.leader && state.settings.preemptAfter != nil
+            && leaderPriority > earlier.leaderPriority
     }
 }
 

@@ -138,21 +138,20 @@ extension World {
             plan.seed.isMultiple(of: 25) && plan.settings.heartbeat >= .milliseconds(100)
         let waits = plan.profile == .sick || (isSampled && traceWriter == nil)
         if waive(.longRecovery, if: !waits) { return }
-        let epoch = history.newest?.epoch
-        idleWhileAbnormal()
-        // When a suspicion ends, a priority may bring the job back. That leader has other round
-        // trips, so it measures for ten minutes of its own before it shortens the lease.
-        if let state = history.newest?.state, state.epoch != epoch,
-            state.settings.preemptAfter != nil, hostAbnormality == nil
+        let timeout = 720 * Self.second
+        let deadline = now + timeout
+        var leaseDeadline = deadline
+        while violation == nil, abnormality != nil,
+            now < (hostAbnormality == nil ? leaseDeadline : deadline), let before = history.newest
         {
-            idleWhileAbnormal()
+            _ = pass(plan.lease)
+            // When a suspicion ends, a priority may bring the job back. That leader has other round
+            // trips, so it measures for ten minutes of its own before it shortens the lease.
+            if now < deadline, history.newest?.preempts(before) == true {
+                leaseDeadline = now + timeout
+            }
         }
         clusterReturnsToNormal()
-    }
-
-    private mutating func idleWhileAbnormal() {
-        let end = now + 720 * Self.second
-        while violation == nil, abnormality != nil, now < end { _ = pass(plan.lease) }
     }
 
     mutating func count(_ host: Int, _ bytes: Int, to node: NodeID) {
