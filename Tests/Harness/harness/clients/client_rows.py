@@ -18,6 +18,7 @@ from harness import pages, swift_program
 from harness.clients import installing, situations
 from harness.clients.trial import TIME_TO_STOP
 from harness.paths import PROGRAMS, ROOT, TEST_PROGRAMS
+from harness.releases import RELEASES
 
 # Debian's gevent, eventlet and APScheduler belong to Debian's Python.
 PYTHON = "/usr/bin/python3"
@@ -208,7 +209,8 @@ ENDINGS = [
     ending("Node", in_node, situations.WITH_BLOCKED_LOG, overrun_statuses=situations.NODE_OVERRUN),
 ]
 
-RELEASES = ["d1de0b7", "d4ef23d", "176cabd3", "d61960b2", "3569cfdd"]
+# Before this release, a program had to write its own loop instead of calling `lead`.
+FIRST_WITH_LEAD = RELEASES.index("a3401571")
 
 
 def git(*words):
@@ -241,7 +243,7 @@ def earlier():
         return row(f"Swift-{release}", lambda path: [swift_program.build(SWIFT_JOB + loop, path, PROGRAMS)])
 
     modules, programs = [], {}
-    for release in RELEASES:
+    for release in RELEASES[:FIRST_WITH_LEAD]:
         source = git("show", f"{release}:Sources/ElectClient/Hold.swift").decode()
         loop = re.search(r"(?s)/// ```swift\n(.*?)/// ```", source)[1].replace("/// ", "")
         programs[loop] = with_todays_library(release, loop)
@@ -253,7 +255,8 @@ def earlier():
     [tasks] = re.findall(r"(?s)```python\n(import asyncio.*?)```", readme)
     main = "import job; asyncio.run(lead(job.work_until_cancelled))"
     programs[tasks] = row("asyncio-3569cfdd", lambda _: python(tasks, main))
-    return [*modules, *programs.values(), *calls_of_lead("a3401571"), *calls_of_lead("3ecacd9c")]
+    calls = [call for release in RELEASES[FIRST_WITH_LEAD:] for call in calls_of_lead(release)]
+    return [*modules, *programs.values(), *calls]
 
 
 def calls_of_lead(release):
