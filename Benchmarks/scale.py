@@ -122,6 +122,7 @@ def measure(cluster: Cluster) -> tuple[float, float]:
     print(f"  leader    {share:.1%} of a core, {private_kilobytes(leader)} kB of private memory")
 
     label = statistics.median(cost(lambda: does(leader, "set", "n3", f"label=v={turn}"), idle) for turn in range(3))
+    assert label > 0, "the cluster sent less than when idle; this machine may be too slow for so many members"
     print(f"  label     {label / 1e3:.1f} kB, {label / followers:.0f} B for each follower")
 
     restarted = hosts[3:][:RESTARTS_MAX]
