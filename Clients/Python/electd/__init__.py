@@ -49,7 +49,7 @@ from ._work import in_a_thread
 __all__ = ["Error", "Event", "Hold", "Leader", "Lease", "Member", "Notice", "Unreachable", "View"]
 __all__ += ["follow", "get_view", "lead", "leader", "leading", "now", "set_ready", "status", "wait_leader", "watch"]
 
-__version__ = "0.7.0"
+__version__ = "0.8.0"
 
 SOCKET = "/run/electd/electd.sock"
 PAGE = "/run/electd/lease"
