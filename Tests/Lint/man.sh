@@ -86,7 +86,7 @@ for source in man/*.adoc; do
 
     sed -n 's/^== //p' "$source" | awk '
         BEGIN {
-            count = split("NAME,SYNOPSIS,DESCRIPTION,OPTIONS,COMMANDS,EXIT STATUS,ENVIRONMENT,FILES,SIGNALS,EXAMPLES,NOTES,BUGS,SEE ALSO", order, ",")
+            count = split("NAME,SYNOPSIS,DESCRIPTION,COMMANDS,OPTIONS,EXIT STATUS,ENVIRONMENT,FILES,SIGNALS,EXAMPLES,NOTES,BUGS,SEE ALSO", order, ",")
             for (i = 1; i <= count; i++) place[order[i]] = i
         }
         $0 in place {
