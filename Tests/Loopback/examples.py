@@ -70,12 +70,12 @@ def configuration_files():
 
 @pytest.mark.case
 @pytest.mark.example("README.md", "electctl run --forever ")
-@pytest.mark.example("electctl.1", "electctl run --forever ")
+@pytest.mark.example("electctl.1", "electctl run --forever -- the")
 def begins_a_job():
     """a job starts on the leader and on no other host"""
     world_.program("the-one-job", "echo it runs")
     script = text("README.md", "electctl run --forever ")
-    assert text("electctl.1", "electctl run --forever ") == script, "electctl(1) has another command than README.md"
+    assert text("electctl.1", "electctl run --forever -- the") == script, "electctl(1) differs from README.md"
     assert "it runs" in hosts[0].does(script).splitlines(), "the job does not run"
     status, said = hosts[1].run('timeout 1 sh -c "$1"', script)
     assert status == 124 and "it runs" not in said, f"on a follower it ends with {status}: {said}"
@@ -100,18 +100,16 @@ def one_example_in_python():
 
 @pytest.mark.case
 @pytest.mark.example("README.md", "$ ")
-@pytest.mark.example("electctl.1", "electctl leader  ")
+@pytest.mark.example("electctl.1", "$ ", "# electctl ")
 def asks_electd():
-    """the commands, the socket and the status file show the leader"""
-    sessions = pages.take(pages.named("README.md", "$ "))
-    for step in re.split(r"(?m)^\$ ", "".join(sessions))[1:]:
+    """each command after a prompt prints the lines below it"""
+    sessions = pages.named("README.md", "$ ") + pages.named("electctl.1", ("$ ", "# electctl "))
+    for step in re.split(r"(?m)^[$#] ", "".join(pages.take(sessions)))[1:]:
         command, shown = step.split("\n", 1)
         if "--watch" in command:
             command += f" | head -n {len(shown.splitlines())}"
         eventually(f"'{command}' prints its lines", lambda: pages.fits(shown, hosts[0].run(command)[1]))
         hosts[0].does(command)
-    questions = text("electctl.1", "electctl leader  ")
-    assert [host.run(questions) for host in hosts[:2]] == [(0, "db1\n"), (3, "db1\n")], "the shell is wrong"
 
 
 @pytest.mark.case

@@ -96,7 +96,7 @@ class Host:
         self.process = None
         for name in ("etc/electd.conf.d", "run", "lib"):
             (directory / name).mkdir(parents=True)
-        command("ip", "address", "add", f"{address}/32", "dev", "lo")
+        command("ip", "address", "replace", f"{address}/32", "dev", "lo")
         (directory / "etc/electd.conf").write_text(configuration)
         # All hosts are on one machine. A longer lease keeps the leader when that is busy.
         (directory / "etc/electd.conf.d/world.conf").write_text(
