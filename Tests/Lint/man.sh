@@ -106,7 +106,7 @@ done
 for source in man/*.adoc docs/*.adoc; do
     page=${source%.adoc}
     # AsciiDoc keeps a mark that it cannot pair, and turns <= or two hyphens into signs, without a warning.
-    sed '/<pre[ >]/,/<\/pre>/d; 1,/<body/d' "$work/html/$page.html" | sed 's/<code>`<.code>//' |
+    sed '/<pre[ >].*<\/pre>/d; /<pre[ >]/,/<\/pre>/d; 1,/<body/d' "$work/html/$page.html" | sed 's/<code>`<.code>//' |
         grep -E '`|xref:|&#(8212|8592|8594|8656|8658);' >"$work/said" || true
     silent "$page: markup"
 done
