@@ -99,15 +99,17 @@ def one_example_in_python():
 
 
 @pytest.mark.case
-@pytest.mark.example("README.md", "$ ")
+@pytest.mark.example("README.md", "$ ", "db1# printf ")
 @pytest.mark.example("electctl.1", "$ ", "# electctl ")
 def asks_electd():
     """each command after a prompt prints the lines below it"""
-    sessions = pages.named("README.md", "$ ") + pages.named("electctl.1", ("$ ", "# electctl "))
-    for step in re.split(r"(?m)^[$#] ", "".join(pages.take(sessions)))[1:]:
+    sessions = pages.named("README.md", ("$ ", "db1# printf ")) + pages.named("electctl.1", ("$ ", "# electctl "))
+    for step in re.split(r"(?m)^(?:db1)?[$#] ", "".join(pages.take(sessions)))[1:]:
         command, shown = step.split("\n", 1)
         if "--watch" in command:
             command += f" | head -n {len(shown.splitlines())}"
+        if command == "electctl status":
+            command = shlex.join(on_terminal(command))
         eventually(f"'{command}' prints its lines", lambda: pages.fits(shown, hosts[0].run(command)[1]))
         hosts[0].does(command)
 
@@ -412,6 +414,18 @@ def simulator():
     script = text("simulator", "electsim scenario ")
     subprocess.run(["sh", "-c", script], check=True, capture_output=True, cwd=world_.directory)
     assert (world_.directory / "paused.svg").read_text().count("<svg") == 1, "there is no drawing"
+
+
+@pytest.mark.case
+@pytest.mark.example("README.md", "swift run ")
+@pytest.mark.example("electd.7", "swift run ")
+def draws_a_duel():
+    """the program that `swift run` would build draws the duel, and lists the scenarios without a name"""
+    drawing = (ROOT / "Tests/Unit/ScenariosTests/testdata/duel.txt").read_text()
+    for page in ("README.md", "electd.7"):
+        command = text(page, "swift run ").removeprefix("swift run ")
+        expect_fit(drawing, hosts[0].does(command))
+        assert "paused-leader" in hosts[0].does(command.replace(" duel", ""))
 
 
 # Examples that are copies of what a Swift test runs.

@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """The first installation: "Use it" in README.md, word for word, and what can go wrong on the way."""
 
+import re
 
 import pytest
 
+from harness import pages
+from harness.paths import ROOT
 from harness.systemd.fleet import DIST, fleet, package, status
 from harness.systemd.setting_up import UNITS, become, follow_readme, fresh_hosts, job_began_once, purge, serves
 from harness.waiting import eventually
@@ -33,6 +36,42 @@ def newcomer_follows_the_readme():
         db1.boot()
         become(db1, "db1", "10.0.0.1")
         eventually("db1 is back by itself", lambda: status(db1).get("role") == "follower")
+
+
+@pytest.mark.case
+@pytest.mark.example("README.md", "[Service]", "[Ready]")
+def application_follows_the_readme():
+    """the services have README's users, its group opens the socket, and its [Ready] moves a program that dies"""
+    with fresh_hosts() as machines:
+        follow_readme()
+        db1 = machines[0]
+        users = re.findall(r"(?m)^\| `(electd\S*)` \| `(\w+)` \|", (ROOT / "README.md").read_text())
+        processes = db1.run("ps", "-eo", "unit:40=,user=", check=True).stdout
+        assert sorted(re.findall(r"(?m)^(electd[a-z-]*)\.service +(\w+)", processes)) == sorted(users) != []
+
+        unit = pages.example("README.md", "[Service]")
+        unit += "User=nobody\nExecStart=electctl run --forever --as app -- sleep 1d\n"
+        ready = pages.example("README.md", "[Ready]")
+
+        def working():
+            return [machine for machine in machines if machine.run("pgrep", "-fx", "sleep 1d").returncode == 0]
+
+        try:
+            for machine in machines:
+                machine.write("/etc/systemd/system/readme-app.service", unit)
+                machine.run("systemctl", "start", "readme-app", check=True)
+            eventually("the program works on the leader", lambda: working() == [db1])
+            for machine in machines:
+                machine.run("tee", "-a", "/etc/electd/electd.conf", given=ready, check=True)
+                machine.run("systemctl", "reload", "electd", check=True)
+            first = eventually("the program works", working)[0]
+            first.run("systemctl", "kill", "--signal=KILL", "readme-app")
+            eventually("the program has moved", lambda: working() in ([other] for other in fleet.others(first)))
+        finally:
+            for machine in machines:
+                machine.run("systemctl", "stop", "readme-app")
+                machine.run("systemctl", "reset-failed", "readme-app")
+                machine.run("rm", "-f", "/etc/systemd/system/readme-app.service")
 
 
 @pytest.mark.case
