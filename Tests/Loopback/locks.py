@@ -521,6 +521,52 @@ def a_signal_from_elsewhere_counts(host, end):
 
 @pytest.mark.case
 @pytest.mark.slow
+@pytest.mark.example("electctl.1", "electctl lock deploy -- timeout")
+def a_time_limit_frees_no_lock_early(host, tmp_path):
+    """timeout(1) ends the script, whose step keeps the lock until it has ended too"""
+    script = tmp_path / "deploy"
+    script.write_text("#!/bin/sh\n(trap '' TERM; echo $PPID; exec cat)\necho next step\n")
+    script.chmod(0o755)
+    line = pages.example("electctl.1", "electctl lock deploy -- timeout").replace("./deploy", str(script))
+    with started(host, *line.split()[1:]) as holder:
+        timeout = int(holder.stdout.readline())
+        eventually("timeout waits", lambda: "(sleeping)" in pathlib.Path(f"/proc/{timeout}/status").read_text())
+        # This is the signal of timeout's own timer, so the limit expires now.
+        os.kill(timeout, signal.SIGALRM)
+        does(host, "lock", "deploy", "--timeout=2s", status=124)
+        hears(holder, b"(cat) has ended too")
+        assert result(holder) == (124, b"")
+    assert is_released(host)
+
+
+@pytest.mark.case
+@pytest.mark.slow
+@pytest.mark.parametrize(("failure", "code"), [("exit 255", 124), ("kill $$", 125)])
+def work_that_xargs_abandons_keeps_the_lock(host, tmp_path, failure, code):
+    """the other step keeps the lock and gets the next signal, whereas a daemon does neither"""
+    steps = tmp_path / "steps"
+    steps.write_text(f"exec sleep 600\nsetsid -f cat; {failure}\n")
+    with started(host, "lock", "deploy", "xargs", "-a", str(steps), "-d", "\n", "-n1", "-P2", "sh", "-c") as holder:
+        hears(holder, b"xargs: ")
+        does(host, "lock", "deploy", "--timeout=2s", status=124)
+        hears(holder, b"(sleep) has ended too")
+        holder.terminate()
+        assert holder.wait(PATIENCE) == code and is_released(host)
+        holder.stdin.write(b"the daemon lives\n")
+        hears(holder, b"the daemon lives")
+
+
+@pytest.mark.case
+@pytest.mark.slow
+def other_failures_wait_for_nothing(host):
+    """a server that a failing script has left in the background keeps no lock"""
+    for code in (1, 123, 126, 255):
+        with started(host, "lock", "deploy", "sh", "-c", f"exec 3<&0; cat <&3 & exit {code}") as holder:
+            assert holder.wait(PATIENCE) == code and is_released(host)
+
+
+@pytest.mark.case
+@pytest.mark.slow
 @pytest.mark.parametrize("end", ["kill", "timeout"])
 def a_late_claim_runs_nothing(hosts, end):
     """a claim that takes effect after its caller's death or timeout is removed, and the command does not start"""

@@ -10,6 +10,8 @@ struct LockedWork {
 
     /// The exit statuses of a command that a signal has ended.
     private static let statusesOfSignals: ClosedRange<Int32> = 129...192
+    /// The exit statuses with which timeout(1) and xargs(1) abandon work that is still running.
+    private static let statusesOfAbandonment: ClosedRange<Int32> = 124...125
 
     /// Runs the command in this process group, forwards signals to it, and returns its exit status.
     func run(_ command: [[CChar]]) throws(SystemError) -> Int32 {
@@ -26,29 +28,42 @@ struct LockedWork {
         // SIGPIPE is an ordinary failure of a script with `pipefail`.
         let reportsSignal: Bool = Self.statusesOfSignals.contains(status) && status != 128 + SIGPIPE
         if signals.wasCommandKilled || reportsSignal || hadSignal {
-            try waitForOrphans(except: inherited)
+            try waitForOrphans(except: inherited) { _ in true }
+        } else if Self.statusesOfAbandonment.contains(status) {
+            // A daemon such as ssh-agent starts its own session, and is no part of the work.
+            try waitForOrphans(except: inherited) { getsid($0) == getsid(0) }
         }
         return status
     }
 
-    /// A signal ends a shell script, but not the program that the script was waiting for, so that
-    /// program must keep the lock. Further signals go to all processes that are left.
+    /// A signal or a time limit ends a shell script, but not the program that the script was waiting
+    /// for, so that program must keep the lock. Further signals go to all awaited processes.
     ///
-    /// - Parameter inherited: nil if there were no children before. Then this also waits for the
-    ///   processes that /proc hides.
-    private func waitForOrphans(except inherited: Set<Int32>?) throws(SystemError) {
+    /// `inherited` is nil if there were no children before. Then this also waits while /proc hides
+    /// all remaining processes, because any of them could be the work.
+    private func waitForOrphans(
+        except inherited: Set<Int32>?,
+        where isWork: (Int32) -> Bool
+    ) throws(SystemError) {
         var orphans: Set<Int32> { descendants.subtracting(inherited ?? []) }
         var noticeAt = Instant.now() + progressDelay
-        while reapChildren(), inherited == nil || !orphans.isEmpty {
+        while reapChildren() {
+            let visible: Set<Int32> = orphans
+            let work: Set<Int32> = visible.filter(isWork)
+            let areAllHidden: Bool = inherited == nil && visible.isEmpty
+            if work.isEmpty, !areAllHidden { return }
             if noticeAt <= .now() {
-                let awaited = orphans.min().map { "process \($0)" } ?? "the command's last process"
+                let first: ProcessStatus? = work.min().flatMap { ProcessStatus(of: $0) }
+                let awaited: String =
+                    first.map { "process \($0.process) (\($0.name))" }
+                    ?? "the command's last process"
                 standardError("electctl: keeping the lock until \(awaited) has ended too")
                 noticeAt = .never
             }
             signals.sleep(for: progressDelay)
             while let signal = try signals.next()?.signal {
                 guard signals.interrupts(signal) else { continue }
-                for orphan in orphans { Signals.send(signal, to: orphan) }
+                for orphan in orphans where isWork(orphan) { Signals.send(signal, to: orphan) }
             }
         }
     }
