@@ -48,6 +48,7 @@ files() { # PART
         into /usr/share/doc/electd/examples systemd/examples/*
         echo systemd/electd.sysusers /usr/lib/sysusers.d/electd.conf
         echo systemd/electd.tmpfiles /usr/lib/tmpfiles.d/electd.conf
+        echo needrestart.conf /etc/needrestart/conf.d/electd.conf
         echo completion/bash /usr/share/bash-completion/completions/electctl
         echo completion/fish /usr/share/fish/vendor_completions.d/electctl.fish
         echo completion/zsh "${ZSHDIR:-$zsh}/_electctl"

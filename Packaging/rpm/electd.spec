@@ -43,6 +43,7 @@ DESTDIR=%{buildroot} ZSHDIR=/usr/share/zsh/site-functions stage/install.sh elect
 mv %{buildroot}/usr/lib/electd/*.files .
 # rpmbuild compresses the manual pages.
 sed -i 's|^/usr/share/man/.*|&*|; s,.*/\(LICENSE\|NOTICE\)$,%%license &,' ./*.files
+sed -i 's|^/etc/|%%config(noreplace) &|' electd.files
 
 %post
 /usr/lib/electd/services.sh installed || :
@@ -60,6 +61,8 @@ fi
 
 %files -f electd.files
 %dir /etc/electd
+%dir /etc/needrestart
+%dir /etc/needrestart/conf.d
 %dir /usr/lib/electd
 %dir /usr/libexec/electd
 %dir /usr/share/doc/electd

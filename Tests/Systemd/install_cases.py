@@ -36,11 +36,14 @@ def whole_life(file, install, upgrade, remove):
                 assert machine.show("electd.service", "MainPID") != daemon, "the old daemon still runs"
                 serves([db1])
             job_began_once(db1)
+            exception = db1.file("/etc/needrestart/conf.d/electd.conf")
+            assert exception.read_text() == (ROOT / "Packaging/needrestart.conf").read_text()
 
             does(db1, remove)
             serves([db2, db3])
             left = does(db1, "find /usr /etc/systemd/system/multi-user.target.wants -name '*elect[cd]*'").stdout
             assert not left, f"these files are left: {left}"
+            assert not exception.exists()
             running = does(db1, "systemctl list-units --state=running,listening --no-legend 'electd*'").stdout
             assert not running, f"these units still run: {running}"
             db1.run("systemctl", "start", "one-job")
