@@ -34,8 +34,8 @@ def run(host, text, stand_ins):
 def begin_turn(host):
     """Runs the steps before the installation. A call of systemctl only creates the file `changed`."""
     unit = pages.example("electd-recipes.7", "# /etc/systemd/system/apt-daily-upgrade.service.d/")
-    steps = re.findall(r"(?m)^ExecStartPre=(.*)", unit)
-    stand_ins = {"apt-get": "", "dpkg": "", "touch": "", "systemctl": f": >{host.directory}/changed"}
+    steps = re.findall(r"(?m)^ExecStartPre=(.*)", unit.replace("\\\n", " "))
+    stand_ins = {"apt-get": "", "dpkg": "", "systemctl": f": >{host.directory}/changed"}
     return run(host, " && ".join(steps), stand_ins)
 
 
@@ -63,6 +63,19 @@ def a_turn_needs_a_reason():
         ):
             stand_ins = {"apt-get": update, "systemctl": is_enabled, "unattended-upgrade": dry_run}
             assert run(host, text, stand_ins) == expected, stand_ins
+
+
+@pytest.mark.case
+@pytest.mark.slow
+def a_turn_moves_the_leadership_away():
+    """the leader hands over before it installs anything, and a repeated turn moves nothing"""
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
+        host = cluster.start()
+        assert begin_turn(host) == 0
+        successor = does(host, "leader")
+        assert successor != host.name
+        assert begin_turn(host) == 0
+        assert does(host, "leader") == successor
 
 
 @pytest.mark.case

@@ -15,7 +15,7 @@ import pytest
 
 from harness import pages
 from harness.paths import ROOT
-from harness.systemd import named
+from harness.systemd import applications, named
 from harness.systemd.fleet import next_release, package
 from harness.systemd.site_lab import LEASE, Site, broken, install_instance_job, install_job, roles, shell, status
 from harness.waiting import eventually
@@ -23,8 +23,10 @@ from harness.waiting import eventually
 OPERATIONS = pages.read("electd-operations.7", "autoscaling", "ansible")
 UPGRADE = (ROOT / "UPGRADING.md").read_text()
 BEFORE = pages.example("electd-operations.7", "electctl lock upgrade")
-AFTER = pages.example("electd-operations.7", "systemctl start ")
-LOCK, STOP, START, VERIFY, UNLOCK = re.sub(r" &&( +#.*)?\n", "\n", BEFORE + AFTER).splitlines()
+AFTER = pages.example("electd-operations.7", "electctl ok-to-stop ")
+STEPS = re.sub(r" &&( +#.*)?\n", "\n", BEFORE + AFTER).splitlines()
+LOCK, CHECK, MOVE, *_, READY, VERIFY, UNLOCK = STEPS
+STOP = f"{CHECK} && systemctl stop electd 'electd@*'"
 SWITCH_ON = "electctl --all wait-leader && electctl --all set jobs=on"
 FAILED = 1
 NO = 3
@@ -36,7 +38,7 @@ default_only = pytest.mark.skipif(bool(named.INSTANCE), reason="needs the defaul
 
 def run(machine, printed, extra="", given=None, exits=0):
     """Runs a command of the manual, with the `extra` words that the text leaves to the reader."""
-    is_step = printed in (BEFORE, AFTER, LOCK, STOP, START, VERIFY, UNLOCK)
+    is_step = printed in (BEFORE, AFTER, *STEPS)
     assert is_step or f"`{printed}`" in (OPERATIONS + UPGRADE).replace("+", ""), printed
     executed.add(printed)
     done = machine.run("sh", "-c", f"cd /root; {printed} {extra}", given=given or "")
@@ -65,17 +67,26 @@ def doctor(machine):
     return faults - {"slow-disk", "late-loop", "way-long"}
 
 
-def patch(site):
+def reboot(machine):
+    run(machine, "electctl ok-to-stop")
+    machine.reboot()
+
+
+def move_the_instance_away(machine):
+    shell(machine, MOVE.replace("electctl", "electctl --instance web"))
+
+
+def patch(site, work, has_instance=False):
+    """Follows the procedure on each host, of which db2 is the first."""
     db1, db2, db3 = site.members
     for machine in (db2, db3, db1):
-        run(machine, LOCK)
-        run(machine, STOP)
-        machine.reboot()
-        run(machine, START)
-        if machine is db2:
-            run(machine, VERIFY)
+        run(machine, BEFORE)
+        if has_instance:
+            move_the_instance_away(machine)
+        work(machine)
         run(db3 if machine is db1 else db1, LOCK, "--no-wait", exits=NO)
-        run(machine, UNLOCK)
+        shell(machine, AFTER if machine is db2 else AFTER.replace(VERIFY, "true"))
+        assert "locks" not in status(machine)
         assert status(site.server())["quorum"]["reachable"] == 3
 
 
@@ -130,39 +141,42 @@ def move_the_leader(site):
 
 
 @pytest.mark.case
-@pytest.mark.example("electd-operations.7", "electctl lock upgrade", "systemctl start ")
+@pytest.mark.example("electd-operations.7", "electctl lock upgrade", "electctl ok-to-stop ")
 def patch_each_host(site):
-    with site.watched("stop, reboot and start each host", starts=1):
-        patch(site)
+    with applications.surviving(site.members), site.watched("reboot each host", starts=1):
+        patch(site, reboot)
     assert site.server().name == "db2"
 
 
 @pytest.mark.case
-@default_only
-def patch_upgrades_electd(site):
-    """The package starts the daemon that the procedure has stopped, and that host even takes the job."""
+@pytest.mark.parametrize(
+    "work", ["systemctl restart app-waits", "dpkg --install /root/electd_*.deb"], ids=["application", "electd"]
+)
+def patch_without_a_reboot(site, work):
+    """No boot follows that would start an application again."""
+    with applications.surviving(site.members), site.watched(f"patch with '{work}'", starts=1):
+        patch(site, lambda machine: shell(machine, work))
+
+
+@pytest.mark.case
+def bad_patch_is_found_after_the_job_has_returned(site):
+    """The job returns before the patch breaks it, so only a new start shows the fault."""
     db1, db2, _ = site.members
-    with site.watched("patch electd itself", starts=3):
-        run(db2, BEFORE)
-        shell(db2, "dpkg --install /root/electd_*.deb")
-        wait_ready(db2)
-        shell(db1, "electctl transfer --wait db2 && electctl job --wait")
-        run(db2, "systemctl is-active electd")
-        run(db2, BEFORE)
-        assert not db2.is_active("electd")
-        db2.reboot()
-        run(db1, LOCK, "--no-wait", exits=NO)
-        run(db2, AFTER)
-    assert "locks" not in status(db2)
+    run(db2, BEFORE)
+    shell(db1, "electctl transfer --wait db2 && electctl job --wait")
+    with broken(db2, "web", "exit 1"):
+        assert "transferred back" in run(db2, AFTER, exits=FAILED)
+        assert site.server() is not db2
+    run(db1, LOCK, "--no-wait", exits=NO)
+    run(db2, UNLOCK)
 
 
 @pytest.mark.case
 @pytest.mark.parametrize("fault", ["exit 1", "sleep 3"], ids=["no_start", "crash"])
 def bad_patch_stops_at_the_first_host(site, fault):
     db1, db2, _ = site.members
-    run(db2, STOP)
     with broken(db2, "web", fault):
-        run(db2, START)
+        run(db2, READY)
         with site.watched(f"verify a service that does '{fault}'", starts=1, limit=10):
             assert "transferred back to db1" in run(db2, VERIFY, exits=FAILED)
             run(db2, "electctl job --wait")
@@ -214,7 +228,7 @@ def drain_or_follow_its_advice(site):
     with site.watched("drain", starts=1):
         if site.third == "voter":
             assert "warning" not in run(db1, "electctl drain")
-            steps = [STOP, START]
+            steps = [CHECK, MOVE]
         else:
             steps = re.findall(r"'(.*?)'", run(db1, "electctl drain", exits=REFUSED))
         for step in steps:
@@ -233,7 +247,7 @@ def no_harm_with_a_host_down(site, index):
         # The status still shows the dead host as reachable.
         for machine in (other, db1):
             assert f"bring back {dead.name}" in run(machine, "electctl ok-to-stop", exits=NO)
-        # The upgrade and the downgrade begin with the same check.
+        # The patch procedure and the downgrade begin with the same check.
         waiting = [machine.start("sh", "-c", STOP) for machine in (other, db1)]
         assert [process.wait() for process in waiting] == [TIMED_OUT] * 2
         if site.third == "voter":
@@ -248,10 +262,10 @@ def no_harm_with_a_host_down(site, index):
             run(machine, "electctl leave --force", "--yes", exits=REFUSED)
             assert machine.is_active("electd")
         # The procedure goes on by itself when the host returns.
-        process = other.start("sh", "-c", STOP)
+        process = other.start("sh", "-c", BEFORE)
         site.boot(dead)
         assert process.wait() == 0
-        run(other, START)
+        run(other, UNLOCK)
 
 
 @pytest.mark.case
@@ -271,7 +285,7 @@ def upgrade_and_downgrade(site, tmp_path):
     """The two packages differ only in their version. Tests/Systemd and Tests/Root try real earlier releases."""
     newer = next_release(package("electd"), tmp_path)
     db1, db2, db3 = site.members
-    with site.watched("upgrade", starts=1):
+    with applications.surviving(site.members), site.watched("upgrade", starts=1):
         for machine in (db2, db3, db1):
             shutil.copy(newer, machine.root / "root/newer.deb")
             run(machine, "electctl ok-to-stop")
@@ -473,10 +487,14 @@ def procedures_cover_an_instance(site, instance):
         wait_ready(*site.members)
     assert site.ask_instance() == page, "the job of the instance was restarted"
 
-    with site.watched("stop and start the leader of two clusters", starts=1):
-        run(db1, STOP)
-        assert site.instance_server() is not db1
-        run(db1, START)
+    with site.watched("move two clusters away from their leader", starts=1):
+        # The second round must not bring either of them back.
+        for _ in range(2):
+            run(db1, BEFORE)
+            move_the_instance_away(db1)
+            assert db1 not in (site.server(), site.instance_server())
+        run(db1, READY)
+        run(db1, UNLOCK)
 
     shell(site.instance_server(), "systemctl stop shop")
     eventually("monitoring notices", lambda: db1.run("electctl", "--all", "job").returncode == NO)
@@ -494,17 +512,15 @@ def procedures_cover_an_instance(site, instance):
 @default_only
 def patch_with_an_instance(site, instance):
     db1, db2, _ = site.members
-    run(db2, STOP)
-    assert not db2.is_active("electd@web")
     with broken(db2, "shop", "exit 1"):
-        run(db2, START)
+        run(db2, READY)
         with site.watched("verify two clusters, of which the instance is broken", starts=1):
             assert "transferred back to db1" in run(db2, VERIFY, exits=FAILED)
         assert site.instance_server() is db1
     shell(db1, "electctl transfer --wait db1")
     eventually("db1 serves", lambda: site.server() is db1, within=120)
     with site.watched("patch each host of two clusters", starts=1):
-        patch(site)
+        patch(site, reboot, has_instance=True)
     assert site.server() is site.instance_server() is db2
 
 

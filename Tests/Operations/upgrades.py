@@ -2,18 +2,18 @@
 """The recipe for unattended upgrades, with Debian's unattended-upgrades, needrestart and nginx, and a local archive."""
 
 import contextlib
-import ctypes
 import os
+import re
 import shutil
-import socket
 import threading
 import time
 
 import pytest
 
-from harness.systemd.fleet import package
+from harness.systemd import applications
+from harness.systemd.fleet import next_release, package
 from harness.systemd.following import follow
-from harness.systemd.site_lab import CLONE_NEWNET, VIRTUAL_IP, Site, shell, status
+from harness.systemd.site_lab import VIRTUAL_IP, Site, shell, status
 from harness.waiting import eventually
 
 pytestmark = pytest.mark.timeout(1800)
@@ -26,22 +26,21 @@ touch -d 2019-01-01 /var/lib/systemd/timers/stamp-apt-daily-upgrade.timer && sys
 # The default timeout of `transfer --verify`, in seconds.
 DEFAULT_TIMEOUT = 140
 UNTIL_RELEASED = "until [ -e /root/released ]; do sleep 1; done"
-# Each host answers on this port while its electd runs, so the client sees a host as down throughout its upgrade.
-PRESENCE_PORT = 8080
-PRESENCE = f"""[Unit]
-PartOf=electd.service
-[Service]
-ExecStart=busybox httpd -f -p {PRESENCE_PORT}
-[Install]
-WantedBy=electd.service
-"""
+REPLACE_LIBC = "cd /usr/lib/*-linux-gnu && cp -p libc.so.6 new && mv new libc.so.6"
 PUBLISH = """rm -rf /tmp/package
 mkdir -p /srv/archive /tmp/package/DEBIAN /tmp/package/etc
 cd /tmp/package
 printf 'Package: %s\nVersion: %s\nArchitecture: all\nMaintainer: root\nDescription: a test\n' "$0" "$1" >DEBIAN/control
 echo "$2 # version $1" >"etc/$0.conf"
 echo "/etc/$0.conf" >DEBIAN/conffiles
-printf '#!/bin/sh\n%s\n' "$3" >DEBIAN/postinst
+cat >DEBIAN/postinst <<END
+#!/bin/sh
+systemctl is-active electd nginx >/root/at-installation
+trap 'rm /root/installing' EXIT
+touch /root/installing
+sleep 2
+$3
+END
 printf '#!/bin/sh\n%s\n' "$4" >DEBIAN/preinst
 chmod 755 DEBIAN/postinst DEBIAN/preinst
 cd /srv/archive
@@ -56,7 +55,7 @@ printf 'Origin: lab\nDate: %s\nSHA256:\n %s %s Packages\n' "$(date -Ru)" "$(sum 
 
 
 class Presence(threading.Thread):
-    """Notes from outside which hosts are down at the same time."""
+    """Notes from outside which hosts install the package, or are switched off, at the same time."""
 
     def __init__(self, site):
         super().__init__(daemon=True)
@@ -64,20 +63,13 @@ class Presence(threading.Thread):
         self.seen = set()
         self.done = threading.Event()
 
-    def down(self):
-        names = set()
-        for machine in self.site.machines:
-            try:
-                socket.create_connection((machine.address, PRESENCE_PORT), timeout=3).close()
-            except OSError:
-                names.add(machine.name)
-        return frozenset(names)
-
     def run(self):
-        with open(f"/run/netns/{self.site.switch}") as namespace:
-            assert ctypes.CDLL(None).setns(namespace.fileno(), CLONE_NEWNET) == 0
         while not self.done.wait(0.1):
-            self.seen.add(self.down())
+            self.seen.add(frozenset(one.name for one in self.site.machines if is_busy(one)))
+
+
+def is_busy(machine):
+    return machine.file("/root/installing").exists() or not machine.pid()
 
 
 def publish(site, version, configuration="", script="", preinst="", name="site"):
@@ -118,7 +110,7 @@ def standby_first(site):
 
 @contextlib.contextmanager
 def upgraded_in_turn(site, version):
-    """What the block has begun must bring all hosts to this version without help, and with one host down at a time."""
+    """What the block has begun must bring all hosts to this version without help, and one host at a time."""
     presence = Presence(site)
     presence.start()
     try:
@@ -131,7 +123,9 @@ def upgraded_in_turn(site, version):
     assert holders(site) == []
     for machine in site.machines:
         assert machine.is_active("electd")
-        logs(site, machine, f"{machine.name} leads, and the job has run there")
+        if machine in site.servers:
+            logs(site, machine, f"{machine.name} leads, and the job has run there")
+    applications.check(site.machines)
 
 
 def is_finished(site, version):
@@ -163,17 +157,46 @@ def hosts_upgrade_and_reboot_in_turn(site):
 @pytest.mark.case
 def needrestart_spares_the_turn(site):
     """after an upgrade of the C library, needrestart restarts services by itself, but not the one that upgrades"""
-    for machine in site.machines:
-        machine.write("/etc/needrestart/conf.d/automatic.conf", "$nrconf{restart} = 'a';\n")
     before = {machine: machine.show("electd-switch", "InvocationID") for machine in site.machines}
-    publish(site, "2", script="cd /usr/lib/*-linux-gnu && cp -p libc.so.6 new && mv new libc.so.6")
+    *standbys, leader = standby_first(site)
+    publish(site, "2", script=REPLACE_LIBC)
     with upgraded_in_turn(site, "2"):
-        fire(*site.machines)
+        # The leader begins, so that a turn has to move the job away.
+        fire(leader)
+        site.wait("its turn begins", lambda: has_turn(leader))
+        fire(*standbys)
     for machine in site.machines:
+        electd, job = machine.file("/root/at-installation").read_text().split()
+        assert (electd, job) == ("active", "inactive")
         log = machine.file("/var/log/unattended-upgrades/unattended-upgrades-dpkg.log").read_text()
         restarted, deferred = log.split("Service restarts being deferred")
-        assert "electd-switch.service" in restarted and SERVICE in deferred
+        assert "electd-switch.service" in restarted and "app-waits.service" in restarted and SERVICE in deferred
         assert machine.show("electd-switch", "InvocationID") != before[machine]
+
+
+@pytest.mark.case
+def an_upgrade_of_electd_interrupts_no_work(site, tmp_path):
+    """needrestart leaves a locked command, a job of `run` and the virtual IP alone, although electctl was replaced"""
+    newer = next_release(package("electd"), tmp_path)
+    leader = site.server()
+    work = {"migration": "lock migration", "worker": "run --forever"}
+    for unit, command in work.items():
+        script = f"echo start >>/root/{unit}; exec sleep infinity"
+        shell(leader, f"systemd-run --unit {unit} electctl {command} -- sh -c '{script}'")
+        site.wait(f"the {unit} begins", leader.file(f"/root/{unit}").exists)
+    units = [*work, f"electd-address@{VIRTUAL_IP}-24", "nginx", "app-follows", "app-waits"]
+    before = {unit: leader.show(unit, "InvocationID", "ActiveState") for unit in units}
+    for machine in standby_first(site):
+        shutil.copy(newer, machine.root / "root/newer.deb")
+        said = shell(machine, "electctl ok-to-stop --wait && apt-get install /root/newer.deb 2>&1")
+        assert "No services need to be restarted" in said, said
+        shell(machine, "electctl wait-ready")
+    assert {unit: leader.show(unit, "InvocationID", "ActiveState") for unit in units} == before
+    assert [leader.file(f"/root/{unit}").read_text() for unit in work] == ["start\n"] * 2
+    applications.check(site.machines)
+
+    listed = shell(leader, "rm /etc/needrestart/conf.d/electd.conf && needrestart -b -r l")
+    assert "migration.service" in listed, "needrestart would have spared the work anyway"
 
 
 @pytest.mark.case
@@ -270,6 +293,29 @@ def a_bad_patch_stops_at_the_first_host(site, patch, reason):
 
 
 @pytest.mark.case
+@pytest.mark.parametrize("site", ["voter", "witness"], indirect=True)
+def a_bad_patch_is_found_despite_preemption(site):
+    """the job returns to the preferred host during the installation, and still runs there with its old configuration"""
+    *others, preferred = standby_first(site)
+    shell(preferred, f"electctl set {preferred.name} priority=200 && electctl set preempt-after=20s")
+    publish(site, "2", configuration="nonsense;", preinst=f"touch /root/unpacking; {UNTIL_RELEASED}")
+    with upgraded_in_turn(site, "3"):
+        epoch = status(preferred)["epoch"]
+        fire(preferred)
+        site.wait("the installation begins", preferred.file("/root/unpacking").exists)
+        fire(*others)
+        site.wait("the job returns", lambda: site.server() is preferred)
+        assert status(preferred)["epoch"] >= epoch + 2
+        preferred.write("/root/released", "")
+        site.wait("the turn ends", lambda: state(preferred) != "activating")
+        assert state(preferred) == "failed" and holders(site) == [preferred.name]
+        logs(site, preferred, "the job does not work")
+        assert site.server() is not preferred and sorted(versions(site)) == ["1", "1", "2"]
+        publish(site, "3")
+        fire(preferred)
+
+
+@pytest.mark.case
 def a_rollback_by_dpkg_stops_the_turn(site):
     """a package that cannot be unpacked is a failure too, and the host does not reboot only to try it again"""
     first, _, leader = standby_first(site)
@@ -281,8 +327,8 @@ def a_rollback_by_dpkg_stops_the_turn(site):
 
 
 @pytest.mark.case
-def a_hanging_installation_does_not_keep_electd_off(site):
-    """electd returns after the timeout, which this case shortens, and the host keeps the lock"""
+def a_hanging_installation_ends_the_turn(site):
+    """the turn fails after the timeout, which this case shortens, and the host keeps the lock"""
     first = standby_first(site)[0]
     shell(first, f"sed -i 's/-k 15m 2h/-k 1s 1m/' /etc/systemd/system/{SERVICE}.d/* && systemctl daemon-reload")
     publish(site, "2", script="sleep infinity")
@@ -293,12 +339,12 @@ def a_hanging_installation_does_not_keep_electd_off(site):
 @pytest.mark.case
 @pytest.mark.parametrize("event", ["stop", "disable", "kill", "power-cut"])
 def an_interrupted_turn_leaves_electd_running(site, event):
-    """electd returns if the installation is interrupted, and the next run finishes the turn"""
+    """the applications keep running if the installation is interrupted, and the next run finishes the turn"""
     first, second, _ = standby_first(site)
-    publish(site, "2", script=f"touch /root/installing; {UNTIL_RELEASED}")
+    publish(site, "2", script=UNTIL_RELEASED)
     fire(first)
     site.wait("the installation begins", first.file("/root/installing").exists)
-    assert not first.is_active("electd")
+    assert first.is_active("electd")
     if event == "stop":
         # apt's service has KillMode=process. A waiter that survived the stop would take the lock, and keep it.
         fire(second)
@@ -312,7 +358,7 @@ def an_interrupted_turn_leaves_electd_running(site, event):
     else:
         first.cut()
     first.write("/root/released", "")
-    site.wait("electd runs again", lambda: state(first) in ("inactive", "failed") and first.is_active("electd"))
+    site.wait("the service has ended", lambda: state(first) in ("inactive", "failed") and first.is_active("electd"))
     if event == "stop":
         assert shell(first, "dpkg --audit") == "" and holders(site) == [first.name]
     if event == "disable":
@@ -321,11 +367,13 @@ def an_interrupted_turn_leaves_electd_running(site, event):
         fire(first)
     site.wait("the turn ends", lambda: not has_turn(first))
     assert site.server() is first and holders(site) == [] and shell(first, "dpkg --audit") == ""
+    applications.check(site.machines)
 
 
 class UpgradeSite(Site):
-    def __init__(self):
+    def __init__(self, third):
         super().__init__(3)
+        self.servers = self.machines if third == "voter" else self.machines[:2]
         self.suite = os.environ.get("ELECTD_LAB_SUITE", "trixie")
         self.packages = ("busybox", "needrestart", "nginx-light", "unattended-upgrades")
         self.rebooted = []
@@ -350,8 +398,8 @@ class UpgradeSite(Site):
 
 
 @pytest.fixture
-def site():
-    with UpgradeSite() as site:
+def site(request):
+    with UpgradeSite(getattr(request, "param", "voter")) as site:
         first = site.machines[0]
         publish(site, "1")
         for machine in site.machines:
@@ -360,16 +408,20 @@ def site():
             machine.write("/etc/apt/apt.conf.d/60lab", 'Unattended-Upgrade::Origins-Pattern { "o=lab"; };\n')
             machine.write("/etc/nginx/conf.d/site.conf", "include /etc/site.conf;\n")
             machine.write("/var/www/html/index.html", machine.name)
-            machine.write("/etc/systemd/system/presence.service", PRESENCE)
+            machine.write("/etc/needrestart/conf.d/automatic.conf", "$nrconf{restart} = 'a';\n")
             machine.write("/etc/systemd/system/apt-daily-upgrade.timer.d/lab.conf", TIMER)
-            shell(machine, "dpkg -i /root/electd.deb /srv/archive/site.deb && systemctl enable presence")
+            shell(machine, "dpkg -i /root/electd.deb /srv/archive/site.deb && systemctl disable --now nginx")
             if machine is first:
                 shell(first, "electctl create prod-db && electctl set lease=5s")
             else:
-                shell(machine, "electctl join", given=shell(first, "electctl token"))
-        for machine in site.machines:
-            shell(machine, "systemctl disable --now nginx && systemctl add-wants electd-leader.target nginx")
-            shell(machine, f"systemctl enable --now electd-address@{VIRTUAL_IP}-24 && systemctl start nginx presence")
-        follow("Unattended upgrades", site.machines)
+                option = "" if machine in site.servers else "--witness"
+                shell(machine, f"electctl join {option}", given=shell(first, "electctl token"))
+        for machine in site.servers:
+            shell(machine, "systemctl add-wants electd-leader.target nginx")
+            shell(machine, f"systemctl enable --now electd-address@{VIRTUAL_IP}-24 && systemctl start nginx")
+        applications.install(site.machines)
+        follow("Unattended upgrades", site.servers)
+        witnesses = [machine for machine in site.machines if machine not in site.servers]
+        follow("Unattended upgrades", witnesses, lambda text: re.sub(r".*%H\n", "", text))
         site.server()
         yield site

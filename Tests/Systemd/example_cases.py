@@ -50,7 +50,7 @@ def started_as_the_pages_say():
     for machine in fleet.machines:
         does(machine, example("electd.8", "systemctl enable "))
     leader.run("sh", "-c", example("electd-operations.7", "electctl lock upgrade"), check=True)
-    assert fleet.agreed(fleet.others(leader)) is not leader, "the stopped host still leads"
+    assert fleet.agreed() is not leader, "the host still leads"
     fleet.ready()
     leader.run("electctl", "unlock", "upgrade", check=True)
 
@@ -105,6 +105,32 @@ def unit_of_the_leader():
     finally:
         for machine in fleet.machines:
             remove(machine, "the-one-job")
+
+
+@pytest.mark.case
+@pytest.mark.example("electd.8", "[Unit]\nAfter=electd.service")
+def application_that_reads_the_leader():
+    """the recommended unit starts without electd, and follows the leader across a stop and a restart of electd"""
+    machine = fleet.others(fleet.ready())[0]
+    install(machine, "the-app", example("electd.8", "[Unit]\nAfter=electd.service"))
+    machine.write("/usr/bin/the-app", "#!/bin/sh\nexec electctl leader --watch --print epoch\n", mode=0o755)
+
+    def knows_the_epoch():
+        epoch = machine.run("electctl", "leader", "--print", "epoch").stdout.strip()
+        return epoch and epoch in machine.journal("-u", "the-app").split("\n")[-2:-1]
+
+    try:
+        does(machine, "systemctl stop electd\nsystemctl start the-app")
+        assert not machine.is_active("electd")
+        before = machine.show("the-app", "InvocationID", "ActiveState")
+        for verbs in (["start"], ["restart"], ["stop", "start"]):
+            for verb in verbs:
+                does(machine, f"systemctl {verb} electd")
+            does(fleet.agreed(), "electctl transfer --wait")
+            eventually("the application learns of the new leader", knows_the_epoch)
+        assert machine.show("the-app", "InvocationID", "ActiveState") == before
+    finally:
+        remove(machine, "the-app")
 
 
 @pytest.mark.case

@@ -452,7 +452,7 @@ def downgrade_with_an_instance():
 
 @pytest.mark.case
 def maintenance_with_an_instance():
-    """the steps of electd-operations(7) move both jobs away from a host, and bring the host back"""
+    """stopping the daemons, as for a downgrade, moves both jobs away from a host, which can then return"""
     with instances({"web.service": SLEEPS + INSTALL}):
         host = fleet.agreed()
         create()

@@ -135,9 +135,8 @@ struct DrainCommand: ParsableCommand {
             guard error.status == .refused, isOneOfTwoCandidates else { throw error }
             throw Failure(
                 error.status,
-                "\(error.message). For maintenance without a drain, run 'electctl ok-to-stop && "
-                    + "systemctl stop electd' on \(member), and afterwards 'systemctl start electd "
-                    + "&& electctl wait-ready'"
+                "\(error.message). For maintenance without a drain, run 'electctl ok-to-stop "
+                    + "--wait' on \(member), and then 'electctl transfer --wait' if it leads"
             )
         }
         if !options.quiet, let reason = reasonNotToStop() {

@@ -15,7 +15,7 @@ from harness.systemd.lab import NETWORK, Machine
 from harness.waiting import eventually
 
 BEFORE_PATCH = pages.example("electd-operations.7", "electctl lock upgrade")
-AFTER_PATCH = pages.example("electd-operations.7", "systemctl start ")
+AFTER_PATCH = pages.example("electd-operations.7", "electctl ok-to-stop ")
 # A command may have to wait a minute for a host that is recovering from a failure.
 SHELL = ("timeout", "--kill-after=10", "90", "sh", "-c")
 
@@ -91,8 +91,7 @@ def patch(step: Step) -> None:
     machine = step.victim()
     enter(machine, BEFORE_PATCH)
     fleet.install(machine)
-    if machine.is_active("electd"):
-        enter(machine, BEFORE_PATCH)
+    enter(machine, "electctl ok-to-stop --wait")
     reboot_promptly(machine)
     enter(machine, AFTER_PATCH.replace("db2", machine.name))
 
