@@ -191,7 +191,7 @@ public struct Replica<Hash: DigestFunction, Policy: LeaderPolicy>: Hashable, Sen
             return Answer(standing: .unsure, decree: recordState.decided, validUntil: .zero)
         }
         if let end = leaseEnd(at: now), let decided = learner.decided,
-            held.leader == me, held.epoch == decided.epoch
+            held.leader == me, held.epoch == decided.epoch, !withholdsLease
         {
             return Answer(standing: .leader, decree: held, validUntil: end)
         }
@@ -203,6 +203,14 @@ public struct Replica<Hash: DigestFunction, Policy: LeaderPolicy>: Hashable, Sen
             return Answer(standing: .follower, decree: held, validUntil: heard.until)
         }
         return Answer(standing: .unsure, decree: held, validUntil: .zero)
+    }
+
+    /// Whether this host only finishes an interrupted hand-over, so that a program which waits for
+    /// a leader should get the successor. A lease that was already announced stays, because
+    /// programs rely on it (R14, who leads).
+    private var withholdsLease: Bool {
+        publishing.announced.standing != .leader && queue.proposesPendingValue
+            && leader.proposal?.accept.value.leader ?? me != me
     }
 
     /// The leader that this host follows, while its lease lasts.
