@@ -94,8 +94,11 @@ extension Replica {
     ) -> Bool {
         state.members.contains { other in
             guard other.id != member, isHeard(other.id, at: now) else { return false }
-            return source(of: other.id, at: now).map { $0 == address }
-                ?? other.addresses.contains(address)
+            if let source = source(of: other.id, at: now) { return source == address }
+            // The members stop reporting the leader's new address once a decree has it, so the lack
+            // of a report does not show that the leader is back at a listed one.
+            if other.id == me, other.learnedAddress != nil { return false }
+            return other.addresses.contains(address)
         }
     }
 
