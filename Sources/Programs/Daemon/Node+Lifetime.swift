@@ -56,6 +56,7 @@ extension Node {
         if let work = reporter.history.begin(decided) { writer.submit(.history, work) }
         var recovered = recovered
         recovered.own.versions = settings.versions
+        restoreMovedMembers()
         step(.started(recovered), at: .now())
         job.begin(recovered.record)
         if let decided { checkClusterName(of: decided) }

@@ -130,11 +130,15 @@ final class Node {
     func handleResolvedAddresses() {
         for failure in network.applyResolverResults(at: .now()) { warn(failure) }
         guard let bytes = network.addressBook.takeChangedContents() else { return }
+        storeHint(bytes, as: AddressBook.fileName, task: .addressBook)
+    }
+
+    /// Writes a file whose contents the next run could also find out again. It is not synced,
+    /// because that would delay the next record.
+    func storeHint(_ bytes: [UInt8], as name: String, task: RecordWriter.BackgroundTask) {
         let path = state.directory.path
-        // A sync would delay the next record, and a lost file costs only a lookup.
-        writer.submit(.addressBook) { () throws(SystemError) in
-            try Directory.open(path)
-                .replace(AddressBook.fileName, with: bytes, mode: 0o600, durable: false)
+        writer.submit(task) { () throws(SystemError) in
+            try Directory.open(path).replace(name, with: bytes, mode: 0o600, durable: false)
         }
     }
 
@@ -172,6 +176,8 @@ final class Node {
                     "\(error): cannot store the addresses of names; a restart needs a name server"
                 )
             }
+        case .movedMembers:
+            warn("\(error): after a restart, this host may briefly publish a member's old address")
         case .outlivedSurvivors:
             warn("\(error): if all hosts restart together, they give way to the recovered host")
         case .leaveRequest:

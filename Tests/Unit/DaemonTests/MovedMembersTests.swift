@@ -57,6 +57,53 @@ import Wire
         #expect(hasMoved())
     }
 
+    private func restart(with file: [UInt8]) {
+        moved = MovedMembers()
+        moved.update([member], stored: file, at: .zero)
+    }
+
+    @Test("a restart remembers a move, until a listed address answers", arguments: [false, true])
+    func remembered(isOwn: Bool) {
+        let me = isOwn ? member.id : .nobody
+        #expect(hasMoved("10.0.0.9", from: me))
+        restart(with: moved.file)
+        #expect(hasMoved(rounds: 0) && hasMoved(from: me))
+        #expect(!hasMoved("10.0.1.1", rounds: 1, from: me))
+        restart(with: moved.file)
+        #expect(!hasMoved(rounds: 0))
+    }
+
+    @Test("a stored move does not count if it is truncated, or for other addresses or another host")
+    func otherHint() {
+        #expect(hasMoved("10.0.0.9"))
+        let file = moved.file
+        let listed = member.addresses
+        restart(with: file.dropLast())
+        #expect(moved.nodes.isEmpty)
+        member.addresses.removeLast()
+        restart(with: file)
+        #expect(moved.nodes.isEmpty)
+        member = MemberEntry(id: Samples.db1, addresses: listed)
+        member.learnedAddress = "10.0.0.9"
+        restart(with: file)
+        #expect(moved.nodes.isEmpty)
+    }
+
+    @Test("a second move does not bring the dead address back")
+    func movedAgain() {
+        #expect(hasMoved("10.0.0.9"))
+        member.learnedAddress = "10.0.0.8"
+        moved.update([member], at: .zero)
+        #expect(hasMoved(rounds: 0))
+    }
+
+    @Test("a DNS name stays first, even while it does not lead to the member")
+    func name() {
+        member.addresses = ["db1.example:7377"]
+        moved.update([member], at: .zero)
+        #expect(!hasMoved("10.0.0.9"))
+    }
+
     @Test("without a learned address, the probes end")
     func idle() {
         #expect(hasMoved("10.0.0.9"))

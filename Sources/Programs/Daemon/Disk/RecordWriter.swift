@@ -28,7 +28,8 @@ protocol RecordDestination: AnyObject, Sendable {
 struct RecordWriter: ~Copyable {
     /// Work on the disk that no record depends on. The daemon continues if it fails.
     enum BackgroundTask: UInt64, CaseIterable {
-        case history, clusterKeys, addressBook, outlivedSurvivors, leaveRequest, fileCheck, diskTest
+        case history, clusterKeys, addressBook, movedMembers, outlivedSurvivors, leaveRequest
+        case fileCheck, diskTest
 
         /// The task's ID for the worker thread. IDs count down from the maximum, so that they
         /// cannot collide with writes of records, which use the record's number.

@@ -12,6 +12,7 @@ internal import Wire
 ///
 /// A learned address alone does not show a move: it may belong to a NAT router or to a second
 /// network, while the listed address still works. So each host probes both from where it stands.
+/// Members with a DNS name are left out, because the name follows them, and TLS may depend on it.
 struct MovedMembers {
     private struct Entry {
         var member: MemberEntry
@@ -36,12 +37,33 @@ struct MovedMembers {
     /// The first rounds are quick, because applications may have a dead address meanwhile.
     private static let firstRounds = (count: 15, interval: Span.milliseconds(100))
 
-    var nodes: [NodeID] { entries.filter { $0.streak >= Self.streakNeeded }.map(\.member.id) }
+    static let fileName = "moved"
+
+    private var moved: [MemberEntry] {
+        entries.filter { $0.streak >= Self.streakNeeded }.map(\.member)
+    }
+
+    var nodes: [NodeID] { moved.map(\.id) }
+
+    /// The contents of the file `moved`, which has a line for each of `nodes`.
+    var file: [UInt8] { moved.flatMap(Self.line) }
+
+    /// An identity and its dead addresses. A line therefore loses its effect if either changes.
+    private static func line(for member: MemberEntry) -> [UInt8] {
+        let words: [String] = [member.id.name, member.id.key.fingerprint] + member.addresses
+        return Array("\(words.joined(separator: " "))\n".utf8)
+    }
 
     /// Takes the members of a new decree, and keeps what is known about unchanged addresses.
-    mutating func update(_ members: [MemberEntry], at now: Instant) {
+    ///
+    /// - Parameter stored: The `file` of the last run, which counts until probes contradict it.
+    mutating func update(_ members: [MemberEntry], stored: [UInt8]? = nil, at now: Instant) {
         let before = nodes
-        let learned = members.filter { $0.learnedAddress != nil && !$0.addresses.isEmpty }
+        let hints: [UInt8] = stored ?? file
+        let learned = members.filter { member in
+            member.learnedAddress != nil && !member.addresses.isEmpty
+                && !member.addresses.contains { (try? Endpoint($0))?.kind == .name }
+        }
         let votersFirst = learned.filter(\.role.votes) + learned.filter { !$0.role.votes }
         entries = votersFirst.prefix(Self.memberLimit).map { member in
             let known = entries.first {
@@ -49,6 +71,7 @@ struct MovedMembers {
             }
             var entry = known ?? Entry(member: member)
             entry.member = member
+            if hints.contains(Self.line(for: member)) { entry.streak = Self.streakNeeded }
             return entry
         }
         if nodes != before || entries.contains(where: { $0.rounds == 0 }) { deadline = now }
@@ -56,10 +79,10 @@ struct MovedMembers {
 
     /// Begins the next round, and returns its probes. This host needs none for itself.
     ///
-    /// - Parameter listens: Whether this host receives at an address; nil if it cannot tell.
+    /// - Parameter listens: Whether this host receives at an address.
     mutating func probes(
         from me: NodeID,
-        listens: (String) -> Bool?,
+        listens: (String) -> Bool,
         resolving: (String) -> [SocketAddress],
         at now: Instant
     ) -> [(probe: Probe, node: NodeID, address: SocketAddress)] {
@@ -67,10 +90,9 @@ struct MovedMembers {
         for (index, member) in entries.map(\.member).enumerated() {
             entries[index].rounds += 1
             if member.id == me {
-                let hasMoved = member.allAddresses.allSatisfy {
-                    listens($0) == ($0 == member.learnedAddress)
-                }
-                entries[index].streak = hasMoved ? Self.streakNeeded : 0
+                // Early in a boot, this host may have no address at all, which proves nothing.
+                guard let own = member.allAddresses.first(where: listens) else { continue }
+                entries[index].streak = own == member.learnedAddress ? Self.streakNeeded : 0
                 continue
             }
             for text in member.allAddresses where member.isUp {
@@ -109,6 +131,13 @@ extension Node {
         }
     }
 
+    /// Call this before the first answer, because start scripts ask sooner than probes can tell.
+    func restoreMovedMembers() {
+        let file: [UInt8]? = try? state.directory.contents(MovedMembers.fileName, limit: 1 << 16)
+        movedMembers.update(state.record.decided?.state.members ?? [], stored: file, at: .now())
+        reporter.status.movedMembers = movedMembers.nodes
+    }
+
     private func probeLearnedAddresses(at now: Instant) {
         let book = network.addressBook
         let probes = movedMembers.probes(
@@ -123,6 +152,7 @@ extension Node {
         guard movedMembers.nodes != reporter.status.movedMembers else { return }
         reporter.status.movedMembers = movedMembers.nodes
         reporter.cached = nil
+        storeHint(movedMembers.file, as: MovedMembers.fileName, task: .movedMembers)
         writeFiles(at: now)
         let names = movedMembers.nodes.map(\.name).joined(separator: ", ")
         let text = "members that answer only at a new address: \(names.isEmpty ? "none" : names)"
@@ -130,11 +160,8 @@ extension Node {
         emit(kind: "address", cause: nil, text: text)
     }
 
-    /// Returns nil for a host name, because this host does not look up its own names.
-    private func listens(at text: String) -> Bool? {
-        guard let endpoint = try? Endpoint(text) else { return nil }
-        return SocketAddress(numericHost: endpoint.host, port: endpoint.port).map {
-            network.listens(at: $0)
-        }
+    private func listens(at text: String) -> Bool {
+        guard let address = (try? Endpoint(text))?.socketAddress else { return false }
+        return network.listens(at: address)
     }
 }

@@ -26,7 +26,7 @@ struct SetupFiles {
     /// tombstone, so that an interruption cannot leave a removed identity able to start.
     private static let stateFiles = [
         "identity", "record", Tombstone.name, "founders", "joins", MachineBinding.file, "history",
-        "cluster.keys", "addresses", OutlivedSurvivors.file, LeaveRequest.file,
+        "cluster.keys", "addresses", "moved", OutlivedSurvivors.file, LeaveRequest.file,
     ]
 
     /// - Parameter cluster: the name to assume if the configuration has none.
