@@ -4,6 +4,7 @@
 import contextlib
 import fcntl
 import itertools
+import json
 import os
 import pty
 import shutil
@@ -245,3 +246,41 @@ def join_is_killed_at_every_step():
             assert second.status()["cluster_id"] == first.status()["cluster_id"]
             second.kill()
             assert first.electctl("remove", "n2")[0] == 0
+
+
+def mount_secret(host, key):
+    """Passes a key as a container does. As on a read-only root, the directory of Key= cannot be created."""
+    secret = host.directory / "cluster.key"
+    secret.write_text(key)
+    secret.chmod(0o440)
+    host.inside += [f"CREDENTIALS_DIRECTORY={host.directory}", "ELECTD_CONF_CLUSTER_KEY=/proc/electd/cluster.key"]
+    return secret
+
+
+@pytest.mark.case
+def setup_finds_a_mounted_secret():
+    """init and join use the credential and write no key, whereas create and a token with another key are refused"""
+    with new_hosts() as (first, second, third):
+        key, other = (first.electctl("key", "generate", "-", ask=False)[1] for _ in range(2))
+        secret = mount_secret(first, key)
+        first.configuration.write_text(f"[Cluster]\nName=prod\n[Node]\nName={first.name}\n[Election]\nLease=2s\n")
+        refused(first, "create prod", "", "to create another, run 'electctl init'")
+        made = json.loads(run(first, f"init --json --member {first.name}={first.endpoint}").stdout)
+        assert (made["key_file"], made["key_made"]) == (str(secret), False)
+        start(first)
+        assert first.electctl("wait-leader")[0] == 0
+        token = run(first, "token").stdout
+        mount_secret(second, key)
+        assert "n2 is an observer of prod" in set_up(second, "join", token).stderr
+        refused(third, "join", token, f"{mount_secret(third, other)} has another cluster key")
+
+
+@pytest.mark.case
+def init_ignores_an_empty_credential():
+    """an empty credential stands for a missing file, so init creates the key that the daemon then reads"""
+    with new_hosts() as (host, other, _):
+        (other.directory / "cluster.key").write_text("\n")
+        host.inside += [f"CREDENTIALS_DIRECTORY={other.directory}"]
+        host.configuration.write_text(f"[Cluster]\nName=prod\n[Node]\nName={host.name}\n")
+        assert json.loads(run(host, f"init --json --member {host.name}={host.endpoint}").stdout)["key_made"]
+        start(host)

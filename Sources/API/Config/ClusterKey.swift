@@ -27,20 +27,24 @@ extension ClusterKey {
         path: String,
         credentialsDirectory: String?
     ) throws(ConfigurationError) -> [ClusterKey] {
-        if let credential = credentialsDirectory.map(credentialPath) {
-            // Do not check the mode of a credential. systemd protects it with an ACL, which stat(2)
-            // shows as if the group could read the file.
-            do { return try all(in: credential, checksMode: false) } catch {
-                switch error {
-                // No credential, or the empty one that the unit passes for a missing file.
-                case .system(.noSuchFileOrDirectory), .wrongLength(0): break
-                default: throw ConfigurationError(file: credential, error.message(credential))
-                }
-            }
+        let credential: String? = credential(in: credentialsDirectory)
+        let file: String = credential ?? path
+        // Do not check the mode of a credential. systemd protects it with an ACL, which stat(2)
+        // shows as if the group could read the file.
+        do { return try all(in: file, checksMode: credential == nil) } catch {
+            throw ConfigurationError(file: file, error.message(file))
         }
-        do { return try all(in: path, checksMode: true) } catch {
-            throw ConfigurationError(file: path, error.message(path))
+    }
+
+    /// The credential that takes precedence over `Key=`, even if it is damaged. Nil if there is
+    /// none, or only the empty one that the unit passes for a missing file.
+    package static func credential(in directory: String?) -> String? {
+        guard let path = directory.map(credentialPath) else { return nil }
+        do { _ = try all(in: path, checksMode: false) } catch {
+            if case .system(.noSuchFileOrDirectory) = error { return nil }
+            if case .wrongLength(0) = error { return nil }
         }
+        return path
     }
 
     private static func all(in file: String, checksMode: Bool) throws(KeyFileError) -> [ClusterKey]

@@ -18,10 +18,8 @@ struct KeyFile {
     private(set) var unit: String?
 
     /// The path of electctl's own key credential. In a container, electd uses the same file.
-    private static var ownCredential: String? {
-        guard let directory = ProcessEnvironment["CREDENTIALS_DIRECTORY"] else { return nil }
-        let path = directory + "/cluster.key"
-        return FileSystem.exists(path) ? path : nil
+    static var ownCredential: String? {
+        ClusterKey.credential(in: ProcessEnvironment["CREDENTIALS_DIRECTORY"])
     }
 
     init(_ path: String, copy: String? = nil) {

@@ -42,7 +42,7 @@ struct HostSetup: ~Copyable {
         if let objection = files.cloneError { throw Failure(.refused, objection) }
         let found = files.configuration
         try found.requireWritableDefaults(for: options.file)
-        let directory = try Self.acquireLock(beside: found.clusterKeyPath)
+        let directory = try Self.acquireLock(beside: KeyFile.ownCredential ?? found.clusterKeyPath)
         let state = try found.hostState()
         let keys = try found.clusterKeys()
         self.options = options

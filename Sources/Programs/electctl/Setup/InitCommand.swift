@@ -56,8 +56,9 @@ struct InitCommand: ParsableCommand {
         // Prepare the state first, so that no new key is created if the command is refused.
         let founding = try list.prepare(configuration.nodeName, at: path)
         if founding.isNew, host.stateDir == nil { try Service(reading: host.file)?.claim(path) }
-        let key = configuration.clusterKeyPath
-        let isKeyNew = try makeClusterKey(key)
+        let ofService: String? = host.file.belongsToService ? configuration.keySource : nil
+        let key: String = KeyFile.ownCredential ?? ofService ?? configuration.clusterKeyPath
+        let isKeyNew = try key == configuration.clusterKeyPath && makeClusterKey(key)
         configuration.warnOfDefaultRuntime()
         configuration.warnOfListenMismatch()
         let remarks = (founding.isNew ? UnchosenDefault.all(in: configuration) : []).map {

@@ -127,6 +127,12 @@ struct JoinCommand: ParsableCommand {
                 "this host is prepared to create a cluster; to join one instead, run 'electctl leave' first"
             )
         }
+        if let secret = KeyFile.ownCredential, host.lacks(token.keys) {
+            throw Failure(
+                .refused,
+                "\(secret) has another cluster key than the token; replace the one that is outdated"
+            )
+        }
         let own = host.state?.clusterID
         let wanted = token.clusterID
         if own != nil, own == wanted, host.lacks(token.keys) {

@@ -99,11 +99,14 @@ struct CreateCommand: ParsableCommand {
         let founders = host.state?.founders
         // A member that has lost its state but kept its key must not create a second cluster (R20).
         guard host.keys == nil || founders != nil else {
+            // `leave` cannot take a mounted secret away.
+            let command: String =
+                KeyFile.ownCredential == nil ? "'electctl leave' first" : "'electctl init'"
             throw Failure(
                 .refused,
                 """
                 this host has the key of a cluster that may still run: to enter that one, run 'electctl \
-                join'; to create another, run 'electctl leave' first
+                join'; to create another, run \(command)
                 """
             )
         }
