@@ -132,3 +132,35 @@ def setup_meets_obstacles():
         said = db3.run("electctl", "join", given=token, check=True).stderr
         assert said.endswith("1 of 3 hosts may fail\n"), said
         assert len({status(machine)["cluster_id"] for machine in fleet.machines}) == 1, "there are two clusters"
+
+
+@pytest.mark.case
+def joined_by_configuration_and_cloned():
+    """a host that has joined through Join= does not start under another machine id, unless it is a container"""
+    with fresh_hosts() as (db1, db2, db3):
+        db1.run("electctl", "create", "prod-db", check=True)
+        key = db1.file("/etc/electd/cluster.key").read_text()
+        db3.run("touch", "/run/.containerenv", check=True)
+        for machine in (db2, db3):
+            machine.write("/etc/electd/cluster.key", key, mode=0o600)
+            machine.write("/etc/electd/electd.conf", "[Cluster]\nName=prod-db\nJoin=10.0.0.1\n")
+            machine.run("systemctl", "start", "electd", check=True)
+            machine.run("electctl", "wait-ready", "--timeout", "60s", check=True)
+        db3.run("rm", "/run/.containerenv", check=True)
+        assert starts_as_a_clone(db3)
+        assert not starts_as_a_clone(db2)
+        assert db2.show("electd.service", "ExecMainStatus") == {"ExecMainStatus": "78"}
+        db2.run("systemctl", "restart", "electd", check=True)
+        # Earlier releases have left such members unbound, and they stay so.
+        db2.run("rm", "/var/lib/electd/machine", check=True)
+        db2.run("systemctl", "restart", "electd", check=True)
+        assert starts_as_a_clone(db2)
+
+
+def starts_as_a_clone(machine):
+    own = machine.file("/etc/machine-id").read_text()
+    machine.write("/etc/machine-id", "1" * 32 + "\n")
+    try:
+        return machine.run("systemctl", "restart", "electd").returncode == 0
+    finally:
+        machine.write("/etc/machine-id", own)

@@ -18,6 +18,13 @@ public enum MachineBinding {
         return SHA256Digest.checksum(Array("electd ".utf8) + id.prefix(32))
     }
 
+    /// Whether this process is a service of systemd on a machine that keeps its ID. A container of
+    /// Podman or Docker gets a new ID whenever it is replaced, although its volume stays.
+    public static var isHostService: Bool {
+        Notifier().isSupervised && FileSystem.exists("/run/systemd/system")
+            && !["/run/.containerenv", "/.dockerenv"].contains { FileSystem.exists($0) }
+    }
+
     /// Binds the directory to this machine, unless it is bound already or the machine gets a new ID
     /// at each boot.
     public static func claim(_ path: String) throws(SystemError) {

@@ -9,6 +9,7 @@ internal import Election
 internal import Linux
 internal import Paxos
 internal import Session
+internal import StateStore
 internal import SystemPackage
 internal import Systemd
 
@@ -79,6 +80,11 @@ struct Startup {
             name: configuration.nodeName,
             isNameConfigured: configuration.places[.nodeName] != nil
         )
+        // With `Join=`, no setup command has bound the state. That of an existing member stays
+        // unbound, because its operator may rely on moving the disk to new machines.
+        if state.record.decided == nil, state.record.origin == .join, MachineBinding.isHostService {
+            try attempt(MachineBinding.claim(configuration.stateDirectory))
+        }
         configuration.nodeName = state.record.node.name
         logFirstLine(state.record)
         let runtime = try openRuntimeDirectory()
@@ -278,16 +284,15 @@ struct Startup {
     }
 
     private var setup: Setup {
-        let credential = environment.credentialsDirectory.map(ClusterKey.credentialPath)
-        let isPassed = Prerequisite.hasKey(credential)
+        let credential: String? = ClusterKey.credential(in: environment.credentialsDirectory)
         var setup = Setup(
             configuration: options.configuration ?? Configuration.defaultPath,
-            key: isPassed ? credential ?? "" : configuration.clusterKeyPath,
+            key: credential ?? configuration.clusterKeyPath,
             stateDirectory: configuration.stateDirectory,
             runtimeDirectory: configuration.runtimeDirectory,
             listen: []
         )
-        setup.keyIsCredential = isPassed
+        setup.keyIsCredential = credential != nil
         return setup
     }
 }
