@@ -1,0 +1,33 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What a program finds that reads only status.json. PublishingTests.swift has the exact order and times."""
+
+import json
+
+import pytest
+
+from harness.hosts import LONG_LEASE, Cluster
+from harness.lease_page import boottime
+from harness.paths import PROGRAMS
+from harness.waiting import eventually
+
+
+def read(host):
+    return json.loads((host.runtime / "status.json").read_text())
+
+
+@pytest.mark.case
+def healthy_files_never_expire():
+    """on the leader and its followers, the answer in the file is always replaced before it expires"""
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
+        cluster.start()
+        eventually("all files name a leader", lambda: all(read(host)["leader"] for host in cluster.hosts))
+        ends = {host: set() for host in cluster.hosts}
+
+        def refreshed_twice():
+            for host, seen in ends.items():
+                end = read(host)["valid_until_boottime_ns"]
+                assert boottime() < end, f"the file of {host.name} has expired"
+                seen.add(end)
+            return all(len(seen) > 2 for seen in ends.values())
+
+        eventually("each file is refreshed twice", refreshed_twice)

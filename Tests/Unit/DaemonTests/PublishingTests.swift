@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import Election
+import FakeElectd
+import Glibc
+import Linux
+import Testing
+
+@testable import Daemon
+
+/// The promises of electd-status(5) about order and freshness. The lease lasts a minute, so a
+/// periodic refresh cannot make up for a missing write.
+@Suite("when the status files change")
+struct PublishingTests {
+    private func leader() throws -> NodeUnderTest {
+        let host = try NodeUnderTest()
+        while !host.node.leads { try host.turn() }
+        return host
+    }
+
+    @Test("a new answer and a new decree are in the files as soon as they are on the page")
+    func changesAtOnce() throws {
+        let host = try leader()
+        #expect(try host.files().answer.role == .leader)
+        host.node.ask(.command(Ask(id: RequestID(1), command: .pause(milliseconds: 60_000))))
+        while host.node.publisher.published.decree?.slot == 1 { try host.turn() }
+        #expect(try host.files().answer.decree == 2)
+    }
+
+    @Test("a withdrawal has reached the files before the next effect, which may release the voters")
+    func withdrawalComesFirst() throws {
+        let host = try leader()
+        let effects = host.node.replica.step(.storageFailed, at: .now())
+        #expect(effects.withdraw)
+        #expect(try host.files().answer.role == .leader)
+        host.node.withdraw(because: nil)
+        let answer = try host.files().answer
+        #expect(answer.role == .unsure && answer.leader == nil && answer.validUntil == 0)
+    }
+
+    @Test(
+        "a refresh is due after a quarter of the lease, but not within 100 ms",
+        arguments: [(2000, 500), (500, 125), (100, 100)]
+    )
+    func refreshInterval(lease: Int, interval: Int) throws {
+        let host = try leader()
+        let now = Instant.now()
+        host.node.writeFiles(at: now)
+        let due = host.node.publisher.refreshAt(.milliseconds(1) * lease)
+        #expect(due - now == .milliseconds(1) * interval)
+    }
+
+    @Test("a renewal reaches the files when their refresh is due, and no sooner")
+    func refreshAfterRenewal() throws {
+        let host = try leader()
+        let first = try host.files()
+        while host.node.leader(at: .now()).validUntil == first.answer.validUntil { try host.turn() }
+        #expect(try host.files().answer.validUntil == first.answer.validUntil)
+        _ = host.node.publisher.write(first, at: .now() - host.node.lease / 4)
+        host.node.finishTurn()
+        #expect(try host.files().answer.validUntil == host.node.leader(at: .now()).validUntil)
+    }
+
+    @Test("a host that hears nobody wakes up before the time by which it has promised a refresh")
+    func refreshWhileUnsure() throws {
+        let host = try NodeUnderTest("db2")
+        let promised = try #require(host.files().refreshBy)
+        #expect(try #require(host.node.publisherTimer.deadline()) < Instant(promised))
+        while try host.files().refreshBy == promised { try host.turn() }
+    }
+
+    @Test(
+        "the files keep the leader through a restart, but not after a stop",
+        arguments: [true, false]
+    )
+    func lastFiles(isRestart: Bool) throws {
+        let host = try leader()
+        if isRestart { host.node.restart() } else { host.node.stop() }
+        while host.node.lifetime.exit == nil { try host.turn() }
+        host.node.close()
+        #expect(try host.files().answer.role == (isRestart ? .leader : .unsure))
+        #expect(try host.files().cause == (isRestart ? "elected" : "stopped"))
+    }
+
+    @Test("files that cannot be updated are deleted, and come back when they can")
+    func deletedIfOutdated() throws {
+        let host = try leader()
+        let obstacle = try host.block("status.json")
+        host.node.step(.storageFailed, at: .now())
+        #expect(!FileSystem.exists(host.path("status.env")))
+        #expect(unsafe rmdir(obstacle) == 0)
+        host.node.writeFiles(at: .now())
+        #expect(try host.files().answer.role == .unsure)
+    }
+
+    @Test("a withdrawal has failed as long as a file can be neither updated nor deleted")
+    func failedWithdrawal() throws {
+        let host = try leader()
+        var hasFailed: Bool { host.node.publisher.failedToWithdraw }
+        let obstacle = try host.block("status.env")
+        host.node.step(.storageFailed, at: .now())
+        #expect(hasFailed)
+        #expect(unsafe rmdir(obstacle) == 0)
+        host.node.writeFiles(at: .now())
+        #expect(!hasFailed)
+    }
+
+    @Test(
+        "a reader that has opened a file keeps its whole text",
+        arguments: ["status.json", "status.env"]
+    )
+    func atomicReplacement(name: String) throws {
+        let host = try leader()
+        let before = try host.contents(name)
+        let opened = try File.open(host.path(name))
+        host.node.step(.storageFailed, at: .now())
+        let read = try opened.readToEnd(limit: 1 << 20)
+        #expect(read == before)
+        #expect(try host.contents(name) != before)
+    }
+
+    @Test("the file of members is replaced only by a list that is current and differs")
+    func memberFile() throws {
+        let temporary = try TemporaryDirectory()
+        let directory = try Directory.open(temporary.path)
+        var files = StatusFile()
+        var status = FakeElectd.Samples.status()
+        func isReplaced(validFor span: Span) throws -> Bool {
+            let before = try FileIdentity("\(temporary.path)/members")
+            status.membersUntil = UInt64(.now() + span)
+            try files.write(status, in: directory)
+            return try FileIdentity("\(temporary.path)/members") != before
+        }
+        for _ in 0..<2 {
+            status.members.removeLast()
+            #expect(try !isReplaced(validFor: .zero))
+            #expect(try isReplaced(validFor: .seconds(600)))
+            #expect(try directory.contents("members", limit: 1 << 20) == MemberList(status).text)
+            #expect(try !isReplaced(validFor: .seconds(600)))
+        }
+        // A restart must not start the hooks either.
+        files = StatusFile()
+        #expect(try !isReplaced(validFor: .seconds(600)))
+    }
+}
+
+extension NodeUnderTest {
+    fileprivate func path(_ name: String) -> String { "\(node.publisher.directory.path)/\(name)" }
+
+    fileprivate func contents(_ name: String) throws -> [UInt8] {
+        try File.contents(path(name), limit: 1 << 20)
+    }
+
+    /// Reads status.json, and checks that status.env has the same answer.
+    fileprivate func files() throws -> Status {
+        let status = try #require(Status(file: try contents("status.json")))
+        let lines = String(decoding: try contents("status.env"), as: UTF8.self)
+        #expect(lines.contains("ELECTD_ROLE=\(status.answer.role.rawValue)\n"))
+        #expect(lines.contains("ELECTD_DECREE=\(status.answer.decree)\n"))
+        #expect(lines.contains("ELECTD_VALID_UNTIL_BOOTTIME_NS=\(status.answer.validUntil)\n"))
+        return status
+    }
+
+    /// Puts a directory in the place of a file, which then cannot be replaced or deleted.
+    fileprivate func block(_ name: String) throws -> String {
+        try node.publisher.directory.removeIfPresent(name)
+        _ = try Directory.create(path(name), mode: 0o755)
+        return path(name)
+    }
+}
