@@ -183,7 +183,7 @@ struct DirectoryTests {
             )
             _ = first.descriptor
         }
-        try second.lock()
+        try onceClosed { try second.lock() }
     }
 
     @Test("if the file system cannot lock directories, the error says so")

@@ -3,6 +3,7 @@
 // These tests use loopback, and real errors: ports without a process, broadcast without permission,
 // datagrams that are too long.
 
+import Glibc
 import Linux
 import SystemPackage
 import Testing
@@ -24,6 +25,18 @@ private let hasIPv6: Bool = {
         return false
     }
 }()
+
+/// An address at which nothing receives. Its socket is first connected to itself, so that a copy in
+/// the child of another test does not accept datagrams either; see `onceClosed`.
+private func closedPort(on loopback: SocketAddress) throws -> SocketAddress {
+    let socket = try UDPSocket(bind: loopback)
+    let descriptor = socket.descriptor.rawValue
+    var address = [sockaddr](repeating: sockaddr(), count: 2)
+    var length = socklen_t(MemoryLayout<sockaddr>.stride * address.count)
+    try #require(unsafe getsockname(descriptor, &address, &length) == 0)
+    try #require(unsafe connect(descriptor, address, length) == 0)
+    return socket.local
+}
 
 @Suite("UDP")
 struct UDPSocketTests {
@@ -105,7 +118,7 @@ struct UDPSocketTests {
     )
     func deadPeer(loopback: SocketAddress) throws {
         var live = try UDPSocket(bind: loopback)
-        let dead = try { () throws(SystemError) in try UDPSocket(bind: loopback).local }()
+        let dead = try closedPort(on: loopback)
         var near = try UDPSocket(bind: loopback)
         let poller = try Poller()
         try poller.add(near.descriptor, .readable, token: 1)
@@ -132,7 +145,7 @@ struct UDPSocketTests {
     @Test("an unreachable peer does not hide datagrams of others", arguments: loopbacks)
     func receivePastError(loopback: SocketAddress) throws {
         var live = try UDPSocket(bind: loopback)
-        let dead = try { () throws(SystemError) in try UDPSocket(bind: loopback).local }()
+        let dead = try closedPort(on: loopback)
         var near = try UDPSocket(bind: loopback)
         #expect(near.send([1], to: dead) == .sent)
         #expect(live.send([9], to: near.local) == .sent)

@@ -34,7 +34,7 @@ struct UnixListenerTests {
             _ = killed.descriptor
         }
         #expect(unsafe rename(scratch.file("kept"), path) == 0)
-        let listener = try UnixListener(path: path)
+        let listener = try onceClosed { try UnixListener(path: path) }
         _ = try UnixStream.connect(path)
         #expect(try listener.accept() != nil)
     }
@@ -185,6 +185,8 @@ struct UnixStreamTests {
             _ = try listener.listener.accept()
         }
         var buffer = [UInt8](repeating: 0, count: 8)
+        // A child of another test may still have a copy of the other end; see `onceClosed`.
+        try waitUntilReadable(stream.descriptor)
         #expect(stream.receive(into: &buffer) == .closed)
         #expect(stream.send([1]) == .closed)
         #expect(stream.send([1], until: nil) == .closed)
