@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The recipe of docs/sidecar.adoc, with Podman on three hosts."""
+"""The recipe of docs/sidecar.adoc, with Podman on four hosts. It needs the package of `make deb`."""
 
 import contextlib
+import json
 import os
 import pathlib
 import re
@@ -13,98 +14,180 @@ import tempfile
 import pytest
 
 from harness.machine import Network, command, need
-from harness.pages import example
+from harness.pages import example, read
 from harness.paths import ROOT
+from harness.systemd.fleet import package
+from harness.systemd.lab import CACHE, mirror
 from harness.waiting import eventually
 
-# Podman keeps everything in the directory of the test, and needs no systemd.
+# Podman keeps everything in the directory of the test, and needs no systemd, registry or network of its own.
 ENGINE = """[containers]
 default_ulimits = ["nofile=1024:1024", "nproc=1024:1024"]
 log_driver = "k8s-file"
+netns = "none"
 [engine]
 cgroup_manager = "cgroupfs"
 events_logger = "none"
+pull_policy = "never"
 """
 
 
-def make_image(directory):
-    """A tar file with the two programs, sleep(1) and their libraries: no shell, no users, no /etc/electd."""
-    root = directory / "image"
-    (root / "bin").mkdir(parents=True)
-    for path in (f"{os.environ['ELECTD_PROGRAMS']}/electd", f"{os.environ['ELECTD_PROGRAMS']}/electctl", "/bin/sleep"):
-        program = shutil.copy(path, root / "bin")
-        for library in re.findall(r"/\S+", subprocess.run(["ldd", program], capture_output=True, text=True).stdout):
-            command("cp", "--parents", library, str(root))
-    command("tar", "-C", str(root), "-cf", f"{root}.tar", ".")
-    return f"{root}.tar"
+def base_image():
+    """A tar file with a minimal Debian 12, which is built at the first call."""
+    image = CACHE / "bookworm-minbase.tar"
+    if not image.exists():
+        CACHE.mkdir(parents=True, exist_ok=True)
+        fresh = image.with_suffix(f".{os.getpid()}.tar")
+        words = ["mmdebstrap", "--quiet", "--variant=minbase", "bookworm", fresh, f"deb {mirror()} bookworm main"]
+        subprocess.run(words, check=True, env={"http_proxy": os.environ.get("ELECTD_LAB_PROXY", ""), **os.environ})
+        fresh.rename(image)
+    return image
+
+
+class Hosts:
+    """The hosts db1 to db4. They share one Podman, so the names of containers, volumes and paths get a number."""
+
+    def __init__(self, stack):
+        self.directory = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir="/var/tmp")))
+        self.memory = stack.enter_context(tempfile.TemporaryDirectory(dir="/dev/shm"))
+        self.network = stack.enter_context(Network(4, 4))
+        (self.directory / "containers.conf").write_text(ENGINE)
+        self.engine = ["env", f"CONTAINERS_CONF={self.directory}/containers.conf", "podman"]
+        self.engine += ["--storage-driver=overlay", "--storage-opt=overlay.skip_mount_home=true"]
+        self.engine += [f"--root={self.directory}/storage", f"--runroot={self.memory}/run", f"--tmpdir={self.memory}/t"]
+        # After each container, another process of Podman still writes to the storage.
+        search = ["pgrep", "--full", f"{self.directory}/storage"]
+        stack.callback(eventually, "Podman ends", lambda: not subprocess.run(search, capture_output=True).stdout)
+        stack.callback(self.podman, "rm --all --force --time=0", check=False)
+
+    def podman(self, line, check=True):
+        done = subprocess.run([*self.engine, *line.split()], capture_output=True, text=True)
+        assert done.returncode == 0 or not check, done
+        return done
+
+    def electctl(self, number, line, check=True):
+        return self.podman(f"exec db{number} electctl {line}", check)
+
+    def status(self, number):
+        return json.loads(self.electctl(number, "status --json", check=False).stdout)
+
+    def run(self, number, script):
+        """Runs lines of the guide on a host, in a shell that has the variable `options`."""
+        script = "".join(example("sidecar", "install -D ").partition("options=")[1:]) + script
+        for pattern, own in {
+            r"(?<=--name )electd|(?<=exec )electd|electd-state|\$\(hostname\)": f"db{number}",
+            r"(?<!:)/run/electd": f"{self.memory}/db{number}",
+            r"/etc/electd": f"{self.directory}/db{number}",
+            r"10\.0\.0\.": "10.77.0.",
+            r"podman build": "podman build --network=none --pull-never",
+            r"podman": " ".join(self.engine),
+        }.items():
+            script = re.sub(pattern, own, script)
+        space = f"--net=/run/netns/{self.network.inside[number - 1][-1]}"
+        words = ["nsenter", space, f"--wd={self.directory}", "sh", "-ec", script]
+        return subprocess.run(words, stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
+
+    def start(self, number):
+        self.run(number, example("sidecar", "podman run -d $options").splitlines()[0])
+
+    def probe(self, number):
+        self.run(number, example("sidecar", "podman run -d $options").splitlines()[1])
+
+
+@contextlib.contextmanager
+def started_cluster(setting=""):
+    """Follows the guide until the first three containers run."""
+    need("ip")
+    command(str(ROOT / "Packaging/need.sh"), "mmdebstrap", "podman", "procps", "runc")
+    need("podman")
+    with contextlib.ExitStack() as stack:
+        hosts = Hosts(stack)
+        for line in (f"import {base_image()} debian:12", "run --rm debian:12 /bin/true"):
+            if (done := hosts.podman(line, check=False)).returncode != 0:
+                pytest.skip(f"Podman does not run here: {done.stderr}")
+        shutil.copy(package("electd"), hosts.directory)
+        (hosts.directory / "Containerfile").write_text(example("sidecar", "FROM "))
+        (hosts.directory / "electd.env").write_text(
+            example("sidecar", "MEMBERS=").replace("10.0.0.", "10.77.0.") + setting
+        )
+        hosts.run(1, example("sidecar", "podman build "))
+        hosts.podman("tag electd app")
+        for number in (1, 2, 3):
+            hosts.run(number, example("sidecar", "install -D "))
+            hosts.start(number)
+        yield hosts
 
 
 @pytest.mark.case
-@pytest.mark.example("sidecar", "ELECTD_CONF_", "install -d ", "podman run --rm ", "podman run -d ")
+@pytest.mark.example("sidecar", "FROM ", "podman build ", "MEMBERS=", "install -D ", "podman run -d $options")
+@pytest.mark.example("sidecar", "podman run --rm ", "podman run -d -e ")
 def containers_follow_the_manual():
-    """three containers with a read-only root, an unknown user and no configuration file elect and fail over"""
-    need("ip")
-    command(str(ROOT / "Packaging/need.sh"), "podman", "procps", "runc")
-    need("podman")
-    with contextlib.ExitStack() as stack:
-        directory = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir="/var/tmp")))
-        memory = stack.enter_context(tempfile.TemporaryDirectory(dir="/dev/shm"))
-        network = stack.enter_context(Network(3, 4))
-        (directory / "containers.conf").write_text(ENGINE)
-        engine = ["env", f"CONTAINERS_CONF={directory}/containers.conf", "podman", "--storage-driver=vfs"]
-        engine += [f"--root={directory}/storage", f"--runroot={memory}/run", f"--tmpdir={memory}/tmp"]
-        # After each container, another process of Podman still writes to the storage.
-        search = ["pgrep", "--full", f"{directory}/storage"]
-        stack.callback(eventually, "Podman ends", lambda: not subprocess.run(search, capture_output=True).stdout)
-        stack.callback(subprocess.run, [*engine, "rm", "--all", "--force", "--time=0"], capture_output=True)
-        try:
-            command(*engine, "import", make_image(directory), "electd")
-            command(*engine, "run", "--rm", "--network=none", "electd", "electctl", "--version")
-        except OSError as error:
-            pytest.skip(f"Podman does not run here: {error}")
+    """identical containers with a read-only root elect, survive a crash, an update and a lost volume, and grow"""
+    with started_cluster() as hosts:
+        for number in (1, 2, 3):
+            hosts.probe(number)
+        first = hosts.status(1)
+        assert first["settings"]["lease_ms"] == 2000
+        assert hosts.run(2, example("sidecar", "podman run --rm ")) == first["leader"]
+        doctor = hosts.electctl(2, "doctor", check=False).stdout
+        assert "db2, voter of prod-db" in doctor and "has no address" not in doctor, doctor
 
-        def on(number, script):
-            """Runs lines of the manual with the name, the network and the two directories of a host."""
-            settings = example("sidecar", "ELECTD_CONF_").replace("10.0.0.1", network.addresses[0])
-            (directory / "electd.env").write_text(settings.replace("10.0.0.2", network.addresses[number]))
-            script = example("sidecar", "install -d ") + script
-            script = re.sub(r"(?<!:)/var/lib/electd", f"{directory}/db{number}", script)
-            script = re.sub(r"(?<!:)/run/electd", f"{memory}/db{number}", script)
-            script = script.replace("podman", " ".join(engine)).replace("$(hostname)", f"db{number}")
-            space = f"--net=/run/netns/{network.inside[number][-1]}"
-            return command("nsenter", space, f"--wd={directory}", "sh", "-ec", script).strip()
+        def process():
+            return int(hosts.podman("inspect --format={{.State.Pid}} db3").stdout)
 
-        def leader_on(number):
-            return on(number, "podman run --rm $options electd electctl wait-leader --timeout 20s")
+        crashed = process()
+        assert crashed > 0
+        os.kill(crashed, signal.SIGKILL)
+        eventually("electd is restarted", lambda: process() not in (0, crashed))
+        hosts.probe(3)
 
-        create, join, start = example("sidecar", "podman run --rm ").splitlines()
-        containers = [on(number, f"{join if number else create}\n{start}") for number in range(3)]
-        eventually("three voters", lambda: "1 of 3 hosts may fail" in on(2, f"exec 2>&1\n{join}"))
-        assert leader_on(1) == "db0"
-        doctor = subprocess.run([*engine, "exec", containers[1], "electctl", "doctor"], capture_output=True, text=True)
-        assert "db1, voter of prod-db" in doctor.stdout and "has no address" not in doctor.stdout, doctor
+        hosts.run(4, example("sidecar", "install -D ") + example("sidecar", "podman run -d -e "))
+        hosts.probe(4)
+        assert [member["role"] for member in hosts.status(4)["members"]] == ["voter"] * 3 + ["observer"]
 
-        def process(container):
-            return int(command(*engine, "inspect", "--format={{.State.Pid}}", container))
+        for number in (1, 2, 3):
+            hosts.podman(f"rm --force db{number}")
+            hosts.start(number)
+            hosts.probe(number)
+        updated = hosts.status(3)
+        assert updated["cluster_id"] == first["cluster_id"] and updated["epoch"] > first["epoch"]
+
+        hosts.podman("rm --force db3")
+        hosts.podman("volume rm db3")
+        hosts.start(3)
+        assert hosts.electctl(3, "wait-ready --timeout 5s", check=False).returncode == 124
+        eventually("db3 is replaced", lambda: hosts.electctl(1, "replace db3 --by db3", check=False).returncode == 0)
+        hosts.probe(3)
+
+        hosts.podman("rm --force db1 db2 db3 db4")
+        hosts.podman("volume rm db1 db2 db3")
+        for number in (1, 2, 3):
+            hosts.start(number)
+        hosts.probe(1)
+        new = hosts.status(1)
+        assert new["cluster_id"] != first["cluster_id"] and new["epoch"] == 1
+
+
+@pytest.mark.case
+@pytest.mark.example("sidecar", "podman run -d --restart ")
+def job_beside_the_sidecar():
+    """the job in the application's container moves when its sidecar or the application is gone"""
+    with started_cluster(re.search(r"ELECTD_CONF_READY_\w+=\w+", read("sidecar"))[0]) as hosts:
+        application = example("sidecar", "podman run -d --restart ").replace("the-one-job", "sleep inf")
+        apps = {number: hosts.run(number, application) for number in (1, 2, 3)}
 
         def jobs():
-            tops = [subprocess.run([*engine, "top", app, "comm"], capture_output=True, text=True) for app in apps]
-            return [number for number, top in enumerate(tops) if "sleep" in top.stdout.split()]
+            tops = {number: hosts.podman(f"top {app} comm", check=False).stdout for number, app in apps.items()}
+            return [number for number, top in tops.items() if "sleep" in top.split()]
 
-        command(*engine, "tag", "electd", "app")
-        application = example("sidecar", "podman run -d ").replace("the-one-job", "sleep inf")
-        # The lab has no network for containers to share, and the application needs none.
-        apps = [on(number, application.replace(" -d ", " -d --network none ")) for number in range(3)]
-        eventually("the job runs beside the leader", lambda: jobs() == [0])
-        crashed = process(containers[2])
-        os.kill(crashed, signal.SIGKILL)
-        eventually("electd is restarted", lambda: process(containers[2]) not in (0, crashed))
-        assert leader_on(2) == "db0"
-        command(*engine, "rm", "--force", containers[0])
-        eventually("another leader", lambda: leader_on(1) != "db0")
-        eventually("the job has moved", lambda: jobs() in ([1], [2]))
-        on(0, start)
-        assert leader_on(0) == leader_on(1)
-        [old] = eventually("the job runs", jobs)
-        command(*engine, "rm", "--force", "--time=0", apps[old])
+        for number in apps:
+            hosts.probe(number)
+        [first] = eventually("the job runs", jobs)
+        assert hosts.status(first)["role"] == "leader"
+        hosts.podman(f"rm --force db{first}")
+        [second] = eventually("the job has moved", jobs)
+        assert second != first
+        hosts.start(first)
+        hosts.probe(first)
+        hosts.podman(f"rm --force --time=0 {apps[second]}")
         eventually("the job leaves a healthy host whose application is gone", jobs)

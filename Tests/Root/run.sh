@@ -11,5 +11,7 @@ cd "$(dirname "$0")/../.."
 if [ "$(id -u)" -eq 0 ]; then
     Packaging/need.sh python3 iproute2 nftables e2fsprogs util-linux
 fi
+# Only the download of a base image may use a proxy.
+export ELECTD_LAB_PROXY=${http_proxy:-}
 export ELECTD_PROGRAMS=${ELECTD_PROGRAMS:-$PWD/.build/release}
 exec Tests/Harness/pytest.sh root Tests/Root -vs "$@"
