@@ -179,7 +179,7 @@ def instance_has_all_features():
             shown = [first.show(name, "Slice", "User", "CPUWeight", "StateDirectory") for name in names]
             rated = [first.run("systemd-analyze", "security", name, check=True).stdout.split()[-3] for name in names]
             assert shown[0] == shown[1] and rated[0] == rated[1], f"{unit}: {shown}, {rated}"
-        prints(first, "stat -c %U:%a /var/lib/electd@web /run/electd@web", "electd:700\nelectd:755")
+        prints(first, "stat -c %U:%a /var/lib/electd@web /run/electd@web", "electd:700\nelectd:2755")
         # As the manual says, instances are no security boundary.
         first.run("runuser", "-u", "electd", "--", "electctl", "--all", "undrain", check=True)
 
