@@ -14,7 +14,8 @@ import tempfile
 
 import pytest
 
-from harness.hosts import LONG_LEASE, Cluster
+from harness.hosts import LONG_LEASE, Cluster, free_ports
+from harness.injection import injecting
 from harness.membership import leads_on
 from harness.paths import PROGRAMS
 from harness.processes import become, resident, someone
@@ -38,6 +39,22 @@ def prepared_for(user):
         (host.directory / "journal").touch()
         host.inside = become(user)
         yield cluster, host
+
+
+@pytest.mark.case
+@pytest.mark.ci
+def new_socket_admits_its_group():
+    """without systemd too, neither the socket nor its directory refuses the group before electd has set their modes"""
+    with Cluster(PROGRAMS, [f"127.0.0.1:{free_ports(1)[0]}"]) as cluster:
+        [host] = cluster.hosts
+        cluster.prepare()
+        without_chmod = [*injecting("/chmod:retval=0"), "-D"]
+        host.inside = ["sh", "-c", 'umask 077; exec "$@"', "sh", *without_chmod]
+        host.start()
+        cluster.agreed()
+        assert host.runtime.stat().st_mode & 0o777 == 0o755
+        assert host.socket.stat().st_mode & 0o222 == 0o220
+        assert not [file for file in host.state.iterdir() if file.stat().st_mode & 0o022]
 
 
 @pytest.mark.case

@@ -41,6 +41,9 @@ public func runDaemon(_ options: Options) -> Int32 {
     // If standard error is closed, the record file could get its descriptor and be overwritten by
     // log messages.
     reserveStandardStreams()
+    // Each file gets an exact mode just after its creation. With a stricter mask, the socket or its
+    // directory would refuse a waiting client until then.
+    CurrentProcess.setUmask(0o002)
     do throws(Failure) {
         let configuration = try Configuration(options)
         let startup = Startup(
