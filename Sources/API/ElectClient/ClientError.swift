@@ -27,7 +27,7 @@ public enum ClientError: Error, Hashable, Sendable, CustomStringConvertible {
         case .unreachable(let socket, .connectionRefused):
             "electd is not running: no process listens on \(socket); see 'systemctl status electd'"
         case .unreachable(let socket, .permissionDenied):
-            "cannot ask electd at \(socket): \(missingGroup(for: socket))"
+            "cannot ask electd at \(socket): \(howToGetAccess(to: socket))"
         case .unreachable(let socket, let error):
             "cannot reach electd at \(socket): \(error); see 'systemctl status electd'"
         case .disconnected(let socket):
@@ -78,10 +78,22 @@ public enum ClientError: Error, Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// Says which group a process needs for a socket, and how its user gets it.
-private func missingGroup(for socket: String) -> String {
-    guard let id = try? FileSystem.status(of: socket).groupID.rawValue else {
-        return "this process may not search its directory"
+/// The group of a socket, if the lack of that group explains why this process was refused.
+private func missingGroup(for socket: String) -> UInt32? {
+    // What stat(2) shows for a group that the user namespace of this process lacks.
+    let unmapped: UInt32 = 65534
+    guard let file = try? FileSystem.status(of: socket),
+        file.permissions.intersection([.groupWrite, .otherWrite]) == .groupWrite,
+        ![0, file.userID.rawValue].contains(effectiveUser()),
+        !(ownGroups() + [unmapped]).contains(file.groupID.rawValue)
+    else { return nil }
+    return file.groupID.rawValue
+}
+
+private func howToGetAccess(to socket: String) -> String {
+    guard let id = missingGroup(for: socket) else {
+        return "permission denied; check the group and the mode of the socket and its directories, "
+            + "and whether SELinux or AppArmor confines this program"
     }
     let group = name(of: id, in: "/etc/group") ?? String(id)
     let problem = "this process is not in the group \(group) of this socket; run it as root"

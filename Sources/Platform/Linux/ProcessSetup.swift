@@ -6,6 +6,13 @@ internal import SystemPackage
 
 public func effectiveUser() -> UInt32 { geteuid() }
 
+/// The effective group of this process, and its supplementary groups.
+package func ownGroups() -> [UInt32] {
+    var groups = [UInt32](repeating: 0, count: Int(max(0, getgroups(0, nil))))
+    let count = unsafe getgroups(Int32(groups.count), &groups)
+    return [getegid()] + groups.prefix(Int(max(0, count)))
+}
+
 public func hostName() throws(SystemError) -> String {
     var text = [UInt8](repeating: 0, count: 256)
     guard unsafe gethostname(&text, text.count) == 0 else {

@@ -389,8 +389,8 @@ struct CommandTests {
         #expect(
             said.hasPrefix(
                 """
-                electctl: cannot ask electd at \(daemon.socket): this process is not in the group \
-                \(ownGroup) of this socket; run it as root
+                electctl: cannot ask electd at \(daemon.socket): permission denied; check the group \
+                and the mode of the socket and its directories, and whether SELinux or AppArmor
                 """
             ) && said.hasSuffix("\nexit 5\n"),
             "\(said)"

@@ -43,9 +43,6 @@ func electctl(
 let withoutCapabilities =
     geteuid() == 0 ? "setpriv --bounding-set=-dac_override,-dac_read_search" : ""
 
-/// The group of the files that a test creates.
-let ownGroup = unsafe String(cString: getgrgid(getegid()).pointee.gr_name)
-
 func setMode(_ mode: mode_t, of path: String) {
     let result = unsafe chmod(path, mode)
     #expect(result == 0)
