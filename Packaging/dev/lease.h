@@ -172,7 +172,7 @@ static inline int electd_open_page_(const char *path)
 /* Maps the file again. Leaves `page` null if there is no valid one. */
 static inline void electd_lease_reopen_(struct electd_lease *lease)
 {
-    unsigned char id[16];
+    unsigned char id[16] = {0};
     struct stat file;
     struct statfs system;
     void *at;
@@ -183,13 +183,14 @@ static inline void electd_lease_reopen_(struct electd_lease *lease)
     fd = electd_open_page_(lease->path);
     if (fd < 0)
         return;
-    if (electd_boot_id_(id) == 0 && fstat(fd, &file) == 0 && file.st_size == 4096) {
+    /* A page on tmpfs or ramfs is from this boot, even if /proc hides the boot id, or shows a container's. */
+    lease->is_in_memory = fstatfs(fd, &system) == 0 &&
+                          ((uint32_t)system.f_type == 0x01021994u || (uint32_t)system.f_type == 0x858458f6u);
+    if ((lease->is_in_memory || electd_boot_id_(id) == 0) && fstat(fd, &file) == 0 && file.st_size == 4096) {
         at = mmap(NULL, 4096, PROT_READ, MAP_SHARED, fd, 0);
         if (at != MAP_FAILED)
             lease->page = (const char *)at;
     }
-    /* A page on tmpfs is from this boot, even if a container shows another boot id. */
-    lease->is_in_memory = fstatfs(fd, &system) == 0 && system.f_type == 0x01021994;
     close(fd);
     if (!lease->page)
         return;

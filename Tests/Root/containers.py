@@ -9,11 +9,11 @@ import signal
 import pytest
 
 from harness.electctl import alone, does, ends_with_the_lease, hears, result, started
-from harness.hosts import Cluster
+from harness.hosts import LONG_LEASE, Cluster, free_ports
 from harness.lease_page import boottime
 from harness.machine import command, fill, memory_disk, need
 from harness.paths import PROGRAMS, ROOT
-from harness.processes import unshared
+from harness.processes import become, someone, unshared, with_proc_subset
 from harness.waiting import eventually
 
 READER = """#include "lease.h"
@@ -135,9 +135,20 @@ def status_files_that_cannot_be_replaced():
 
 @pytest.mark.case
 @pytest.mark.ci
-def hidden_boot_id():
-    """electctl run names the cause if /proc shows only processes"""
-    inside = unshared("--mount", setup="mount -t proc -o subset=pid proc /proc")
-    with alone() as host, started(host, "run", "--", "true", inside=inside) as run:
-        hears(run, b"ProcSubset=pid")
-        assert result(run)[0] == 69, "another exit status"
+@pytest.mark.parametrize("is_in_memory", [True, False], ids=["tmpfs", "disk"])
+def hidden_boot_id(is_in_memory):
+    """if /proc shows only processes, a page in memory still counts; for one on a disk, electctl names the cause"""
+    need("cc")
+    inside = with_proc_subset()
+    with Cluster(PROGRAMS, [f"127.0.0.1:{free_ports(1)[0]}"], election=LONG_LEASE) as cluster:
+        [host] = cluster.hosts
+        reader = str(cluster.directory / "reader")
+        command("cc", "-xc", "-", "-I", str(ROOT / "Packaging/dev"), "-o", reader, given=READER)
+        with memory_disk(host.runtime, size=1 << 20) if is_in_memory else contextlib.nullcontext():
+            cluster.start()
+            assert command(*inside, "env", f"ELECTD_SOCKET={host.socket}", reader) == str(int(is_in_memory))
+            with started(host, "run", "--", "true", inside=inside) as run:
+                ran = result(run)
+            waited = host.electctl("wait-leader", "--timeout", "1s", inside=[*inside, *become(someone())])
+        assert (ran[0], waited[0]) == ((0, 0) if is_in_memory else (69, 124)), (ran, waited)
+        assert is_in_memory or (b"ProcSubset=pid" in ran[1] and "ProcSubset=pid" in waited[1]), (ran, waited)

@@ -161,7 +161,7 @@ public struct Hold: ~Copyable {
     private mutating func apply(_ reply: HoldReply) -> Bool {
         if let held, held.epoch != reply.epoch { return false }
         page = try? LeasePageReader(path: LeasePageReader.path(beside: subscription.socket))
-        guard page?.hasOtherClock == false else {
+        guard page != nil, page?.obstacle == nil else {
             phase = .waiting
             page = nil
             return true

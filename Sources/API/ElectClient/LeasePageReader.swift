@@ -38,12 +38,13 @@ public struct LeasePageReader: ~Copyable {
     }
 
     private let path: String
-    private let bootID: (UInt64, UInt64)
+    /// Nil if /proc hides it, as with `ProcSubset=pid`.
+    private let bootID: (UInt64, UInt64)?
     private let clock: LeaseClock
     private var page: SharedMapping
     /// Whether the file is on tmpfs or ramfs. If so, it was written in this boot, even if a
     /// container shows a different boot ID.
-    private var isOfThisBoot: Bool
+    private var isInMemory: Bool
     private var openedAt: Instant
     /// The last fields that `readForRunningJob` has read while no write was in progress. The type
     /// is spelt `Optional`, because `?` implies a default value, which conflicts with the
@@ -65,15 +66,15 @@ public struct LeasePageReader: ~Copyable {
     }
 
     private init(opening path: String) throws(SystemError) {
-        let bytes = try BootClock.bootID()
+        let bytes = try? BootClock.bootID()
         let namespace = try BootClock.timeNamespace()
         var isInMemory = false
         let mapped = try LeasePageReader.map(path, isInMemory: &isInMemory)
         self.path = path
-        bootID = (word(bytes[0..<8]), word(bytes[8..<16]))
+        bootID = bytes.map { (word($0[0..<8]), word($0[8..<16])) }
         clock = LeaseClock(namespace: namespace, shift: BootClock.offset())
         page = mapped
-        isOfThisBoot = isInMemory
+        self.isInMemory = isInMemory
         openedAt = .now()
         lastComplete = nil
     }
@@ -81,9 +82,28 @@ public struct LeasePageReader: ~Copyable {
     /// Whether the times of the page are on a clock that differs from this process's.
     package var hasOtherClock: Bool { read()?.clock.agrees(with: clock) == false }
 
+    /// Why this process cannot tell when the answers of the page expire, and what to do about it.
+    package var obstacle: Problem? {
+        func problem(_ cause: String, _ remedy: String) -> Problem {
+            let message = "cannot tell when the lease ends, because \(cause)"
+            return Problem(.noLeader, isFault: true, message, remedy: remedy)
+        }
+        if !isInMemory, bootID == nil {
+            let cause = "\(path) is not on a tmpfs, and /proc does not show the boot ID"
+            return problem(cause, "if the unit has ProcSubset=pid, remove that setting")
+        }
+        let remedy = "run this program in a time namespace with the same offsets"
+        return hasOtherClock ? problem("the clock of electd has another offset", remedy) : nil
+    }
+
     /// Whether the times of these fields belong to the boot and the clock of this process.
     func canTellTime(of fields: LeaseFields) -> Bool {
-        fields.clock.agrees(with: clock) && (isOfThisBoot || LeaseSnapshot(fields).bootID == bootID)
+        fields.clock.agrees(with: clock) && isOfThisBoot(LeaseSnapshot(fields))
+    }
+
+    private func isOfThisBoot(_ seen: LeaseSnapshot) -> Bool {
+        guard !isInMemory, let bootID else { return isInMemory }
+        return seen.bootID == bootID
     }
 
     /// Whether electd would grant a hold although the lease is too near its end to start work.
@@ -122,8 +142,7 @@ public struct LeasePageReader: ~Copyable {
         let now = Instant.now()
         let isForeign = !seen.clock.agrees(with: clock)
         let isOurs =
-            seen.answer == LeaseAnswer.leader.rawValue && !isForeign
-            && (isOfThisBoot || seen.bootID == bootID)
+            seen.answer == LeaseAnswer.leader.rawValue && !isForeign && isOfThisBoot(seen)
         let end = Instant(seen.validUntil)
         if isOurs, now + Span(nanoseconds: nanoseconds) < end {
             return Lease(epoch: seen.epoch, validUntil: seen.validUntil)
@@ -203,7 +222,7 @@ public struct LeasePageReader: ~Copyable {
     private mutating func reopen(_ now: Instant) {
         guard now - openedAt >= .milliseconds(10) else { return }
         openedAt = now
-        guard let mapped = try? LeasePageReader.map(path, isInMemory: &isOfThisBoot) else { return }
+        guard let mapped = try? LeasePageReader.map(path, isInMemory: &isInMemory) else { return }
         page = mapped
     }
 

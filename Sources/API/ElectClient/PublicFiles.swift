@@ -43,7 +43,7 @@ package struct PublicFiles {
         if status.noLeaderCause?.absence != nil {
             throw .unreachable(socket: socket, .connectionRefused)
         }
-        let page = try trustedPage()
+        let (page, obstacle) = try trustedPage()
         if !status.isFromDaemon(of: page) { status.membersUntil = 0 }
         guard status.answer.role != .unsure else {
             // Only a page shows that the daemon has the same clock.
@@ -52,7 +52,12 @@ package struct PublicFiles {
             }
             return status
         }
-        if let page, status.hasLeadership(of: page) {
+        if let obstacle {
+            // The daemon may well be healthy, so replace the usual explanation.
+            status.withdraw(because: .silent)
+            status.text = obstacle.text
+            status.diagnosis = Diagnosis(obstacle)
+        } else if let page, status.hasLeadership(of: page) {
             // A file of an earlier decree is about to be replaced. Do not extend it, or a daemon
             // that cannot replace it would publish old labels forever.
             let isNewest = status.answer.decree == page.decree
@@ -67,14 +72,16 @@ package struct PublicFiles {
     }
 
     /// The lease page; nil if it is missing, half written, or of another boot or clock.
-    private func trustedPage() throws(ClientError) -> LeaseFields? {
+    private func trustedPage() throws(ClientError) -> (LeaseFields?, obstacle: Problem?) {
         do {
             let reader = try LeasePageReader(beside: socket)
-            guard let fields = reader.read(), reader.canTellTime(of: fields) else { return nil }
-            return fields
+            guard let fields = reader.read(), reader.canTellTime(of: fields) else {
+                return (nil, reader.obstacle)
+            }
+            return (fields, nil)
         } catch {
             if error.isForbidden { throw unreadable("lease", .permissionDenied) }
-            return nil
+            return (nil, nil)
         }
     }
 

@@ -43,6 +43,19 @@ def someone():
         pytest.skip("needs the user 'nobody'")
 
 
+def outside_the_group():
+    """Like `become(someone())`, but the command may read any file, because the checkout may be in root's home."""
+    return [*become(someone())[:-1], "--inh-caps=+dac_read_search", "--ambient-caps=+dac_read_search", "--"]
+
+
+def with_proc_subset():
+    """The words that run a command as ProcSubset=pid does, which hides the boot ID and /proc/uptime.
+
+    Unlike `unshared`, they start no further process, so the command gets the signals."""
+    setup = "mount -t proc -o subset=pid proc /proc"
+    return [word for word in unshared("--mount", setup=setup) if word != "--kill-child"]
+
+
 def become(user):
     """The words that run the command behind them as this user."""
     return ["setpriv", f"--reuid={user.pw_uid}", f"--regid={user.pw_gid}", "--clear-groups", "--"]

@@ -185,14 +185,14 @@ struct LeadSupervisor<Success: Sendable>: ~Copyable {
         let problem: String
         do {
             let page = try LeasePageReader(path: path)
-            if !page.hasOtherClock { return page }
-            problem = "the clock of electd has another offset; use the same time namespace"
+            guard let obstacle = page.obstacle else { return page }
+            problem = obstacle.text
         } catch {
             problem =
-                "\(path) or the boot ID in /proc cannot be read; in a container, mount the whole "
-                + "directory of the socket"
+                "cannot tell when the lease ends, because \(path) cannot be read; in a container, "
+                + "mount the whole directory of the socket"
         }
-        throw .answered(.refused("cannot tell when the lease ends, because \(problem)"))
+        throw .answered(.refused(problem))
     }
 
     private mutating func wait(until end: Instant) {
