@@ -2,7 +2,12 @@
 root: true
 extends: eslint:recommended
 env: { es6: true, node: true }
-globals: { AbortController: readonly, AggregateError: readonly, Atomics: readonly, SharedArrayBuffer: readonly }
+globals:
+  AbortController: readonly
+  AggregateError: readonly
+  Atomics: readonly
+  BigInt: readonly
+  SharedArrayBuffer: readonly
 parserOptions: { ecmaVersion: 2020 }
 rules:
   eqeqeq: error

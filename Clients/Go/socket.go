@@ -120,7 +120,12 @@ func sleep(ctx context.Context, span time.Duration) {
 	}
 }
 
-func howToJoin(group string) string {
+func howToGetAccess(path string) string {
+	group := missingGroup(path)
+	if group == "" {
+		return "check the group and the mode of the socket and its directories, " +
+			"and whether SELinux or AppArmor confines this program"
+	}
 	if group == "root" {
 		return "only the group 'root' may use it, so run this program as root"
 	}
@@ -131,7 +136,7 @@ func howToJoin(group string) string {
 func connect(ctx context.Context, path string, run session) error {
 	socket, err := new(net.Dialer).DialContext(ctx, "unix", path)
 	if errors.Is(err, os.ErrPermission) {
-		return fmt.Errorf("%w; %s", err, howToJoin(groupOf(path)))
+		return fmt.Errorf("%w; %s", err, howToGetAccess(path))
 	}
 	if err != nil {
 		return err

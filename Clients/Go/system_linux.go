@@ -34,13 +34,48 @@ func hasInput(socket net.Conn) bool {
 	return isReadable
 }
 
-// groupOf returns the group whose members may open the socket.
-func groupOf(path string) string {
+// openUntrusted opens a file that the user electd can replace with a FIFO, or with a link to any file.
+func openUntrusted(path string) (*os.File, error) {
+	return os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK|syscall.O_NOFOLLOW, 0)
+}
+
+func isInMemory(file *os.File) bool {
+	const tmpfs = 0x01021994
+	const ramfs = 0x858458f6
+	var system syscall.Statfs_t
+	err := syscall.Fstatfs(int(file.Fd()), &system)
+	return err == nil && (uint32(system.Type) == tmpfs || uint32(system.Type) == ramfs)
+}
+
+// inodeOf returns 0 for a missing file.
+func inodeOf(path string) uint64 {
 	var file syscall.Stat_t
 	if syscall.Stat(path, &file) != nil {
-		return "electd"
+		return 0
 	}
-	number := strconv.FormatUint(uint64(file.Gid), 10)
+	return file.Ino
+}
+
+// missingGroup returns the group of the socket if its lack explains a refusal, and otherwise "".
+func missingGroup(path string) string {
+	// What stat(2) shows for a group that the user namespace of this process lacks.
+	const unmapped = 65534
+	var file syscall.Stat_t
+	user := uint32(os.Geteuid())
+	if syscall.Stat(path, &file) != nil || file.Mode&0o022 != 0o020 || user == 0 || user == file.Uid {
+		return ""
+	}
+	own, _ := os.Getgroups()
+	for _, group := range append(own, os.Getegid(), unmapped) {
+		if uint32(group) == file.Gid {
+			return ""
+		}
+	}
+	return groupName(file.Gid)
+}
+
+func groupName(id uint32) string {
+	number := strconv.FormatUint(uint64(id), 10)
 	// The package os/user needs cgo, and would make static programs link dynamically.
 	groups, _ := os.ReadFile("/etc/group")
 	for _, line := range strings.Split(string(groups), "\n") {

@@ -6,6 +6,7 @@ package electd
 
 import (
 	"net"
+	"os"
 	"time"
 )
 
@@ -13,6 +14,12 @@ import (
 
 func boottime() time.Duration { return 0 }
 
-func groupOf(string) string { return "electd" }
+func openUntrusted(path string) (*os.File, error) { return os.Open(path) }
+
+func isInMemory(*os.File) bool { return false }
+
+func inodeOf(string) uint64 { return 0 }
+
+func missingGroup(string) string { return "" }
 
 func hasInput(net.Conn) bool { return false }

@@ -4,11 +4,10 @@ package electd
 
 import (
 	"context"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"net"
 	"os"
-	"path/filepath"
 	"reflect"
 	"time"
 )
@@ -40,7 +39,8 @@ type View struct {
 }
 
 // GetView returns the leader and the members. It fails if electd is not running, or has not replied
-// after 5 s or when ctx ends.
+// after 5 s or when ctx ends. Any user may call it, because it reads the status files if the socket is
+// forbidden.
 func GetView(ctx context.Context, options ...Option) (View, error) {
 	ctx, cancel := context.WithTimeout(ctx, replyTimeout)
 	defer cancel()
@@ -49,6 +49,9 @@ func GetView(ctx context.Context, options ...Option) (View, error) {
 	err := connect(ctx, path, func(_ context.Context, c *connection) error {
 		return c.call("GetStatus", map[string]any{}, &reply)
 	})
+	if errors.Is(err, os.ErrPermission) {
+		reply.Status, err = publicStatus(path, err)
+	}
 	if err == nil {
 		return reply.Status.view(), nil
 	}
@@ -63,15 +66,22 @@ func GetView(ctx context.Context, options ...Option) (View, error) {
 //
 // The leader is nil while it is unknown, which includes an electd that has not started, is gone, or
 // hangs until its answer expires. Follow continues when electd is back. It returns nil when ctx
-// ends, and an error only if waiting cannot help, as when this user may not open the socket.
+// ends, and an error only if waiting cannot help, as when this process can use neither the socket nor
+// the status files.
 func Follow(ctx context.Context, onChange func(View), options ...Option) error {
 	path := settingsOf(options).socket
-	f := follower{path: path, onChange: onChange}
+	f := follower{path: path, onChange: onChange, replyTime: shortestReplyTime}
 	var log logger
 	defer log.flush()
 	isWaiting := false
 	for {
 		err := connect(ctx, path, f.watch)
+		if errors.Is(err, os.ErrPermission) {
+			f.refused = err
+		}
+		if f.refused != nil && ctx.Err() == nil {
+			err = f.poll(ctx)
+		}
 		switch {
 		case ctx.Err() != nil:
 			return nil
@@ -96,12 +106,32 @@ type follower struct {
 	expiresAt time.Time
 	// The time that electd gets to renew the answer, even if a busy program asks late.
 	replyTime time.Duration
+	// Why the socket was forbidden. The files then stand in for it until a connection succeeds, and so
+	// also bridge a planned restart, during which the socket may be missing.
+	refused error
+}
+
+// poll gets one view from the public files, and returns when it is time to read them again.
+func (f *follower) poll(ctx context.Context) error {
+	s, err := publicStatus(f.path, f.refused)
+	if err != nil {
+		return err
+	}
+	f.show(s.view())
+	left := pollInterval
+	if s.Leader != "" {
+		left = s.ValidUntil - boottime()
+	}
+	f.expiresAt = time.Now().Add(left)
+	sleep(ctx, shorter(left, pollInterval))
+	return nil
 }
 
 // watch gets one view, and returns when it is time to ask again: at the next event, or after half of
 // the answer's time, because renewals of the lease are not events. Each view has its own connection,
 // so that a slow reader never gets one that has waited in the socket.
 func (f *follower) watch(_ context.Context, c *connection) error {
+	f.refused = nil
 	sent := time.Now()
 	sentBoottime := boottime()
 	if err := c.send(map[string]any{"method": "io.electd.Watch", "more": true}); err != nil {
@@ -166,10 +196,13 @@ func (m Member) clone() Member {
 // status has the fields of electd-status(5) that a View needs.
 type status struct {
 	Self          string
+	Role          string
+	Cause         string
 	Leader        string
 	LeaderAddress string            `json:"leader_address"`
 	LeaderLabels  map[string]string `json:"leader_labels"`
 	Epoch         uint64
+	Decree        uint64
 	BootID        string        `json:"boot_id"`
 	ValidUntil    time.Duration `json:"valid_until_boottime_ns"`
 	Settings      struct {
@@ -215,14 +248,20 @@ func (s status) validity(sentBoottime time.Duration) time.Duration {
 // isRenewed reports whether status.json shows that this leadership lasts. Another reply could expire
 // again before a busy program reads it.
 func (s status) isRenewed(socket string) bool {
-	var latest status
-	text, err := os.ReadFile(filepath.Join(filepath.Dir(socket), "status.json"))
-	if err != nil || json.Unmarshal(text, &latest) != nil {
+	latest, err := lastStatus(socket)
+	if err != nil {
 		return false
 	}
 	left := latest.ValidUntil - boottime()
 	isSame := latest.BootID == s.BootID && latest.Epoch == s.Epoch && latest.Leader == s.Leader
 	return isSame && 0 < left && left.Milliseconds() < s.Settings.Lease
+}
+
+func shorter(a, b time.Duration) time.Duration {
+	if a < b {
+		return a
+	}
+	return b
 }
 
 func longer(a, b time.Duration) time.Duration {

@@ -29,7 +29,8 @@ export interface ViewOptions {
 
 /**
  * Returns the leader and the members. Rejects if electd is not running, or has not replied after
- * `timeout` milliseconds, which is 5000 by default.
+ * `timeout` milliseconds, which is 5000 by default. Any user may call it, because it reads the status
+ * files if the socket is forbidden.
  */
 export function getView(options?: ViewOptions & { timeout?: number }): Promise<View>;
 
@@ -39,7 +40,7 @@ export function getView(options?: ViewOptions & { timeout?: number }): Promise<V
  *
  * The leader is null while it is unknown, which includes an electd that has not started, is gone, or
  * hangs until its answer expires. The loop continues when electd is back. It throws only if waiting
- * cannot help, as when this user may not open the socket.
+ * cannot help, as when this process can use neither the socket nor the status files.
  */
 export function follow(options?: ViewOptions): AsyncGenerator<View, void, undefined>;
 

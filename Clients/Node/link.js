@@ -10,6 +10,8 @@ const timers = require("node:timers/promises");
 const RECONNECT_MS = 100;
 // A longer timer would fire at once.
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
+// What stat(2) shows for a group that the user namespace of this process lacks.
+const UNMAPPED_GROUP = 65534;
 
 /**
  * A Varlink call that is made again on a new connection whenever the old one ends.
@@ -111,18 +113,38 @@ function isForbidden(error) {
  * @param {string} path
  */
 function withAdvice(error, path) {
-  let group = "electd";
-  try {
-    group = String(fs.statSync(path).gid);
-    group = fs.readFileSync("/etc/group", "utf8").match(`(?:^|\n)([^:\n]+):[^:]*:${group}:`)?.[1] ?? group;
-  } catch {
-    // The advice then has the usual name, or the number.
+  return Object.assign(new Error(`${error.message}; ${howToGetAccess(path)}`), error);
+}
+
+/** @param {string} path */
+function howToGetAccess(path) {
+  const group = missingGroup(path);
+  if (group === undefined) {
+    return (
+      "check the group and the mode of the socket and its directories, " +
+      "and whether SELinux or AppArmor confines this program"
+    );
   }
-  const advice =
-    group === "root"
-      ? "only the group 'root' may use it, so run this program as root"
-      : `add this user to the group '${group}' and log in again, or give the service SupplementaryGroups=${group}`;
-  return Object.assign(new Error(`${error.message}; ${advice}`), error);
+  if (group === "root") return "only the group 'root' may use it, so run this program as root";
+  return `add this user to the group '${group}' and log in again, or give the service SupplementaryGroups=${group}`;
+}
+
+/**
+ * Returns the group of the socket, if the lack of that group explains a refusal.
+ * @param {string} path
+ */
+function missingGroup(path) {
+  let number;
+  try {
+    const { uid, gid, mode } = fs.statSync(path);
+    const user = process.geteuid?.();
+    const needsGroup = (mode & 0o022) === 0o020 && user !== 0 && user !== uid;
+    if (!needsGroup || gid === UNMAPPED_GROUP || process.getgroups?.().includes(gid)) return undefined;
+    number = String(gid);
+    return fs.readFileSync("/etc/group", "utf8").match(`(?:^|\n)([^:\n]+):[^:]*:${number}:`)?.[1] ?? number;
+  } catch {
+    return number;
+  }
 }
 
 /** @param {{socket?: string}} options */
@@ -139,4 +161,4 @@ function sleep(milliseconds, signal) {
   return timers.setTimeout(Math.min(Math.max(0, milliseconds), LONGEST_TIMER_MS), null, { signal }).catch(() => null);
 }
 
-module.exports = { Link, RECONNECT_MS, isPermanent, sleep, socketPath };
+module.exports = { Link, RECONNECT_MS, isForbidden, isPermanent, sleep, socketPath };

@@ -1,82 +1,54 @@
 // SPDX-License-Identifier: Apache-2.0
 "use strict";
 
-const fs = require("node:fs");
-const os = require("node:os");
-const { dirname, join } = require("node:path");
 const { performance } = require("node:perf_hooks");
 const { isDeepStrictEqual } = require("node:util");
-const { Link, RECONNECT_MS, isPermanent, sleep, socketPath } = require("./link.js");
+const { boottime } = require("./clock.js");
+const { lastStatus, publicStatus } = require("./files.js");
+const { Link, RECONNECT_MS, isForbidden, isPermanent, sleep, socketPath } = require("./link.js");
 const { log } = require("./log.js");
 
 const REPLY_TIMEOUT_MS = 5000;
 const SHORTEST_REFRESH_MS = 20;
 const SHORTEST_REPLY_TIME_MS = 100;
-// `os.uptime` is CLOCK_BOOTTIME, on which electd's answers expire, but it is rounded down to this.
-const UPTIME_RESOLUTION_MS = 10;
+const POLL_MS = 100;
+// A refused connection costs Node far more than reading the files, so it is not tried at each poll.
+const FORBIDDEN_RETRY_MS = 5000;
 
 /** @typedef {import("./index").View} View */
-
-/**
- * The fields of electd-status(5) that a view needs.
- * @typedef {object} Status
- * @property {string} self
- * @property {string | null} leader
- * @property {string | null} leader_address
- * @property {Record<string, string>} leader_labels
- * @property {number} epoch
- * @property {string} boot_id
- * @property {number} valid_until_boottime_ns
- * @property {{lease_ms: number}} settings
- * @property {{name: string, addresses: string[], labels: Record<string, string>, up: boolean}[]} members
- */
+/** @typedef {import("./files.js").Status} Status */
 
 /** @type {typeof import("./index").getView} */
 const getView = async (options = {}) => {
   const watch = new Watch(socketPath(options), options.signal);
   try {
     return viewOf(await watch.status(options.timeout ?? REPLY_TIMEOUT_MS));
+  } catch (error) {
+    if (!isForbidden(Object(error))) throw error;
+    return viewOf(publicStatus(watch.path, Object(error)));
   } finally {
     watch.close();
   }
 };
 
-/**
- * Each view has its own connection, so that a slow reader never gets one that has waited in the socket.
- * The loop asks again at the next event, or after half of the answer's time, because renewals of the
- * lease are not events. electd gets the other half to reply, even if a busy program asks late.
- * @type {typeof import("./index").follow}
- */
+/** @type {typeof import("./index").follow} */
 const follow = async function* (options = {}) {
   const { signal } = options;
+  const follower = new Follower(socketPath(options), signal);
   /** @type {View | undefined} */
   let shown;
-  let expiresAt = 0;
-  let replyTime = 0;
   let hasFailed = false;
   while (!signal?.aborted) {
-    const watch = new Watch(socketPath(options), signal);
     try {
       /** @type {View} */
       let view;
-      let askAt = performance.now() + REPLY_TIMEOUT_MS;
       try {
-        const status = await (shown?.leader ? watch.status(replyTime, expiresAt) : watch.status(REPLY_TIMEOUT_MS));
+        view = await follower.view(shown);
         hasFailed = false;
-        view = viewOf(status);
-        if (view.leader) {
-          const span = validity(status, watch.sentBoottime);
-          expiresAt = watch.sent + span;
-          askAt = watch.sent + Math.max(span / 2, SHORTEST_REFRESH_MS);
-          replyTime = Math.max(span / 2, SHORTEST_REPLY_TIME_MS);
-          // The reply may have expired while this program was busy. That matters only if it would be yielded.
-          const isNew = !isDeepStrictEqual(view, shown);
-          if (isNew && expiresAt <= performance.now() && !isRenewed(status, watch.path)) view.leader = null;
-        }
       } catch (error) {
         if (signal?.aborted) return;
         if (isPermanent(/** @type {Error} */ (error))) throw error;
-        if (!hasFailed) log(`waiting for electd at ${watch.path}: ${Object(error).message}`);
+        if (!hasFailed) log(`waiting for electd at ${follower.path}: ${Object(error).message}`);
         hasFailed = true;
         view = { leader: null, epoch: shown?.epoch ?? 0, members: shown?.members ?? [] };
       }
@@ -84,12 +56,93 @@ const follow = async function* (options = {}) {
         shown = view;
         yield JSON.parse(JSON.stringify(view)); // a copy, because the caller may sort its members
       }
-      await (hasFailed ? sleep(RECONNECT_MS, signal) : watch.news(askAt - performance.now()));
+      await (hasFailed ? sleep(RECONNECT_MS, signal) : follower.news());
     } finally {
-      watch.close();
+      follower.disconnect();
     }
   }
 };
+
+/**
+ * Each view has its own connection, so that a slow reader never gets one that has waited in the socket.
+ * The follower asks again at the next event, or after half of the answer's time, because renewals of the
+ * lease are not events. electd gets the other half to reply, even if a busy program asks late.
+ *
+ * Once the socket was forbidden, the follower polls the public files until it gets a reply. They also bridge
+ * a planned restart, during which the socket may be missing.
+ */
+class Follower {
+  /**
+   * @param {string} path
+   * @param {AbortSignal | undefined} signal
+   */
+  constructor(path, signal) {
+    this.path = path;
+    this.signal = signal;
+    /** @type {Watch | undefined} */
+    this.watch = undefined;
+    /** @type {Error | undefined} */
+    this.refusal = undefined;
+    this.connectAt = 0;
+    this.askAt = 0;
+    this.expiresAt = 0;
+    this.replyTime = SHORTEST_REPLY_TIME_MS;
+  }
+
+  /** @param {View | undefined} shown */
+  async view(shown) {
+    if (this.refusal && performance.now() < this.connectAt) return this.read(this.refusal);
+    try {
+      return await this.ask(shown);
+    } catch (error) {
+      if (isForbidden(Object(error))) this.refusal = Object(error);
+      if (!this.refusal || this.signal?.aborted) throw error;
+      this.disconnect();
+      this.connectAt = performance.now() + FORBIDDEN_RETRY_MS;
+      return this.read(this.refusal);
+    }
+  }
+
+  /** Waits until it is time to get the next view. */
+  news() {
+    const left = this.askAt - performance.now();
+    return this.watch ? this.watch.news(left) : sleep(left, this.signal);
+  }
+
+  disconnect() {
+    this.watch?.close();
+    this.watch = undefined;
+  }
+
+  /** @param {View | undefined} shown */
+  async ask(shown) {
+    const watch = new Watch(this.path, this.signal);
+    this.watch = watch;
+    this.askAt = performance.now() + REPLY_TIMEOUT_MS;
+    const reply = shown?.leader ? watch.status(this.replyTime, this.expiresAt) : watch.status(REPLY_TIMEOUT_MS);
+    const status = await reply;
+    this.refusal = undefined;
+    const view = viewOf(status);
+    if (!view.leader) return view;
+    const span = validity(status, watch.sentBoottime);
+    this.expiresAt = watch.sent + span;
+    this.askAt = watch.sent + Math.max(span / 2, SHORTEST_REFRESH_MS);
+    this.replyTime = Math.max(span / 2, SHORTEST_REPLY_TIME_MS);
+    // The reply may have expired while this program was busy. That matters only if it would be yielded.
+    const isNew = !isDeepStrictEqual(view, shown);
+    if (isNew && this.expiresAt <= performance.now() && !isRenewed(status, this.path)) view.leader = null;
+    return view;
+  }
+
+  /** @param {Error} refusal */
+  read(refusal) {
+    const status = publicStatus(this.path, refusal);
+    const now = performance.now();
+    this.expiresAt = now + (status.leader ? status.valid_until_boottime_ns / 1e6 - boottime() : POLL_MS);
+    this.askAt = Math.min(this.expiresAt, now + POLL_MS);
+    return viewOf(status);
+  }
+}
 
 /** One call of Watch. Its first reply is the status, and whatever comes next shows that this is outdated. */
 class Watch {
@@ -106,7 +159,7 @@ class Watch {
     this.sentBoottime = 0;
     this.link.socket.prependOnceListener("connect", () => {
       this.sent = performance.now();
-      this.sentBoottime = os.uptime() * 1000;
+      this.sentBoottime = boottime();
     });
     this.outdated = new AbortController();
     this.close = () => {
@@ -179,7 +232,7 @@ function viewOf(status) {
 function validity(status, sentBoottime) {
   const lease = status.settings.lease_ms;
   const span = status.valid_until_boottime_ns / 1e6 - sentBoottime;
-  return 0 < span && span < lease ? span - UPTIME_RESOLUTION_MS : lease;
+  return 0 < span && span < lease ? span : lease;
 }
 
 /**
@@ -190,9 +243,8 @@ function validity(status, sentBoottime) {
  */
 function isRenewed(status, socket) {
   try {
-    /** @type {Status} */
-    const latest = JSON.parse(fs.readFileSync(join(dirname(socket), "status.json"), "utf8"));
-    const left = latest.valid_until_boottime_ns / 1e6 - os.uptime() * 1000 - UPTIME_RESOLUTION_MS;
+    const latest = lastStatus(socket);
+    const left = latest.valid_until_boottime_ns / 1e6 - boottime();
     const isSame =
       latest.boot_id === status.boot_id && latest.epoch === status.epoch && latest.leader === status.leader;
     return isSame && 0 < left && left < status.settings.lease_ms;

@@ -196,6 +196,8 @@ def values_and_errors_cross_processes():
         host.socket.chmod(0)
         if os.geteuid() == 0:
             there(os.setuid, 65534)
+        assert there(electd.wait_leader).leads, "the public files give no answer"
+        (host.runtime / "lease").chmod(0)
         with raises(electd.Unreachable) as caught:
             there(electd.wait_leader)
         assert "Permission denied" in str(caught.exception), f"{caught.exception}"

@@ -7,6 +7,9 @@
     for view in electd.follow(): ...    # the leader and the members, at each change
     electd.lead(work, program="app")    # runs work(epoch, stop) only on the leader
 
+Any user may call `get_view`, `follow`, `leader`, `status` and `wait_leader`, which read the status files if the
+socket is forbidden. The other calls to electd need the group `electd`.
+
 Work keeps the epoch under which it began, and sends it along with each write. The store rejects an epoch
 lower than one that it has seen: see FENCING in electd(7). Times are nanoseconds on CLOCK_BOOTTIME.
 `electd.aio` has the calls for asyncio, where `leading` takes the place of `lead`; gevent and eventlet
@@ -41,9 +44,11 @@ from ._calls import (
     run,
     unless_set,
 )
+from ._files import ask_or_read
 from ._page import now
 from ._supervisor import Supervisor, leave_at_sigterm
 from ._view import Follower, Member, View, view_of
+from ._wait import LeaderWait
 from ._work import in_a_thread
 
 __all__ = ["Error", "Event", "Hold", "Leader", "Lease", "Member", "Notice", "Unreachable", "View"]
@@ -135,7 +140,7 @@ def follow(*, socket: _Path = None, stop: Optional[threading.Event] = None) -> I
 
     The leader is None while it is unknown, which includes an electd that has not started, is gone, or hangs until
     its answer expires. The loop continues when electd is back, and ends when another thread sets `stop`.
-    Raises `Unreachable` only if this user may not open the socket.
+    Raises `Unreachable` only if this process can use neither the socket nor the status files.
     """
     follower = Follower(_socket_path(socket))
     try:
@@ -189,7 +194,7 @@ def leading(
 
 def leader(*, socket: _Path = None, timeout: float = 5) -> Leader:
     """Returns the current leader. Raises `Unreachable` if electd does not reply."""
-    return _leader(run(ask(_socket_path(socket), "GetLeader", timeout)))
+    return _leader(run(ask_or_read(_socket_path(socket), "GetLeader", timeout)))
 
 
 def status(*, socket: _Path = None, timeout: float = 5) -> Dict[str, Any]:
@@ -197,8 +202,7 @@ def status(*, socket: _Path = None, timeout: float = 5) -> Dict[str, Any]:
 
     `members` is current before `members_until_boottime_ns`, on `time.CLOCK_BOOTTIME`.
     """
-    answer: Dict[str, Any] = run(ask(_socket_path(socket), "GetStatus", timeout))["status"]
-    return answer
+    return run(ask_or_read(_socket_path(socket), "GetStatus", timeout))
 
 
 def set_ready(
@@ -239,31 +243,14 @@ def wait_leader(
     `kind` is `any`, `self`, `not_self`, or `host` together with a name in `host`. The wait continues if
     electd is not running yet or restarts. Raises `Error` with the name `TimedOut` after `timeout` seconds;
     without a timeout it waits forever. Raises `Error` with the name `Refused` if the lease is too short for
-    `min_validity`, and `Unreachable` if this user may not open the socket.
+    `min_validity`, and `Unreachable` if this process can use neither the socket nor the status files.
     """
     return run(_wait_leader(socket, timeout, min_validity, kind=kind, host=host, after_epoch=after_epoch))
 
 
 def _wait_leader(socket: _Path, timeout: Optional[float], min_validity: float, **wanted: Any) -> Steps[Leader]:
-    end = deadline(timeout)
-    while True:
-        left = max(0.001, end - time.monotonic())
-        try:
-            reply = yield from ask(
-                _socket_path(socket),
-                "WaitLeader",
-                left + 0.1,  # electd reports the timeout itself, unless it hangs
-                min_validity_ms=round(min_validity * 1000) or None,
-                timeout_ms=None if left == math.inf else round(left * 1000),
-                **wanted,
-            )
-            return _leader(reply)
-        except Error as error:
-            if not is_temporary(error):
-                raise
-            if time.monotonic() >= end:
-                raise Error("TimedOut", f"there was no matching leader in time: {error}") from None
-        yield pause(end)
+    wait = LeaderWait(min_validity_ms=round(min_validity * 1000) or None, **wanted)
+    return _leader((yield from wait.answer(_socket_path(socket), timeout)))
 
 
 def watch(*, socket: _Path = None) -> Iterator[Event]:

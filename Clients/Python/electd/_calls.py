@@ -24,9 +24,11 @@ T = TypeVar("T")
 Steps = Generator[tuple[Optional["Call"], float], None, T]
 
 # The longest message, in bytes. Those of electd are far shorter.
-_LONGEST = 16 << 20
+LONGEST_MESSAGE = 16 << 20
 # Seconds between two tries to connect, and between two reads of the lease page.
 PAUSE = 0.05
+# What stat(2) shows for a group that the user namespace of this process lacks.
+_UNMAPPED_GROUP = 65534
 
 
 class Error(Exception):
@@ -49,20 +51,40 @@ class Unreachable(Error):
     __module__ = "electd"
 
 
+def is_forbidden(error: Error) -> bool:
+    return error.parameters.get("errno") in (errno.EACCES, errno.EPERM)
+
+
 def is_temporary(error: Error) -> bool:
     """Whether a later try can succeed without an operator's help."""
-    is_denied = error.parameters.get("errno") in (errno.EACCES, errno.EPERM)
-    return error.name in ("Unreachable", "Busy") and not is_denied
+    return error.name in ("Unreachable", "Busy") and not is_forbidden(error)
 
 
 def _how_to_get_access(path: str) -> str:
-    group = "electd"
-    with contextlib.suppress(OSError, KeyError):
-        group = str(os.stat(path).st_gid)
-        group = grp.getgrgid(int(group)).gr_name
+    group = _missing_group(path)
+    if group is None:
+        return (
+            "; check the group and the mode of the socket and its directories, "
+            "and whether SELinux or AppArmor confines this program"
+        )
     if group == "root":
         return "; only the group 'root' may use it, so run this program as root"
     return f"; add this user to the group '{group}' and log in again, or give the service SupplementaryGroups={group}"
+
+
+def _missing_group(path: str) -> str | None:
+    """Returns the group of the socket, if the lack of that group explains a refusal."""
+    try:
+        file = os.stat(path)
+    except OSError:
+        return None
+    needs_group = file.st_mode & 0o022 == 0o020 and os.geteuid() not in (0, file.st_uid)
+    if not needs_group or file.st_gid in (_UNMAPPED_GROUP, os.getegid(), *os.getgroups()):
+        return None
+    try:
+        return grp.getgrgid(file.st_gid).gr_name
+    except KeyError:
+        return str(file.st_gid)
 
 
 class Call:
@@ -149,7 +171,7 @@ class Call:
             return False
         except OSError as error:
             raise Unreachable("Unreachable", f"electd at {self._path}: {error}") from None
-        if not data or len(self._rest) > _LONGEST:
+        if not data or len(self._rest) > LONGEST_MESSAGE:
             raise Unreachable("Unreachable", f"electd at {self._path} has closed the connection")
         *self._messages, self._rest = (self._rest + data).split(b"\0")
         return True

@@ -22,12 +22,19 @@ def now() -> int:
     return time.clock_gettime_ns(time.CLOCK_BOOTTIME)
 
 
+def boot_words(boot_id: str) -> list[int]:
+    """Returns a boot ID as the words of the page."""
+    return memoryview(bytes.fromhex(boot_id.replace("-", ""))).cast("Q").tolist()
+
+
 class Answer(NamedTuple):
     role: int
     epoch: int
     valid_until: int
     written_at: int
     restarted_at: int
+    decree: int
+    boot: list[int]
 
     @property
     def stop_at(self) -> int:
@@ -87,15 +94,14 @@ class _Mapping:
     def __init__(self, path: str):
         with open(path, "rb", opener=_open_page) as file:
             page = memoryview(mmap.mmap(file.fileno(), 4096, prot=mmap.PROT_READ))
-            # Such a page is from this boot, even if a container shows another boot id.
-            self._is_in_memory = _file_system(file.fileno()) in _IN_MEMORY
+            is_in_memory = _file_system(file.fileno()) in _IN_MEMORY
         if bytes(page[:8]) != b"ELECTLP1":
             raise ValueError(f"{path} is not a lease page")
         # An item of these views is read by one aligned load, and so atomically.
         self._halves = page.cast("I")
         self._words = page.cast("Q")
-        with open("/proc/sys/kernel/random/boot_id") as text:
-            self._boot = memoryview(bytes.fromhex(text.read().replace("-", ""))).cast("Q").tolist()
+        # A page in memory is from this boot, even if /proc hides the boot ID, or shows a container's.
+        self._boot = None if is_in_memory else _own_boot()
         self._namespace, self._offset = _own_clock()
 
     def read(self) -> Answer | None:
@@ -104,7 +110,7 @@ class _Mapping:
             sequence = self._halves[2]
             _fence()
             role = self._halves[3]
-            *boot, epoch, _, valid_until, written_at = self._words[2:8]
+            *boot, epoch, decree, valid_until, written_at = self._words[2:8]
             namespace, offset, offset_of, restarted_at = self._words[26:30]
             _fence()
             if sequence == self._halves[2] and not sequence & 1:
@@ -114,12 +120,12 @@ class _Mapping:
             if now() > give_up_at:
                 return None
             os.sched_yield()
-        if not self._is_in_memory and boot != self._boot:
+        if self._boot is not None and boot != self._boot:
             return None
         knows_offsets = offset_of == namespace and self._offset is not None
         if offset != self._offset if knows_offsets else namespace != self._namespace:
             raise _OtherClock
-        return Answer(role, epoch, valid_until, written_at, restarted_at)
+        return Answer(role, epoch, valid_until, written_at, restarted_at, decree, boot)
 
 
 def _open_page(path: str, flags: int) -> int:
@@ -139,6 +145,14 @@ def _fence() -> None:
     lock.acquire()
     lock.release()
     lock.acquire()
+
+
+def _own_boot() -> list[int]:
+    try:
+        with open("/proc/sys/kernel/random/boot_id") as text:
+            return boot_words(text.read())
+    except FileNotFoundError:
+        raise OSError("it is not on a tmpfs, and /proc does not show the boot ID") from None
 
 
 def _own_clock() -> tuple[int, int | None]:

@@ -12,7 +12,8 @@ import pathlib
 import time
 from typing import Any
 
-from ._calls import Call, Error, Steps, deadline, is_temporary
+from ._calls import Call, Error, Steps, Unreachable, deadline, is_forbidden, is_temporary
+from ._files import POLL, PublicFiles
 from ._log import Log
 from ._page import now
 
@@ -64,15 +65,19 @@ class Follower:
     The first reply is the status. A second reply only shows that it is time to ask again. Renewals of the lease are
     not events, so the follower also asks when half of the answer's time has passed. electd gets the other half to
     reply, even if a busy program asks late.
+
+    Once the socket was forbidden, the follower polls the public files until it can connect. They also bridge a planned
+    restart, during which the socket may be missing.
     """
 
     def __init__(self, path: str):
         self._path = path
         self._call: Call | None = None
+        self._files: PublicFiles | None = None
         self._view: View | None = None
         self._expires_at = 0.0
         self._ask_at = 0.0
-        self._reply_time = 0.0
+        self._reply_time = _SHORTEST_REPLY_TIME
         self._log = Log()
 
     def next(self) -> Steps[View]:
@@ -109,7 +114,14 @@ class Follower:
         leader = self._view.leader if self._view else None
         sent = time.monotonic()
         sent_boottime = now()
-        self._call = Call(self._path, "Watch", more=True)
+        try:
+            self._call = Call(self._path, "Watch", more=True)
+        except Unreachable as error:
+            if not (self._files or is_forbidden(error)):
+                raise
+            self._files = self._files or PublicFiles(self._path, error)
+            return self._read(self._files)
+        self._files = None
         end = max(self._expires_at, deadline(self._reply_time)) if leader else deadline(_REPLY_TIMEOUT)
         status = (yield from self._call.expected_reply(end))["status"]
         view = view_of(status)
@@ -124,6 +136,13 @@ class Follower:
         if view == self._view or time.monotonic() < self._expires_at or _is_renewed(status, self._path):
             return view
         return dataclasses.replace(view, leader=None)
+
+    def _read(self, files: PublicFiles) -> View:
+        status = files.status()
+        left = (status["valid_until_boottime_ns"] - now()) / 1e9 if status["leader"] else POLL
+        self._expires_at = deadline(left)
+        self._ask_at = deadline(min(left, POLL))
+        return view_of(status)
 
 
 def _is_renewed(status: dict[str, Any], socket: str) -> bool:

@@ -11,7 +11,8 @@ import contextlib
 from typing import Any, AsyncGenerator, AsyncIterator, Awaitable, Callable
 
 from . import Event, Leader, Notice, _Holder, _leader, _Path, _set_ready, _socket_path, _wait_leader, _Watch
-from ._calls import Steps, T, ask
+from ._calls import Steps, T
+from ._files import ask_or_read
 from ._supervisor import Supervisor
 from ._tasks import TaskRunner, wait_despite_cancellation
 from ._view import Follower, View, view_of
@@ -64,13 +65,12 @@ async def leading(
 
 async def leader(*, socket: _Path = None, timeout: float = 5) -> Leader:
     """See `electd.leader`."""
-    return _leader(await _run(ask(_socket_path(socket), "GetLeader", timeout)))
+    return _leader(await _run(ask_or_read(_socket_path(socket), "GetLeader", timeout)))
 
 
 async def status(*, socket: _Path = None, timeout: float = 5) -> dict[str, Any]:
     """See `electd.status`."""
-    answer: dict[str, Any] = (await _run(ask(_socket_path(socket), "GetStatus", timeout)))["status"]
-    return answer
+    return await _run(ask_or_read(_socket_path(socket), "GetStatus", timeout))
 
 
 async def set_ready(

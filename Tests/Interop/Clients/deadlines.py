@@ -22,7 +22,10 @@ from harness.clients import installing
 from harness.clients.situations import NODE_OVERRUN
 from harness.electctl import started
 from harness.hosts import LONG_LEASE, Cluster, free_ports
+from harness.injection import injecting
+from harness.machine import memory_disk
 from harness.paths import PROGRAMS, TEST_PROGRAMS
+from harness.processes import outside_the_group, with_proc_subset
 from harness.waiting import PATIENCE, eventually
 
 LEASE = 3
@@ -189,16 +192,39 @@ def a_callback_replaces_the_exit(host, commands):
 
 @pytest.mark.case
 def a_forbidden_socket_is_an_error(host, commands):
-    """waiting would not help a user who is not in the group"""
+    """waiting would not help a user who is not in the group, and the group is blamed only if it is the cause"""
+    # Python needs a directory for its lock.
+    temporary = host.directory / "tmp"
+    temporary.mkdir()
+    temporary.chmod(0o1777)
+    stranger = [*outside_the_group(), "env", f"TMPDIR={temporary}"]
     host.start()
     electd.wait_leader(timeout=PATIENCE)
-    host.socket.chmod(0)
-    unprivileged = ["setpriv", "--bounding-set=-dac_override"] if os.geteuid() == 0 else []
-    for command in commands.values():
-        done = subprocess.run([*unprivileged, *command], capture_output=True, text=True, timeout=PATIENCE)
-        assert done.returncode == 1
-        group = grp.getgrgid(host.socket.stat().st_gid).gr_name
-        assert f"group {group}" in (done.stdout + done.stderr).replace("'", "")
+    group = grp.getgrgid(1)
+    os.chown(host.socket, 0, group.gr_gid)
+    member = [f"--groups={group.gr_gid}" if word == "--clear-groups" else word for word in stranger]
+
+    def expect_advice(user, advice):
+        for command in commands.values():
+            done = subprocess.run([*user, *command], capture_output=True, text=True, timeout=PATIENCE)
+            assert done.returncode == 1
+            assert advice in (done.stdout + done.stderr).replace("'", "")
+
+    expect_advice(stranger, f"group {group.gr_name}")
+    # Like a security module, this refuses a member although the mode of the socket would admit it.
+    expect_advice([*injecting("connect:error=EACCES"), "-f", *member], "SELinux or AppArmor")
+    host.socket.chmod(0o600)
+    expect_advice(stranger, "the mode of the socket")
+
+
+@pytest.mark.case
+def work_needs_no_boot_id(host, commands):
+    """ProcSubset=pid hides it, but a lease page in memory is always from this boot"""
+    hardened = with_proc_subset()
+    with memory_disk(host.runtime, size=1 << 20):
+        host.start()
+        with Probes(host, {name: [*hardened, *command] for name, command in commands.items()}) as probes:
+            probes.wait_for("working")
 
 
 @pytest.mark.case

@@ -4,6 +4,8 @@
 Each reader prints a line for each view: the epoch, the leader or `unknown`, and the members. With the argument `once`
 it asks once. Otherwise it follows, until SIGTERM cancels the call. `$READER_TURN` makes each turn of an event loop
 take that many seconds.
+
+A stranger is a reader that may not open the socket, and so uses the public files.
 """
 
 import contextlib
@@ -11,8 +13,10 @@ import json
 import math
 import os
 import pathlib
+import shutil
 import signal
 import socket
+import struct
 import subprocess
 import sys
 import tempfile
@@ -25,7 +29,9 @@ import pytest
 from harness import socket_calls, swift_program
 from harness.clients import installing
 from harness.hosts import Cluster, free_ports
+from harness.machine import memory_disk
 from harness.paths import PROGRAMS, TEST_PROGRAMS
+from harness.processes import outside_the_group, unshared, with_proc_subset
 from harness.waiting import PATIENCE, eventually
 
 LEASE = 3
@@ -57,6 +63,18 @@ def cluster(monkeypatch):
         yield cluster
 
 
+def behind(words, commands):
+    return {name: [*words, *command] for name, command in commands.items()}
+
+
+@pytest.fixture
+def strangers(cluster, commands):
+    """The readers as in a hardened service: outside the group, with ProcSubset=pid, and with electd on a tmpfs."""
+    hardened = behind([*with_proc_subset(), *outside_the_group()], commands)
+    with memory_disk(cluster.hosts[0].runtime, size=1 << 20):
+        yield {f"{name}-stranger": command for name, command in hardened.items()}
+
+
 class Readers(contextlib.ExitStack):
     def __init__(self, cluster, commands):
         super().__init__()
@@ -74,11 +92,11 @@ class Readers(contextlib.ExitStack):
     def lines(self, suffix=".log"):
         return {name: log.with_suffix(suffix).read_text().splitlines() for name, log in self._logs.items()}
 
-    def expect_warnings(self, count):
+    def expect_warnings(self, count, names):
         text = f"waiting for electd at {self._cluster.hosts[0].socket}: "
         eventually(
             f"{count} warnings",
-            lambda: all(sum(text in line for line in lines) == count for lines in self.lines(".err").values()),
+            lambda: all(sum(text in line for line in self.lines(".err")[name]) == count for name in names),
         )
 
     def line_for(self, leader):
@@ -103,7 +121,7 @@ class Readers(contextlib.ExitStack):
         self._print(situation, "unknown")
 
     def _print(self, situation, result):
-        print(f"   {situation:16}", *(f"{name}: {result:8}" for name in self._logs))
+        print(f"   {situation:16}", f"{len(self._logs)} readers: {result}")
 
     def send(self, number):
         for process in self.processes:
@@ -126,23 +144,24 @@ def move_to(cluster, host):
 
 
 @pytest.mark.case
-def every_client_follows_the_leader(cluster, commands):
+def every_client_follows_the_leader(cluster, commands, strangers):
     """each change arrives, and no reader keeps a leader whose answer has expired"""
     local, second, third = cluster.hosts
+    everybody = commands | strangers
     print()
-    with Readers(cluster, commands) as readers:
+    with Readers(cluster, everybody) as readers:
         readers.expect_unknown("no daemon yet")
         for host in cluster.hosts:
             host.start()
         readers.expect("start", cluster.agreed())
-        readers.expect_warnings(1)
+        readers.expect_warnings(1, everybody)
         move_to(cluster, second)
         readers.expect("transfer", second)
 
         assert second.electctl("set", second.name, "label=port=5432")[0] == 0
         readers.ports[second] = 5432
         readers.expect("label", second)
-        assert ask_once(commands) == {(readers.line_for(second), 0)}
+        assert ask_once(everybody) == {(readers.line_for(second), 0)}
 
         before = readers.lines()
         time.sleep(LEASE + 0.5)
@@ -151,7 +170,7 @@ def every_client_follows_the_leader(cluster, commands):
         local.send(signal.SIGSTOP)
         # The margin is for a busy machine. It ends before the 5 s after which any call would time out.
         readers.expect_unknown("hung daemon", within=LEASE + 1.5)
-        readers.expect_warnings(2)
+        readers.expect_warnings(2, commands)
         local.send(signal.SIGCONT)
         readers.expect("it continues", cluster.agreed())
 
@@ -167,7 +186,7 @@ def every_client_follows_the_leader(cluster, commands):
 
         second.kill()
         readers.expect_unknown("no quorum")
-        assert {(output.split()[1], status) for output, status in ask_once(commands)} == {("unknown", 0)}
+        assert {(output.split()[1], status) for output, status in ask_once(everybody)} == {("unknown", 0)}
 
         readers.send(signal.SIGTERM)
         assert {process.wait(PATIENCE) for process in readers.processes} == {0}
@@ -176,16 +195,224 @@ def every_client_follows_the_leader(cluster, commands):
 
 
 @pytest.mark.case
-def a_forbidden_socket_ends_the_reading(cluster, commands):
-    """waiting would not help a user who is not in the group; only Swift can read the public files instead"""
-    host = cluster.hosts[0]
-    host.start()
-    eventually("the daemon", lambda: host.electctl("status")[0] == 4)
-    host.socket.chmod(0)
-    unprivileged = ["setpriv", "--bounding-set=-dac_override"] if os.geteuid() == 0 else []
-    for name in commands.keys() - {"Swift"}:
-        done = subprocess.run([*unprivileged, *commands[name]], capture_output=True, text=True, timeout=PATIENCE)
-        assert done.returncode != 0 and "group" in done.stderr
+def strangers_keep_the_leader_through_its_restart(cluster, strangers):
+    """but a stop ends the leadership, and fails a single query"""
+    local = cluster.hosts[0]
+    for host in cluster.hosts:
+        host.start()
+    move_to(cluster, local)
+    with Readers(cluster, strangers) as readers:
+        readers.expect("start", local)
+        before = readers.lines()
+        local.send(signal.SIGUSR1)
+        local.ended()
+        time.sleep(0.3)
+        inherited = local.page().valid_until
+        local.start()
+        eventually("a renewal", lambda: local.page().valid_until > inherited)
+        assert readers.lines() == before
+        local.send(signal.SIGTERM)
+        local.ended()
+        readers.expect_unknown("stop")
+    local.socket.touch(0o660)
+    assert all(status != 0 and not output for output, status in ask_once(strangers))
+
+
+@pytest.mark.case
+def strangers_outlast_passing_trouble(cluster, commands):
+    """they wait while the files are missing or empty, find a new directory, and change between socket and files"""
+    local, second, _ = cluster.hosts
+    for host in cluster.hosts:
+        host.start()
+    move_to(cluster, second)
+    local.socket.chmod(0o666)
+    with Readers(cluster, behind(outside_the_group(), commands)) as readers:
+        readers.expect("open socket", second)
+        before = readers.lines()
+        local.socket.chmod(0o660)
+        time.sleep(LEASE / 2)
+        assert readers.lines() == before
+
+        local.kill()
+        for name in ("lease", "status.json"):
+            for spoil in (pathlib.Path.unlink, pathlib.Path.touch):
+                spoil(local.runtime / name)
+                time.sleep(0.2)
+        readers.expect_unknown("empty files")
+        shutil.rmtree(local.runtime)
+        local.start()
+        readers.expect("new directory", second)
+
+        local.socket.chmod(0o666)
+        assert second.electctl("set", second.name, "label=port=5432")[0] == 0
+        readers.ports[second] = 5432
+        readers.expect("open again", second)
+
+
+def processor_seconds(process):
+    threads = pathlib.Path(f"/proc/{process.pid}/task").iterdir()
+    return sum(int((thread / "schedstat").read_text().split()[0]) for thread in threads) / 1e9
+
+
+@pytest.mark.case
+@pytest.mark.long
+def strangers_are_prompt_and_cheap(cluster, commands, strangers):
+    """they follow a failover within 0.2 s of the socket's readers, and use less than 1% of a core while idle"""
+    second = cluster.hosts[1]
+    everybody = commands | strangers
+    for host in cluster.hosts:
+        host.start()
+    with Readers(cluster, everybody) as readers:
+        for _ in range(5):
+            move_to(cluster, second)
+            readers.expect("before", second)
+            epoch = second.page().epoch
+            second.kill()
+            seen = {}
+
+            def all_have_followed(seen=seen, epoch=epoch):
+                for name, lines in readers.lines().items():
+                    if int(lines[-1].split()[0]) > epoch and "unknown" not in lines[-1]:
+                        seen.setdefault(name, time.monotonic())
+                return seen.keys() == everybody.keys()
+
+            eventually("the failover", all_have_followed, longest_pause=0.005)
+            lags = {name: round(seen[name] - min(seen[member] for member in commands), 3) for name in strangers}
+            print("   seconds behind:", lags)
+            assert max(lags.values()) < 0.2
+            second.start()
+        readers.expect("idle", cluster.agreed())
+        processes = dict(zip(everybody, readers.processes))
+        before = {name: processor_seconds(processes[name]) for name in strangers}
+        time.sleep(20)
+        shares = {name: (processor_seconds(processes[name]) - before[name]) / 20 for name in strangers}
+        print("   of a core:", {name: f"{share:.2%}" for name, share in shares.items()})
+        assert max(shares.values()) < 0.01
+
+
+@pytest.fixture
+def publish(cluster):
+    """Kills the daemons, and returns a function that rewrites the local files, which are on a disk.
+
+    They name a leader for another hour, unless the arguments change keys of the status, or bytes of the page."""
+    local = cluster.hosts[0]
+    for host in cluster.hosts:
+        host.start()
+    move_to(cluster, local)
+    status = socket_calls.status(local)
+    for host in cluster.hosts:
+        host.kill()
+    status["valid_until_boottime_ns"] = end = electd.now() + 3600 * 10**9
+    valid = {0: (local.runtime / "lease").read_bytes(), 8: bytes(4), 40: word(status["decree"]), 48: word(end)}
+
+    def publish(keys, fields):
+        page = bytearray()
+        for offset, value in (valid | fields).items():
+            page[offset : offset + len(value)] = value
+        (local.runtime / "lease").write_bytes(page)
+        (local.runtime / "status.json").write_text(json.dumps(status | keys))
+
+    publish({}, {})
+    return publish
+
+
+def word(number):
+    return struct.pack("<q", number)
+
+
+def leaders(commands):
+    """What the readers say when they ask once, as a set."""
+    return {output.split()[1].split(",")[0] if status == 0 else "error" for output, status in ask_once(commands)}
+
+
+@pytest.mark.case
+def strangers_believe_only_valid_files(commands, publish):
+    """a file names a leader only while the lease page confirms it, in this boot and on this clock"""
+    strangers = behind(outside_the_group(), commands)
+    expired = {"valid_until_boottime_ns": 1}
+    other_boot = {"boot_id": "11111111-1111-1111-1111-111111111111"}
+    # docs/lease-page.adoc explains the offsets.
+    for situation, keys, fields, expected in (
+        ("renewed on the page", expired, {}, "n1"),
+        ("a newer decree on the page", {}, {40: word(99)}, "n1"),
+        ("expired, and of an earlier decree", expired, {40: word(99)}, "unknown"),
+        ("expired on the page", {}, {48: word(electd.now())}, "unknown"),
+        ("withdrawn on the page", {}, {12: bytes(4)}, "unknown"),
+        ("another epoch on the page", {}, {32: word(99)}, "unknown"),
+        ("a page that is half written", {}, {8: b"\1"}, "unknown"),
+        ("a file of another boot", other_boot, {}, "unknown"),
+        ("both of another boot", other_boot, {16: b"\x11" * 16}, "unknown"),
+    ):
+        publish(keys, fields)
+        assert leaders(strangers) == {expected}, situation
+    publish({}, {})
+    assert leaders(behind(unshared("--time", "--monotonic=7200"), strangers)) == {"n1"}
+
+
+@pytest.mark.case
+def unusable_files_end_the_reading(cluster, commands, publish):
+    """waiting would not help, so follow fails with the cause; Swift reports an unknown leader if it can read them"""
+
+    def expect_failure(readers, cause):
+        for command in readers.values():
+            done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE)
+            assert done.returncode != 0 and not done.stdout and cause in done.stderr, done
+
+    for words, cause in (unshared("--time", "--boottime=-5"), "another clock"), (with_proc_subset(), "boot ID"):
+        strangers = behind([*words, *outside_the_group()], commands)
+        assert leaders({"Swift": strangers.pop("Swift")}) == {"unknown"}
+        expect_failure(strangers, cause)
+    for name in ("electd.sock", "status.json"):
+        (cluster.hosts[0].runtime / name).chmod(0)
+    expect_failure(behind(["setpriv", "--bounding-set=-dac_override,-dac_read_search"], commands), "SELinux")
+
+
+QUERIES = """
+import electd
+print(electd.leader().leader, electd.leader().leads, electd.status()["role"])
+for wanted in (
+    {}, {"kind": "self"}, {"kind": "not_self"}, {"kind": "host", "host": "n1"}, {"kind": "host", "host": "n2"},
+    {"after_epoch": electd.leader().epoch}, {"min_validity": 1}, {"min_validity": 2.46},
+    {"kind": "not_self", "min_validity": 2.38}, {"kind": "other"}, {"kind": "host"}, {"host": "n1"},
+):
+    try:
+        print(electd.wait_leader(timeout=0.3, **wanted).leader)
+    except electd.Error as error:
+        print(error.name)
+"""
+
+
+@pytest.mark.case
+def python_gives_a_stranger_the_answers_of_the_socket(cluster):
+    """for leader, status and each kind of wait_leader, on the leader and on a follower"""
+    for host in cluster.hosts:
+        host.start()
+    move_to(cluster, cluster.hosts[0])
+    for host in cluster.hosts[:2]:
+        variables = [f"ELECTD_SOCKET={host.socket}", f"PYTHONPATH={installing.python_package()}"]
+        python = ["env", *variables, sys.executable, "-Bc", QUERIES]
+        [(output, status)] = ask_once({"member": python, "stranger": [*outside_the_group(), *python]})
+        assert status == 0 and set(output.splitlines()[1:]) == {"n1", "TimedOut", "Refused", "InvalidParameter"}
+
+
+NODE_CLOCK = """
+const os = require("node:os");
+const { boottime } = require("electd/clock.js");
+let awake = 5_000_123;
+let suspended = 0;
+process.hrtime.bigint = () => BigInt(awake) * 1_000_000n;
+os.uptime = () => Math.floor((awake + suspended) / 1000);
+const errors = () => Array.from({ length: 20 }, () => ((awake += 101), boottime() - awake - suspended));
+console.log(JSON.stringify([errors(), ((suspended = 60_456), errors())]));
+"""
+
+
+@pytest.mark.case
+def node_tells_the_time_from_whole_seconds():
+    """with ProcSubset=pid its clock is exact, and after a suspend never late, although os.uptime is coarse"""
+    before, after = json.loads(subprocess.check_output(["node", "-e", NODE_CLOCK], cwd=installing.node_project()))
+    assert set(before) == {0}
+    assert min(after) >= 0 and after[-1] <= 101
 
 
 @pytest.mark.case
