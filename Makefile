@@ -201,7 +201,7 @@ test-host: build release-electbench ## tests that need root or systemd; skips wh
 	Tests/Root/run.sh
 	Tests/Systemd/run.sh -m "not services"
 
-test-services: root deb ## PostgreSQL, Redis, nginx and other Debian services follow the leader; needs root; ALL=1
+test-services: root deb debug-_ElectClientArchive ## PostgreSQL, Redis, nginx and other Debian services follow the leader; needs root; ALL=1
 	Tests/Systemd/run.sh -m services
 
 test-clients: debug-electd debug-electctl debug-_ElectClientArchive ## every published client in every outage: its job must run once (two minutes)

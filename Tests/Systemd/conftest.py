@@ -18,6 +18,7 @@ PACKAGES = {
     ),
     "crashes": ("postgresql", "nginx-light", "isc-dhcp-server", "exim4-base", "exim4-daemon-light", "slapd"),
     "recipes": ("haproxy", "keepalived", "redis-server", "curl", "nginx-light", "podman", "crun", "busybox-static"),
+    "clients": ("python3", "nodejs"),
     "locks": ("sudo", "libpam-systemd"),
     "firewalls": ("firewalld", "ufw"),
     "keepalived": ("keepalived",),

@@ -46,9 +46,9 @@ def python_package():
     return directory / "installed"
 
 
-def go_program(directory, *sources):
+def go_program(directory, *sources, package=ROOT / "Clients/Go"):
     """Builds these files in a new module, and returns the command."""
-    shutil.copytree(ROOT / "Clients/Go", directory / "third_party/electd")
+    shutil.copytree(package, directory / "third_party/electd")
     for source in sources:
         shutil.copy(source, directory)
     scheduler = f"-require={GO_SCHEDULER}@v3.0.1 -replace={GO_SCHEDULER}=/usr/share/gocode/src/github.com/robfig/cron"
