@@ -48,13 +48,13 @@ struct LockedWork {
         var orphans: Set<Int32> { descendants.subtracting(inherited ?? []) }
         var noticeAt = Instant.now() + progressDelay
         while reapChildren() {
-            let visible: Set<Int32> = orphans
-            let work: Set<Int32> = visible.filter(isWork)
-            let areAllHidden: Bool = inherited == nil && visible.isEmpty
+            let visible = orphans
+            let work = visible.filter(isWork)
+            let areAllHidden = inherited == nil && visible.isEmpty
             if work.isEmpty, !areAllHidden { return }
             if noticeAt <= .now() {
-                let first: ProcessStatus? = work.min().flatMap { ProcessStatus(of: $0) }
-                let awaited: String =
+                let first = work.min().flatMap { ProcessStatus(of: $0) }
+                let awaited =
                     first.map { "process \($0.process) (\($0.name))" }
                     ?? "the command's last process"
                 standardError("electctl: keeping the lock until \(awaited) has ended too")
