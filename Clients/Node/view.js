@@ -12,7 +12,7 @@ const REPLY_TIMEOUT_MS = 5000;
 const SHORTEST_REFRESH_MS = 20;
 const SHORTEST_REPLY_TIME_MS = 100;
 const POLL_MS = 100;
-// A refused connection costs Node far more than reading the files, so it is not tried at each poll.
+// Trying a forbidden socket at each poll would more than double the processor time of an idle follower.
 const FORBIDDEN_RETRY_MS = 5000;
 
 /** @typedef {import("./index").View} View */
