@@ -95,8 +95,8 @@ class Hosts:
 
 
 @contextlib.contextmanager
-def started_cluster(setting=""):
-    """Follows the guide until the first three containers run."""
+def prepared_hosts(setting=""):
+    """Follows the guide until the first three containers can start."""
     need("ip")
     command(str(ROOT / "Packaging/need.sh"), "mmdebstrap", "podman", "procps", "runc")
     need("podman")
@@ -114,6 +114,13 @@ def started_cluster(setting=""):
         hosts.podman("tag electd app")
         for number in (1, 2, 3):
             hosts.run(number, example("sidecar", "install -D "))
+        yield hosts
+
+
+@contextlib.contextmanager
+def started_cluster(setting=""):
+    with prepared_hosts(setting) as hosts:
+        for number in (1, 2, 3):
             hosts.start(number)
         yield hosts
 
@@ -191,3 +198,16 @@ def job_beside_the_sidecar():
         hosts.probe(first)
         hosts.podman(f"rm --force --time=0 {apps[second]}")
         eventually("the job leaves a healthy host whose application is gone", jobs)
+
+
+@pytest.mark.case
+def containers_with_a_token():
+    """without a secret, create and join set up containers that keep the key in their volumes"""
+    settings = "CREDENTIALS_DIRECTORY=/none\nELECTD_CONF_CLUSTER_KEY=/var/lib/electd/cluster.key\n"
+    with prepared_hosts(settings + "ELECTD_CONF_CLUSTER_JOIN=10.77.0.1\n") as hosts:
+        for number, setup in enumerate(("create prod-db </dev/null >token", "join <token", "join <token"), 1):
+            run = f"podman run $options -e ELECTD_CONF_NODE_ADDRESS=10.0.0.{number}"
+            hosts.run(number, f"{run} --rm --restart no -i electd electctl {setup}")
+            hosts.run(number, f"{run} -d electd electd")
+            hosts.probe(number)
+        eventually("three voters", lambda: hosts.status(3)["quorum"]["voters"] == 3)
