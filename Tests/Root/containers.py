@@ -5,6 +5,7 @@ import contextlib
 import os
 import pathlib
 import signal
+import sys
 
 import pytest
 
@@ -91,6 +92,20 @@ def hidden_processes():
             # 4 is PR_SET_DUMPABLE. The job checks that it is hidden from its own child.
             hide = "ctypes.CDLL(None).prctl(4, 0); assert os.system(f'test -e /proc/{os.getpid()}/stat')"
             ends_with_the_lease(host, f"{first}; {hide}; print('ready'); time.sleep(20)", inside)
+
+
+@pytest.mark.case
+def hidden_work_keeps_its_lock():
+    """after status 124, a process that /proc hides keeps the lock, and a visible daemon beside it does not"""
+    inside = unshared("--mount", setup="mount -t proc -o hidepid=2,gid=65534 proc /proc")
+    inside += ["setpriv", "--bounding-set=-all", "--inh-caps=-all"]
+    work = "import ctypes, os; ctypes.CDLL(None).prctl(4, 0); os.fork() and os._exit(124); print('hidden'); input()"
+    command = ["sh", "-c", 'setsid -f sleep 60 >/dev/null 2>&1; exec "$0" -uc "$1"', sys.executable, work]
+    with alone() as host, started(host, "lock", "-q", "deploy", *command, inside=inside) as holder:
+        hears(holder, b"hidden")
+        does(host, "lock", "deploy", "--timeout=2s", status=124)
+        holder.stdin.write(b"\n")
+        does(host, "lock", "deploy", "--timeout=30s")
 
 
 @pytest.mark.case

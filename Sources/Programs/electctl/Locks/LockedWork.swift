@@ -74,8 +74,14 @@ struct LockedWork {
         return true
     }
 
+    /// This scan cannot miss work that forks and exits meanwhile, because a child remains in the
+    /// list until it is reaped.
     private var descendants: Set<Int32> {
         guard Children.areVisibleInProc else { return [] }
+        // If the kernel has this file, it lists even the children that `hidepid=` hides.
+        let list = (try? File.contents("/proc/thread-self/children", limit: 1 << 20)) ?? []
+        let children = String(decoding: list, as: UTF8.self).split(separator: " ")
         return Set(ProcessStatus.all(below: CurrentProcess.id).map(\.process))
+            .union(children.compactMap { Int32($0) })
     }
 }
