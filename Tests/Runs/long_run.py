@@ -2,10 +2,13 @@
 """Random faults and maintenance on three hosts with systemd, which use electd's features all at once.
 
     make soak NAME=long-run MINUTES=10 SEED=7
+    make soak NAME=long-run JOB=0
     make soak NAME=long-run STEPS="drain no_switch cable replace_broken"
 
 1. Once a fault has ended, everything returns to normal with nobody intervening.
 2. While a client has had no service for 10 s, no host's diagnosis has the severity `ok`.
+3. An application that follows the leader under its own user never exits while its host is up.
+4. Each change of leader follows a fault or a command that justifies it.
 
 Moreover, the job never runs on two hosts, no lock is held twice, and each failover ends in time.
 Tests/Systemd/README.md has the details, and the parts of the run are in `harness.long_run`.
@@ -17,7 +20,7 @@ import random
 import sys
 from collections.abc import Iterable
 
-from harness.long_run import outages, overlaps, plan, recovery, workload
+from harness.long_run import application, outages, overlaps, plan, recovery, workload
 from harness.long_run.observers import Observers, now
 from harness.long_run.step import Step
 from harness.systemd.fleet import fleet
@@ -36,14 +39,18 @@ def perform(action: plan.Action, step: Step, observers: Observers) -> list[str]:
         violations.append(str(failed))
     ended = now()
     violations += recovery.wait_until_normal(step, ended)
-    violations += outages.false_diagnoses(observers, step)
-    violations += outages.bad_failovers(observers, step, ended, bound)
+    if workload.HAS_JOB:
+        violations += outages.false_diagnoses(observers, step)
+        violations += outages.bad_failovers(observers, step, ended, bound)
     violations += overlaps.since(step.began)
+    violations += application.exits()
+    violations += application.needless_moves(step.began, step.may_lose_leadership)
 
     victims = "".join(f" on {machine.name}" for machine in step.victims)
     web = sum(end - begin for begin, end in observers.outages(workload.WEB, step.began))
     queue = sum(end - begin for begin, end in observers.outages(workload.QUEUE, step.began))
-    print(f"{victims}: web down {web:.1f} s, queue down {queue:.1f} s, judged after {now() - ended:.1f} s", flush=True)
+    downtime = f"web down {web:.1f} s, queue down {queue:.1f} s, " if workload.HAS_JOB else ""
+    print(f"{victims}: {downtime}judged after {now() - ended:.1f} s", flush=True)
     return violations
 
 
@@ -82,6 +89,7 @@ def main() -> int:
     steps = plan.named(os.environ.get("STEPS", "").split())
     ways = plan.named(os.environ.get("BREAK", "").split())
     print(f"SEED={seed} MINUTES={minutes:g}", flush=True)
+    fleet.packages = application.PACKAGES
     with fleet:
         fleet.package = os.environ.get("PACKAGE") or fleet.package
         workload.create_cluster()

@@ -6,7 +6,7 @@ chaos: root $(DAEMON) $(VENV)/ready ## random faults on five daemons, and progra
 	@Packaging/need.sh python3 iproute2 nftables e2fsprogs util-linux
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Tests/Runs/chaos.py $(or $(MINUTES),10) $(SEED)
 
-long-run: root deb $(VENV)/ready ## faults and maintenance on three machines with systemd, with all features in use: they must recover by themselves; MINUTES=10 SEED=
+long-run: root deb $(VENV)/ready ## faults and maintenance on three machines with systemd, with all features in use: they must recover by themselves; MINUTES=10 SEED= JOB=0
 	@Packaging/need.sh $(LAB_NEEDS)
 	$(PYTHON) Tests/Runs/long_run.py
 

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from harness.long_run.observers import published_status
 from harness.long_run.step import Step
-from harness.long_run.workload import NO_START
+from harness.long_run.workload import HAS_JOB, NO_START
 from harness.systemd import ticks
 from harness.systemd.fleet import fleet
 from harness.systemd.lab import Machine, command
@@ -18,6 +18,11 @@ SERVICES = (*OWN_SERVICES, "dbus")
 
 def send(machine: Machine, signal: str, service: str) -> None:
     machine.run("systemctl", "kill", "-s", signal, service)
+
+
+def is_needed(service: str) -> bool:
+    """Whether a host needs this service to lead."""
+    return HAS_JOB or service == "electd"
 
 
 def isolate(machine: Machine) -> None:
@@ -63,7 +68,7 @@ def long_partition(step: Step) -> None:
 
 
 def no_quorum(step: Step) -> None:
-    step.allows_failover = False
+    step.strike_all()
     for machine in step.healthy:
         isolate(machine)
     step.wait_long()
@@ -72,7 +77,8 @@ def no_quorum(step: Step) -> None:
 
 
 def kill(step: Step) -> None:
-    send(step.victim(), "KILL", step.chance.choice(SERVICES))
+    service = step.chance.choice(SERVICES)
+    send(step.victim(is_harmless=not is_needed(service)), "KILL", service)
 
 
 def crash(step: Step) -> None:
@@ -82,7 +88,7 @@ def crash(step: Step) -> None:
 
 def job_fails_everywhere(step: Step) -> None:
     """For a while no host can start the web server, as if its database were down."""
-    step.allows_failover = False
+    step.strike_all()
     for machine in step.healthy:
         machine.write(NO_START, "")
     send(step.leader(), "KILL", "web")
@@ -92,8 +98,8 @@ def job_fails_everywhere(step: Step) -> None:
 
 
 def hang(step: Step, cuts_cable: bool = False) -> None:
-    machine = step.victim()
     service = step.chance.choice(SERVICES)
+    machine = step.victim(is_harmless=not (cuts_cable or is_needed(service)))
     send(machine, "STOP", service)
     if cuts_cable:
         machine.pull_out()
@@ -121,13 +127,13 @@ def sick_leader(step: Step, begin: Callable[[Machine], None], end: Callable[[Mac
     # A host that was sick itself in the last ten minutes is not a successor.
     has_successor = step.is_whole and not all(published_status(other).get("suspect") for other in fleet.others(sick))
     step.allows_failover = has_successor
-    for _ in range(5):
+    for _ in range(6):
         begin(sick)
         time.sleep(1.3)
         end(sick)
         time.sleep(5)
     restarts = sum(run.name == "ticking" and run.begin / 1e9 > step.began for run in ticks.runs([sick]))
-    assert restarts <= 3 or not has_successor, f"the job was restarted {restarts} times on the sick host {sick.name}"
+    assert restarts <= 4 or not has_successor, f"the job was restarted {restarts} times on the sick host {sick.name}"
 
 
 def sick_daemon(step: Step) -> None:

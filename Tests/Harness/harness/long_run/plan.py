@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterator
 from harness.long_run import breakage, faults, procedures
 from harness.long_run.observers import now
 from harness.long_run.step import Step
+from harness.long_run.workload import HAS_JOB
 from harness.systemd.lab import Machine
 
 Action = Callable[[Step], None]
@@ -43,6 +44,9 @@ WITH_ALL_HOSTS: dict[Action, int] = {
 # Two of these on one leader can add up to `MoveAfter=`. That host would then rightly be unready for five minutes or
 # more, in which the operator could do little. So each is followed by a transfer, once it has been judged.
 UNIT_FAILURES = (faults.crash, faults.job_fails_everywhere)
+# A run without a job leaves these out, and breaks a host only by making it unreachable.
+ONLY_WITH_JOB = (*UNIT_FAILURES, procedures.start_by_hand, procedures.disable, procedures.slow_transfer)
+WAYS = breakage.WAYS if HAS_JOB else breakage.UNREACHABLE
 # How many actions come before a host breaks, and then before it is replaced.
 BEFORE_BREAKAGE = 12
 BEFORE_REPLACEMENT = 4
@@ -64,7 +68,7 @@ def breaking(way: Callable[[Machine], None]) -> Action:
 
 
 def named(names: list[str]) -> list[Action]:
-    actions = [*AT_ANY_TIME, *WITH_ALL_HOSTS, *map(breaking, breakage.WAYS), procedures.replace_broken]
+    actions = [*AT_ANY_TIME, *WITH_ALL_HOSTS, *map(breaking, WAYS), procedures.replace_broken]
     known = {action.__name__: action for action in actions}
     if unknown := [name for name in names if name not in known]:
         raise SystemExit(f"there is no step {unknown[0]}; choose from {', '.join(known)}")
@@ -73,6 +77,7 @@ def named(names: list[str]) -> list[Action]:
 
 def rounds(chance: random.Random, counts: dict[Action, int]) -> Iterator[Action]:
     """Shuffles the actions again and again. Independent draws could leave a rare action out of a whole run."""
+    counts = {action: count for action, count in counts.items() if HAS_JOB or action not in ONLY_WITH_JOB}
     while True:
         yield from chance.sample(list(counts), sum(counts.values()), counts=list(counts.values()))
 
@@ -91,7 +96,7 @@ def at_random(chance: random.Random, minutes: float, ways: list[Action]) -> Iter
             if action in UNIT_FAILURES:
                 yield procedures.transfer
 
-    for way in rounds(chance, dict.fromkeys(ways or map(breaking, breakage.WAYS), 1)):
+    for way in rounds(chance, dict.fromkeys(ways or map(breaking, WAYS), 1)):
         yield from some(whole, BEFORE_BREAKAGE)
         yield way
         yield from some(degraded, BEFORE_REPLACEMENT)

@@ -41,9 +41,12 @@ def member(asked: Machine, machine: Machine) -> dict:
 def hand_over(step: Step) -> Iterator[Machine]:
     """Yields the leader. Afterwards another host must lead, and have the label that the job set while it stopped."""
     former = step.leader()
+    step.may_lose_leadership.add(former)
     invocation = former.show("web.service", "InvocationID")["InvocationID"]
     yield former
     eventually("another host leads", lambda: step.leader() is not former, within=10)
+    if not workload.HAS_JOB:
+        return
     labels = member(step.leader(), former)["labels"]
     assert labels.get("stopped") == invocation, f"the stopping job did not set its label on {former.name}: {labels}"
 
@@ -84,7 +87,7 @@ def drain(step: Step) -> None:
 
 
 def upgrade(step: Step) -> None:
-    fleet.install(step.victim())
+    fleet.install(step.victim(is_harmless=True))
 
 
 def patch(step: Step) -> None:
@@ -93,6 +96,7 @@ def patch(step: Step) -> None:
     fleet.install(machine)
     enter(machine, "electctl ok-to-stop --wait")
     reboot_promptly(machine)
+    step.may_lose_leadership.add(fleet.agreed(fleet.others(machine)))
     enter(machine, AFTER_PATCH.replace("db2", machine.name))
 
 
@@ -103,6 +107,7 @@ def renumber(step: Step) -> None:
     taken = {other.address for other in fleet.machines}
     machine.address = step.chance.choice(sorted({f"{NETWORK}.{number}" for number in range(20, 100)} - taken))
     reboot_promptly(machine)
+    step.may_lose_leadership.add(fleet.agreed(fleet.others(machine)))
     enter(machine, f"electctl wait-ready && electctl transfer --to {machine.name}")
 
 
@@ -142,7 +147,7 @@ def replace_broken(step: Step) -> None:
     """The broken host is reinstalled, and takes its own place."""
     (machine,) = fleet.others(*step.healthy)
     survivor = step.any()
-    reinstall(step.strike(machine))
+    reinstall(step.strike(machine, is_harmless=True))
     free_locks_of(machine, step)
     with in_background(machine, "electctl join --token-file /root/token"):
         eventually("the new host applies", lambda: status(survivor).get("applicants"), longest_pause=1)

@@ -4,9 +4,10 @@
 import time
 from collections.abc import Callable, Iterator
 
+from harness.long_run import application
 from harness.long_run.observers import ask, now, published_status
 from harness.long_run.step import Step
-from harness.long_run.workload import HOST_UNITS, MOVE_AFTER, QUEUE, READER_LOG, WEB
+from harness.long_run.workload import HAS_JOB, HOST_UNITS, MOVE_AFTER, QUEUE, READER_LOG, WEB
 from harness.systemd import ticks
 from harness.systemd.addresses import ADDRESS
 from harness.systemd.fleet import fleet
@@ -42,14 +43,14 @@ def wait_out(symptoms: Callable[[], Iterator[str]], ended: float, limit: int) ->
 
 
 def service_symptoms(step: Step, ended: float) -> Iterator[str]:
-    server = ask(fleet.client, ADDRESS, WEB)
-    if server not in [machine.name for machine in step.healthy]:
-        yield "no healthy host answers as the web server"
-    if not ask(fleet.client, ADDRESS, QUEUE):
-        yield "the queue does not answer"
+    if HAS_JOB:
+        server = ask(fleet.client, ADDRESS, WEB)
+        yield from job_symptoms(step, server, ended)
+    else:
+        server = published_status(step.healthy[0]).get("leader")
     for machine in step.healthy:
         yield from reader_symptoms(machine, server)
-    yield from work_symptoms(step, server, ended)
+    yield from lock_symptoms(step, ended)
     for machine in step.healthy:
         yield from (f"{unit} has ended on {machine.name}" for unit in HOST_UNITS if not machine.is_active(unit))
         if any(lock["name"] == "schema" for lock in (published_status(machine) or {}).get("locks", [])):
@@ -64,16 +65,29 @@ def reader_symptoms(machine: Machine, server: str) -> Iterator[str]:
         yield f"the reader on {machine.name} has no leader"
     elif name != server or ask(machine, address, WEB) != name:
         yield f"the reader on {machine.name} has the leader {name} at {address}, which does not answer"
+    if application.last_leader(machine) != server:
+        yield f"the application on {machine.name} does not know that {server} leads"
 
 
-def work_symptoms(step: Step, server: str, ended: float) -> Iterator[str]:
+def job_symptoms(step: Step, server: str, ended: float) -> Iterator[str]:
+    if server not in [machine.name for machine in step.healthy]:
+        yield "no healthy host answers as the web server"
+    if not ask(fleet.client, ADDRESS, QUEUE):
+        yield "the queue does not answer"
     recently = now() - 0.5
     runs = ticks.runs(step.healthy, ended * 1e9)
     if not any(run.name == "ticking" and run.end / 1e9 > recently for run in runs):
         yield "ticking.service does not run"
-    begun = {(run.name, run.host) for run in runs if run.begin / 1e9 > ended}
-    if ("backup", server) not in begun:
+    if ("backup", server) not in work_begun(step, ended):
         yield "the timer has not made a backup on the leader"
+
+
+def work_begun(step: Step, since: float) -> set[tuple[str, str]]:
+    return {(run.name, run.host) for run in ticks.runs(step.healthy, since * 1e9) if run.begin / 1e9 > since}
+
+
+def lock_symptoms(step: Step, ended: float) -> Iterator[str]:
+    begun = work_begun(step, ended)
     for machine in step.healthy:
         if ("deploy", machine.name) not in begun:
             yield f"{machine.name} has not had the lock 'data'"

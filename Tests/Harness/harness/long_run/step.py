@@ -18,6 +18,8 @@ class Step:
         self.victims: list[Machine] = []
         # Whether the cluster can serve the client while this fault lasts.
         self.allows_failover = self.is_whole
+        # The hosts that have a reason to lose the leadership. One that is broken for good always has.
+        self.may_lose_leadership = set(fleet.others(*healthy))
 
     @property
     def is_whole(self) -> bool:
@@ -26,10 +28,21 @@ class Step:
     def leader(self) -> Machine:
         return fleet.agreed(self.healthy)
 
-    def strike(self, machine: Machine) -> Machine:
-        """Notes that the step disturbs this host, whose status may therefore miss an outage."""
+    def strike(self, machine: Machine, is_harmless: bool = False) -> Machine:
+        """Notes that the step disturbs this host, whose status may therefore miss an outage.
+
+        Unless the disturbance is harmless, the host may lose the leadership. If another host is broken already, the
+        quorum may be lost too, and with it any leader.
+        """
         self.victims.append(machine)
+        if not is_harmless:
+            self.may_lose_leadership.update([machine] if self.is_whole else self.healthy)
         return machine
+
+    def strike_all(self) -> None:
+        """Notes that no host can serve the client during this fault, and that any host may lead after it."""
+        self.allows_failover = False
+        self.may_lose_leadership.update(self.healthy)
 
     def standby(self) -> Machine:
         leader = self.leader()
@@ -38,9 +51,9 @@ class Step:
     def any(self) -> Machine:
         return self.chance.choice(self.healthy)
 
-    def victim(self) -> Machine:
+    def victim(self, is_harmless: bool = False) -> Machine:
         """The leader in most cases, because faults on other hosts have little effect."""
-        return self.strike(self.leader() if self.chance.random() < 0.8 else self.standby())
+        return self.strike(self.leader() if self.chance.random() < 0.8 else self.standby(), is_harmless)
 
     def wait(self, longest: float) -> None:
         time.sleep(self.chance.uniform(0.05, longest))

@@ -1,11 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What runs on the hosts of the long run: a job with locks and a label, a timer, more locks, and a reader."""
+"""What runs on the hosts of the long run: a job with locks and a label, a timer, more locks, and readers."""
 
+import os
+
+from harness.long_run import application
 from harness.systemd import ticks
 from harness.systemd.addresses import UNIT
 from harness.systemd.fleet import fleet
 from harness.systemd.jobs import WANTED
 from harness.systemd.lab import Machine
+
+HAS_JOB = os.environ.get("JOB") != "0"
 
 # The ports of the job's two servers.
 WEB = 80
@@ -82,6 +87,14 @@ WantedBy=multi-user.target
 """,
 }
 
+if not HAS_JOB:
+    # The readers still need a server, to test the leader's address.
+    HOST_UNITS["web.service"] = f"""[Service]
+ExecStart=perl {SERVER} {WEB} %H
+[Install]
+WantedBy=multi-user.target
+"""
+
 # The work in the log of `ticks` that only the leader may do, and the work under the lock `data`.
 LEADER_WORK = ("ticking", "migration", "backup")
 LOCKED_WORK = ("backup", "deploy")
@@ -89,13 +102,16 @@ LOCKED_WORK = ("backup", "deploy")
 
 def start(machine: Machine) -> None:
     """Installs and starts the units on a member."""
-    units = LEADER_UNITS | HOST_UNITS
+    units = LEADER_UNITS | HOST_UNITS if HAS_JOB else HOST_UNITS
     machine.write(ticks.PROGRAM, ticks.SCRIPT)
     machine.write(SERVER, SERVER_SCRIPT)
     for name, text in units.items():
         machine.write(f"/etc/systemd/system/{name}", text)
     enabled = [name for name, text in units.items() if "[Install]" in text]
-    machine.run("systemctl", "enable", "--now", UNIT, *enabled, check=True)
+    if HAS_JOB:
+        enabled.append(UNIT)
+    machine.run("systemctl", "enable", "--now", *enabled, check=True)
+    application.start(machine)
 
 
 def create_cluster() -> None:
