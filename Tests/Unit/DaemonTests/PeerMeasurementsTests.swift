@@ -24,15 +24,15 @@ struct PeerMeasurementsTests {
         ProbeReply(sentAt: at(sent), clock: clock, release: "0.2.0", trips: trips)
     }
 
-    @Test("probes are sent only during a measurement, every quarter of a second")
+    @Test("probes are sent only during a measurement, and rarely in a large cluster")
     func rounds() {
         var soundings = PeerMeasurements()
         #expect(soundings.deadline == nil)
-        #expect(soundings.dueProbe(at: at(1000)) == nil)
+        #expect(soundings.dueProbe(members: 25, at: at(1000)) == nil)
         #expect(soundings.begin(own: true, at: at(1000)) == at(2500))
         var rounds: [Int64] = []
         while let due = soundings.deadline, rounds.count < 100 {
-            guard let probe = soundings.dueProbe(at: due) else { break }
+            guard let probe = soundings.dueProbe(members: 25, at: due) else { break }
             #expect(probe.requestsMeasurement)
             rounds.append(due.nanoseconds / 1_000_000)
         }
@@ -61,14 +61,33 @@ struct PeerMeasurementsTests {
         #expect(one.map(\.address) == ["db2:7377"] && one.map(\.answers) == [true])
     }
 
+    @Test(
+        "scattered gaps count as packet loss, but a handshake, a restart and late replies do not",
+        arguments: [("++++++", 0), ("---+++", 0), ("++---+", 0), ("+++---", 0), ("-+-+-+-", 40)]
+    )
+    func loss(replies: String, percent: Int) throws {
+        let member = MemberEntry(id: Samples.db2, addresses: ["db2:7377"])
+        var probes = AddressProbes()
+        probes.begin([member]) { _ in [SocketAddress(ipv4: (10, 0, 0, 2), port: 7377)] }
+        for mark in replies {
+            let short = probes.probes(at: at(1))[0].bytes
+            let read = try Message.decode(short, spoken: 1...1, digest: SHA256Digest.self)
+            guard mark == "+", case .probe(let probe) = read else { continue }
+            let reply = ProbeReply(sentAt: probe.sentAt, clock: .zero, release: "", trips: [])
+            _ = probes.markIfAnswered(reply, from: member.id)
+        }
+        let result = probes.results(for: member) { _ in true }[0]
+        #expect(result.lossPercent == percent && result.probes == replies.count)
+    }
+
     @Test("a host that was asked to measure does so for a while and asks no other host")
     func prompted() {
         var soundings = PeerMeasurements()
         #expect(soundings.begin(own: false, at: at(0)) == at(600))
-        #expect(soundings.dueProbe(at: at(0))?.requestsMeasurement == false)
+        #expect(soundings.dueProbe(members: 25, at: at(0))?.requestsMeasurement == false)
         #expect(soundings.begin(own: false, at: at(250)) == at(850), "each prompt makes it longer")
         #expect(soundings.begin(own: true, at: at(300)) == at(1800))
-        #expect(soundings.dueProbe(at: at(300))?.requestsMeasurement == true)
+        #expect(soundings.dueProbe(members: 25, at: at(300))?.requestsMeasurement == true)
     }
 
     @Test("two hosts that measure at the same time both come to an end")
@@ -79,7 +98,9 @@ struct PeerMeasurementsTests {
             if moment == 0 { _ = hosts[0].begin(own: true, at: at(moment)) }
             if moment == 700 { _ = hosts[1].begin(own: true, at: at(moment)) }
             for host in hosts.indices {
-                guard let probe = hosts[host].dueProbe(at: at(moment)) else { continue }
+                guard let probe = hosts[host].dueProbe(members: 25, at: at(moment)) else {
+                    continue
+                }
                 last = moment
                 if probe.requestsMeasurement {
                     _ = hosts[1 - host].begin(own: false, at: at(moment))
@@ -96,7 +117,7 @@ struct PeerMeasurementsTests {
         for moment in stride(from: 0, through: 5500, by: 250) as StrideThrough<Int64> {
             if moment < 4000 { _ = soundings.begin(own: false, at: at(moment)) }
             if moment == 4000 { #expect(soundings.begin(own: true, at: at(4000)) == at(5500)) }
-            _ = soundings.dueProbe(at: at(moment))
+            _ = soundings.dueProbe(members: 25, at: at(moment))
             let living = reply(sent: moment, clock: at(moment))
             soundings.heard(living, from: Samples.db3, at: at(moment + 2))
             guard moment < 4000 else { continue }

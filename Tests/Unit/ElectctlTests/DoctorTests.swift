@@ -263,20 +263,43 @@ struct DoctorTests {
         #expect(examine(.success(try file("Role=voter")), status: status).findings.isEmpty)
     }
 
-    @Test("only a missing path between two running observers is measured again")
-    func pathBetweenObservers() {
+    @Test("only a missing path between two running members is measured again")
+    func missingPath() {
         var members = FakeElectd.Samples.status(FakeElectd.Samples.answer(.unsure)).members
-        for index in 1...2 {
-            members[index].role = .observer
-            members[index].reachable = true
-        }
+        for index in members.indices { members[index].reachable = true }
         func isRepeated(_ hosts: MeasuredHost...) -> Bool {
-            DaemonSnapshot.lacksPathBetweenObservers(hosts, of: members)
+            DaemonSnapshot.lacksPath(hosts, of: members)
         }
-        #expect(!isRepeated(host("db1"), host("db2", to: "db3"), host("db3", to: "db2")))
-        #expect(isRepeated(host("db2", to: "db3"), host("db3", to: "db1")))
+        #expect(!isRepeated(host("db2", to: "db1", "db3"), host("db3", to: "db1", "db2")))
+        #expect(isRepeated(host("db2", to: "db1", "db3"), host("db3", to: "db1")))
         members[2].reachable = false
         #expect(!isRepeated(host("db2", to: "db1"), host("db3", answered: false)))
+    }
+
+    @Test(
+        "a firewall or the MTU is blamed only if packet loss cannot explain the silence",
+        arguments: [
+            (0, 50, Release.version, ["way-parted", "way-narrow"]),
+            (50, 50, Release.version, ["way-parted", "way-narrow", "way-lossy"]),
+            (50, 50, "0.7.0", ["way-narrow", "way-lossy"]),
+            (50, 6, Release.version, ["way-lossy"]),
+            (90, 50, Release.version, ["way-lossy"]),
+        ]
+    )
+    func silenceAndLoss(percent: Int, probes: Int, release: String, expected: [String]) {
+        var path = MeasuredAddress(
+            address: "10.0.0.2:7377",
+            answers: true,
+            answersFullSize: false,
+            hasAnswered: true
+        )
+        path.probes = probes
+        path.lossPercent = percent
+        var lossy = host("db2", to: "db1")
+        lossy.release = release
+        lossy.addresses = [path]
+        let all = ways(host("db1", to: "db2", "db3"), lossy, host("db3", to: "db1", "db2"))
+        #expect(all.examined().findings.map(\.code) == expected)
     }
 
     /// The rules of a chain at the input, as nft(8) prints them.

@@ -8,6 +8,10 @@ public struct MeasuredAddress: Hashable, Sendable, Decodable, JSONWritable {
     public var answersFullSize: Bool
     /// Whether a datagram has come from this address since the daemon started.
     public var hasAnswered: Bool
+    /// How many short probes were sent; nil up to release 0.7.0.
+    package var probes: Int?
+    /// The share of those probes that packet loss has left without a reply.
+    package var lossPercent: Int?
 
     public init(address: String, answers: Bool, answersFullSize: Bool, hasAnswered: Bool) {
         self.address = address
@@ -17,7 +21,8 @@ public struct MeasuredAddress: Hashable, Sendable, Decodable, JSONWritable {
     }
 
     private enum CodingKeys: String, CodingKey {
-        case address, answers
+        case address, answers, probes
+        case lossPercent = "loss_percent"
         case answersFullSize = "answers_full_size"
         case hasAnswered = "has_answered"
     }
@@ -28,6 +33,8 @@ public struct MeasuredAddress: Hashable, Sendable, Decodable, JSONWritable {
             writer.field("answers", answers)
             writer.field("answers_full_size", answersFullSize)
             writer.field("has_answered", hasAnswered)
+            if let probes { writer.field("probes", probes) }
+            if let lossPercent { writer.field("loss_percent", lossPercent) }
         }
     }
 }

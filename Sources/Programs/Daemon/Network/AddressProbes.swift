@@ -8,20 +8,31 @@ internal import Session
 internal import Wire
 
 /// Tests each address of each member separately for `electctl doctor`, with a short probe and a
-/// full-size probe that reveals MTU problems.
+/// full-size probe that reveals MTU problems. The short one is repeated, to measure packet loss.
 ///
 /// A reply may come from any address, so it is matched to its probe by the send time that it
 /// echoes.
 struct AddressProbes {
-    /// One address to test with one probe size, and whether a reply has arrived.
+    /// One address to test with one probe size, and the probes that were sent there.
     private struct Target {
         let node: NodeID
         /// The address as written in the decree. A host name may resolve to several targets.
         let text: String
         let address: SocketAddress
         let isFullSize: Bool
-        var sentAt: [Instant] = []
-        var isAnswered = false
+        var sent: [(at: Instant, isAnswered: Bool)] = []
+
+        var isAnswered: Bool { sent.contains(where: \.isAnswered) }
+
+        /// The share of unanswered probes. Those before the first reply may have lacked a session,
+        /// and those after the last may still be under way. A single gap in between is not counted
+        /// either, because a restart of the member looks the same.
+        var lossPercent: Int {
+            let runs = sent.split { !$0.isAnswered }
+            guard runs.count > 2, let first = runs.first, let last = runs.last else { return 0 }
+            let count = last.endIndex - first.startIndex
+            return 100 * (count - runs.joined().count) / count
+        }
     }
 
     private var targets: [Target] = []
@@ -29,7 +40,7 @@ struct AddressProbes {
 
     /// How many send times a target remembers. Overlapping measurements share their targets, so the
     /// list could otherwise grow without limit.
-    private static let probesMax = 8
+    private static let probesMax = 80
 
     mutating func begin(_ members: [MemberEntry], resolving: (String) -> [SocketAddress]) {
         targets = []
@@ -44,13 +55,15 @@ struct AddressProbes {
         }
     }
 
-    /// Returns a probe for each target that has not answered yet.
+    /// Returns the next round of probes. A full-size probe is repeated only until it is answered.
     mutating func probes(at now: Instant) -> [(
         bytes: [UInt8], node: NodeID, address: SocketAddress
     )] {
-        targets.indices.filter { !targets[$0].isAnswered }.map { index in
+        targets.indices.filter { !(targets[$0].isFullSize && targets[$0].isAnswered) }.map {
+            index in
             lastSentAt = max(now, lastSentAt) + Span(nanoseconds: 1)
-            targets[index].sentAt = targets[index].sentAt.suffix(Self.probesMax - 1) + [lastSentAt]
+            targets[index].sent =
+                targets[index].sent.suffix(Self.probesMax - 1) + [(lastSentAt, false)]
             let probe = Probe(sentAt: lastSentAt, requestsMeasurement: false)
             let target = targets[index]
             let bytes =
@@ -62,9 +75,13 @@ struct AddressProbes {
 
     /// Returns whether this is the reply to one of these probes.
     mutating func markIfAnswered(_ reply: ProbeReply, from node: NodeID) -> Bool {
-        let index = targets.firstIndex { $0.sentAt.contains(reply.sentAt) && $0.node == node }
-        if let index { targets[index].isAnswered = true }
-        return index != nil
+        for index in targets.indices where targets[index].node == node {
+            if let probe = targets[index].sent.lastIndex(where: { $0.at == reply.sentAt }) {
+                targets[index].sent[probe].isAnswered = true
+                return true
+            }
+        }
+        return false
     }
 
     /// The test result for each address of a member. Unresolved host names are left out.
@@ -72,12 +89,15 @@ struct AddressProbes {
         -> [MeasuredAddress]
     {
         func result(_ text: String, _ own: [Target]) -> MeasuredAddress {
-            MeasuredAddress(
+            var result = MeasuredAddress(
                 address: text,
                 answers: own.contains(where: \.isAnswered),
                 answersFullSize: own.contains { $0.isAnswered && $0.isFullSize },
                 hasAnswered: own.contains { hasAnswered($0.address) }
             )
+            result.probes = own.map(\.sent.count).max()
+            result.lossPercent = own.filter { !$0.isFullSize }.map(\.lossPercent).max()
+            return result
         }
         return member.addresses.flatMap { text -> [MeasuredAddress] in
             let own = targets.filter { $0.node == member.id && $0.text == text }

@@ -46,6 +46,7 @@ struct PeerMeasurements {
     private var expectedSlot: Slot = 0
     var addresses = AddressProbes()
 
+    /// The longest time between two rounds of probes.
     static let interval = Span.milliseconds(250)
     /// How long a local request measures. The other members need time to reply with their results.
     static let ownSpan = Span.milliseconds(1500)
@@ -75,13 +76,15 @@ struct PeerMeasurements {
         return until
     }
 
-    mutating func dueProbe(at now: Instant) -> Probe? {
+    /// Only many probes can tell packet loss from a blocked path. However, every member probes all
+    /// others, so the rounds of a larger cluster are further apart.
+    mutating func dueProbe(members: Int, at now: Instant) -> Probe? {
         guard let due = deadline, due <= now else { return nil }
         guard now < until else {
             deadline = nil
             return nil
         }
-        deadline = now + Self.interval
+        deadline = now + min(Span.milliseconds(10) * max(3, members), Self.interval)
         // Forget old replies. Other hosts may have kept this measurement going for so long that a
         // member which answered earlier is down by now.
         peers.removeAll { now - $0.last.middle > Self.ownSpan - Self.interval }
@@ -186,9 +189,10 @@ extension Node {
     }
 
     func sendProbes(at now: Instant) {
-        guard let probe = measurements.dueProbe(at: now) else { return }
+        let members: [MemberEntry] = replica.answer(at: now).decree?.state.members ?? []
+        guard let probe = measurements.dueProbe(members: members.count, at: now) else { return }
         if probe.requestsMeasurement { network.ownAddressProbes.send() }
-        for member in replica.view(at: now).decree?.state.members ?? [] where member.id != me {
+        for member in members where member.id != me {
             // Read the clock for each probe, as late as possible.
             let probe = Probe(sentAt: .now(), requestsMeasurement: probe.requestsMeasurement)
             network.send(probe.encoded, to: member.id, at: now)

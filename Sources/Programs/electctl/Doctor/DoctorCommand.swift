@@ -80,7 +80,7 @@ struct DaemonSnapshot {
         let daemon = LocalDaemon(at: socket)
         // Measuring takes over a second, so do it first. Otherwise the status would be outdated.
         var measured = try daemon.measure()
-        if Self.lacksPathBetweenObservers(measured.hosts, of: try daemon.status().members) {
+        if Self.lacksPath(measured.hosts, of: try daemon.status().members) {
             measured = try daemon.measure()
         }
         hosts = measured.hosts
@@ -90,15 +90,12 @@ struct DaemonSnapshot {
         timing = try daemon.read { electd throws(ClientError) in try electd.timing() }
     }
 
-    /// Whether some observers have not reached each other, so that measuring again is worthwhile.
-    /// They connect only on demand, and slow handshakes can take up most of a first measurement.
-    static func lacksPathBetweenObservers(_ hosts: [MeasuredHost], of members: [Member]) -> Bool {
-        let observers = Set(
-            members.filter { $0.role == .observer && $0.condition.answers }.map(\.name)
-        )
+    /// Whether running members have not reached each other, so that measuring again is worthwhile.
+    /// One may have just joined or restarted, and observers connect to each other only on demand.
+    static func lacksPath(_ hosts: [MeasuredHost], of members: [Member]) -> Bool {
+        let running = Set(members.filter(\.condition.answers).map(\.name))
         return hosts.contains { host in
-            observers.contains(host.name)
-                && !observers.isSubset(of: host.ways.map(\.to) + [host.name])
+            running.contains(host.name) && !running.isSubset(of: host.ways.map(\.to) + [host.name])
         }
     }
 }

@@ -3,6 +3,7 @@
 import Config
 import Control
 import ElectTypes
+import Glibc
 import JobRules
 import Linux
 import SystemPackage
@@ -189,6 +190,18 @@ extension Setup {
     }
 }
 
+extension MeasuredHost {
+    /// Whether the path to this member loses so many packets that a whole series of probes may go
+    /// unanswered by chance. Such a silence says nothing about a firewall or the MTU.
+    ///
+    /// - Parameter probes: the length of that series; by default, as many as this host has sent.
+    fileprivate func lossExplainsSilence(after probes: Int? = nil) -> Bool {
+        (addresses ?? []).contains { path in
+            pow(Double(path.lossPercent ?? 0) / 100, Double(probes ?? path.probes ?? 1)) > 1e-6
+        }
+    }
+}
+
 /// The results of probing all network paths, and the firewall rules that may explain a failure.
 struct PathSnapshot {
     var selfName: String
@@ -201,10 +214,17 @@ struct PathSnapshot {
 
     func examined() -> Examination {
         let answering = hosts.filter(\.answered)
-        var findings = explainUnreachable(hosts.filter { !$0.answered }.map(\.name))
+        let silent = hosts.filter { !$0.answered }.map(\.name).filter { name in
+            let isAlive = members.contains { $0.name == name && $0.condition.answers }
+            return !(isAlive && answering.contains { $0.lossExplainsSilence() })
+        }
+        var findings = explainUnreachable(silent)
         for host in answering where host.name != selfName {
             let reached = host.ways.map(\.to) + [host.name]
-            for other in answering.map(\.name) where !reached.contains(other) {
+            // A member of another release may have sent only a few probes.
+            let probes: Int? = host.release == Release.version ? nil : 3
+            let clear = answering.filter { !$0.lossExplainsSilence(after: probes) }.map(\.name)
+            for other in clear where clear.contains(host.name) && !reached.contains(other) {
                 findings.addFault(
                     "way-parted",
                     "\(other) does not answer \(host.name)",
@@ -213,7 +233,7 @@ struct PathSnapshot {
                 )
             }
         }
-        findings += answering.flatMap(Self.reception)
+        findings += answering.flatMap(Self.reception) + answering.flatMap(Self.loss)
         let paths = answering.flatMap { host in host.ways.map { (host.name, $0) } }
         for (from, path) in paths where path.roundTrip > lease * 1_000_000 / 5 {
             findings.addFault(
@@ -229,10 +249,25 @@ struct PathSnapshot {
         return Examination("ways", summary: Self.summary(paths.map(\.1.roundTrip)), findings)
     }
 
+    private static func loss(to host: MeasuredHost) -> [Finding] {
+        (host.addresses ?? []).compactMap { path in
+            guard let percent = path.lossPercent, percent > 0 else { return nil }
+            return Finding.remark(
+                "way-lossy",
+                "packet loss between this host and \(host.name) at \(path.address): about "
+                    + "\(percent)% of the round trips fail",
+                remedy:
+                    "look for an overloaded or faulty link with 'ip -s link' and 'mtr'; electd resends "
+                    + "what is lost, but heavy loss can cause a failover"
+            )
+        }
+    }
+
     /// Returns findings about the probes and decrees that do not reach a member that answers.
     private static func reception(of host: MeasuredHost) -> [Finding] {
         let name = host.name
-        var findings = (host.addresses ?? []).filter { !$0.answersFullSize }.map { path in
+        let paths: [MeasuredAddress] = host.lossExplainsSilence() ? [] : host.addresses ?? []
+        var findings = paths.filter { !$0.answersFullSize }.map { path in
             guard path.answers else {
                 // An address that has never answered is only a remark, because it may be in a
                 // network to which this host does not belong.
