@@ -33,7 +33,8 @@ struct SessionLimits: Sendable, Equatable {
     var replacedSessionTimeout = Span.seconds(2)
     /// A session ends this long after its cluster key was removed.
     var removedKeyLifetime = Span.seconds(5)
-    var keyProbeInterval = Span.seconds(600)
+    /// How often a member is asked again for the newest cluster key, in case a handshake was lost.
+    var keyProbeInterval = Span.seconds(20)
     /// The shortest time between handshakes that are started because a peer seems to have lost its
     /// session.
     var suspicionInterval = Span.seconds(1)

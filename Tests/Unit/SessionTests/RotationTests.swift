@@ -139,6 +139,21 @@ struct RotationTests {
         #expect(standing()?.hasNewest == false)
     }
 
+    @Test("members find each other's new key within a minute after their handshakes were lost")
+    func lostHandshakes() throws {
+        var town = try members(["alpha", "beta"])
+        town.isLost = { _ in true }
+        for host in 0...1 { town.replaceRing(of: host, by: try ring(Self.new, Self.old)) }
+        town.pass(.seconds(10))
+        #expect(town.hosts[0].sessions.keyStatus(of: town.hosts[1].key)?.hasNewest == false)
+        town.isLost = { _ in false }
+        town.pass(.seconds(60))
+        for host in 0...1 {
+            let other = town.hosts[1 - host].key
+            #expect(town.hosts[host].sessions.keyStatus(of: other)?.hasNewest == true)
+        }
+    }
+
     @Test("a member whose release supports only one key is recognised and stays connected")
     func olderRelease() throws {
         var town = try members(["alpha", "beta"])
