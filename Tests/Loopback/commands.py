@@ -276,6 +276,8 @@ def other_key_is_forgotten():
         key.unlink()
         does(early, "key", "generate", str(key), ask=False)
         early.kill()
+        # With its old key as well, the host would merely have begun a rotation.
+        (early.state / "cluster.keys").unlink()
         early.start()
         eventually("a remark about the key", lambda: "cluster-other-key" in findings(leader))
         does(leader, "key", "rotate", str(key))

@@ -399,16 +399,28 @@ struct DropNoticesTests {
         return counts
     }
 
-    @Test("a different cluster key is reported at once, with the sender and what to do")
+    @Test("a different cluster key is reported, with the sender and what to do")
     func wrongKey() throws {
         var notices = DropNotices()
         let counts = try counts(afterStrangers: 2)
         notices.record(counts[0], counts[1], from: source)
-        #expect(notices.deadline == .zero)
-        let said = notices.due(at: Samples.at(5))
+        #expect(notices.deadline == Instant.zero + DropNotices.keyDelay)
+        let said = notices.due(at: Samples.at(2000))
         #expect(said.count == 1)
         #expect(said[0].hasPrefix("a datagram was dropped, the last from 10.0.0.7:7377: "))
         #expect(said[0].contains("give all hosts of the cluster the same key file"))
+    }
+
+    @Test("an unknown key is not reported around a handshake that succeeds with another key")
+    func rotation() throws {
+        var notices = DropNotices()
+        let counts = try counts(afterStrangers: 3)
+        notices.record(counts[0], counts[1], from: source, at: Samples.at(0))
+        notices.recordHandshake(with: source, at: Samples.at(1))
+        notices.record(counts[1], counts[2], from: source, at: Samples.at(5000))
+        #expect(notices.deadline == nil && notices.otherKeySenders.isEmpty)
+        notices.record(counts[2], counts[3], from: source, at: Samples.at(7000))
+        #expect(notices.due(at: Samples.at(9000)).count == 1)
     }
 
     @Test("later warnings come at most every ten seconds, with the number of datagrams")
@@ -416,12 +428,12 @@ struct DropNoticesTests {
         var notices = DropNotices()
         let counts = try counts(afterStrangers: 4)
         notices.record(counts[0], counts[1], from: source)
-        _ = notices.due(at: Samples.at(5))
+        _ = notices.due(at: Samples.at(2005))
         #expect(notices.deadline == nil)
         notices.record(counts[1], counts[2], from: source)
         notices.record(counts[2], counts[4], from: source)
-        #expect(notices.due(at: Samples.at(10_004)).isEmpty)
-        let said = notices.due(at: Samples.at(10_005))
+        #expect(notices.due(at: Samples.at(12_004)).isEmpty)
+        let said = notices.due(at: Samples.at(12_005))
         #expect(said.first?.hasPrefix("3 datagrams were dropped") == true)
     }
 }

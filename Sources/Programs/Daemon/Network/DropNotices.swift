@@ -15,9 +15,23 @@ struct DropNotices {
 
     private var waiting: [Notice] = []
     private var quietUntil = Instant.zero
-    var otherKeySender: (source: SocketAddress, at: Instant)?
+    /// The latest senders that share no cluster key with this host, the newest last.
+    var otherKeySenders: [(source: SocketAddress, at: Instant)] = []
+    /// Until when an unknown key is expected from each address; see `recordHandshake`.
+    private var excusedUntil: [SocketAddress: Instant] = [:]
 
     static let interval = Span.seconds(10)
+    /// How long a warning about a key waits for a handshake under another key to succeed.
+    static let keyDelay = Span.seconds(2)
+
+    /// During a rotation, a host tries all its keys at once, and repeats the unanswered ones for five
+    /// seconds. That is no mistake, as long as one of them works.
+    mutating func recordHandshake(with source: SocketAddress, at now: Instant) {
+        excusedUntil = excusedUntil.filter { now < $0.value }
+        excusedUntil[source] = now + .seconds(6)
+        otherKeySenders.removeAll { $0.source == source }
+        waiting.removeAll { $0.cause == .badProof && $0.source == source }
+    }
 
     mutating func record(
         _ before: DropCounts,
@@ -25,7 +39,12 @@ struct DropNotices {
         from source: SocketAddress,
         at now: Instant = .zero
     ) {
-        if after[.badProof] > before[.badProof] { otherKeySender = (source, now) }
+        if after[.badProof] > before[.badProof] {
+            guard excusedUntil[source] ?? .zero <= now else { return }
+            otherKeySenders =
+                otherKeySenders.filter { $0.source != source }.suffix(15) + [(source, now)]
+            if waiting.isEmpty { quietUntil = max(quietUntil, now + Self.keyDelay) }
+        }
         for cause in [DropCause.badProof, .version, .tooManyPeers, .tooManyHalfOpen] {
             let more = after[cause] - before[cause]
             guard more > 0 else { continue }

@@ -98,8 +98,15 @@ struct Network: ~Copyable {
             using: &random
         )
         notices.record(before, sessions.drops, from: source, at: now)
+        for case .established in effects.events { notices.recordHandshake(with: source, at: now) }
         send(effects.outgoing, at: now)
         return Received(events: effects.events, at: now)
+    }
+
+    /// The members from whose addresses another cluster key has recently been used.
+    func membersWithOtherKey(at now: Instant) -> [NodeID] {
+        notices.otherKeySenders.filter { now < $0.at + Obstacle.lifetime }
+            .flatMap { members[$0.source] ?? [] }
     }
 
     /// The nodes on whose port no process listens, according to the kernel.
@@ -272,7 +279,7 @@ struct Network: ~Copyable {
 
     mutating func replaceRing(_ ring: KeyRing, at now: Instant) {
         // During a rotation, members try keys that this host does not have yet.
-        notices.otherKeySender = nil
+        notices.otherKeySenders = []
         perform(sessions.replaceRing(ring, at: now, using: &random), at: now)
     }
 

@@ -45,7 +45,7 @@ struct Obstacle: Equatable {
         case .otherName(_, let listed):
             "write Name=\(listed) in [Node], remove the state directory, and run 'electctl init' again"
         case .otherKey:
-            "copy the cluster key of one host to all others, and run 'systemctl restart electd' there"
+            "copy the cluster key of one host to all others, and restart electd there"
         }
     }
 }
@@ -147,7 +147,7 @@ extension Node {
 
     func obstacle(at now: Instant) -> Obstacle? {
         if let obstacle = mistakes.obstacle, !obstacle.isExpired(at: now) { return obstacle }
-        guard let sender = network.notices.otherKeySender else { return nil }
+        guard let sender = network.notices.otherKeySenders.last else { return nil }
         let other = Obstacle(kind: .otherKey, source: sender.source, seenAt: sender.at)
         return other.isExpired(at: now) ? nil : other
     }
