@@ -34,6 +34,8 @@ public struct View: Hashable, Sendable {
         /// messages.
         public var isDeaf = false
         public var isOfOtherCluster = false
+        /// Whether this is a silent voter whose host has returned under a new identity.
+        package var hasLostState = false
         public var heardAt: Instant?
         /// The last sign of life of a member that is not reachable, if this host knows its time.
         package var silentSince: Instant?
@@ -77,6 +79,7 @@ extension Replica {
                     isReachable: answers,
                     isDeaf: !answers && peer?.liveness.isDeaf(for: window) ?? false,
                     isOfOtherCluster: peer?.isOfOtherCluster ?? false,
+                    hasLostState: !answers && member.role.votes && hasNamesake(member.id, at: now),
                     heardAt: peer?.liveness.heardAt,
                     silentSince: answers ? nil : peer?.liveness.aliveAt,
                     roundTrip: peer?.roundTrip.smoothed,
@@ -91,6 +94,18 @@ extension Replica {
             refusal: isJoining ? joining.refusal.text : nil,
             abstains: recovery.abstains
         )
+    }
+
+    /// Whether another identity has used the member's name since the member was last heard. Hosts
+    /// that are not members greet each other only twice in a minute.
+    private func hasNamesake(_ node: NodeID, at now: Instant) -> Bool {
+        let lastHeard: Instant = peer(node)?.liveness.heardAt ?? .zero
+        return node.name == me.name
+            || peers.contains { other in
+                other.id.name == node.name && !other.isOfOtherCluster
+                    && other.liveness.heardAt ?? .zero > lastHeard
+                    && other.liveness.isHeard(within: .seconds(60), at: now)
+            }
     }
 
     private func activity(at now: Instant) -> String {

@@ -76,6 +76,8 @@ struct StatusTests {
         status.isSuspect = true
         status.lastOutage = outage
         status.locks = [LockClaim(key: "electd.lock.a.1", value: "", on: "db3")].compactMap(\.self)
+        status.withoutState = ["db2"]
+        status.withOtherKey = ["db3"]
         status.applicants = ["db4"]
         status.diagnosis = Diagnosis(of: status, at: .zero)
         return status

@@ -113,10 +113,14 @@ extension Status {
         let risk = spare == 0 ? ", so no other host may fail" : ""
         return down.map { voter in
             let name = voter.name
-            if applicants.contains(name) {
+            if applicants.contains(name) || withoutState.contains(name) {
                 let message = "\(name) has lost its state and cannot vote\(risk)"
                 let remedy = Problem.notAdmitted(name).remedy
                 return Problem(.voterDown, isFault: true, message, remedy: remedy)
+            }
+            if withOtherKey.contains(name) {
+                let message = "\(name) has another cluster key and cannot vote\(risk)"
+                return Problem(.voterDown, message, remedy: Problem.otherKeyRemedy)
             }
             let index = waiting.firstIndex { $0.waitsFor == voter.role }
             let replacement =
@@ -230,6 +234,9 @@ extension Status {
 }
 
 extension Problem {
+    package static let otherKeyRemedy: String =
+        "copy the cluster's key file to the host that lacks it, and run 'electctl key rotate' there"
+
     /// The problem of a host that has lost its state, while the cluster still lists its old identity.
     package static func notAdmitted(_ name: String) -> Problem {
         Problem(

@@ -97,6 +97,10 @@ public struct Status: Hashable, Sendable, Decodable {
     package var locks: [LockClaim] = []
     /// The hosts that wait for an operator to admit them.
     package var applicants: [String] = []
+    /// The voters whose hosts have returned without their state, and so cannot vote.
+    package var withoutState: [String] = []
+    /// The silent members from whose addresses packets with another cluster key arrive.
+    package var withOtherKey: [String] = []
     /// What the daemon concludes from all this; nil up to release 0.4.0.
     package var diagnosis: Diagnosis?
     /// A stable code for the reason of this answer, such as `expired`.
@@ -171,6 +175,8 @@ public struct Status: Hashable, Sendable, Decodable {
         lastOutage = try object.decodeIfPresent(Outage.self, forKey: .lastOutage)
         locks = try object.decodeIfPresent([LockClaim].self, forKey: .locks) ?? []
         applicants = try object.decodeIfPresent([String].self, forKey: .applicants) ?? []
+        withoutState = try object.decodeIfPresent([String].self, forKey: .withoutState) ?? []
+        withOtherKey = try object.decodeIfPresent([String].self, forKey: .withOtherKey) ?? []
         // A later release may report kinds of problems that this one does not know.
         diagnosis = try? object.decode(Diagnosis.self, forKey: .diagnosis)
         cause = try object.decode(String.self, forKey: .cause)
@@ -199,6 +205,8 @@ public struct Status: Hashable, Sendable, Decodable {
         case job, runs, locks, applicants, diagnosis
         case interruptedRuns = "interrupted_runs"
         case isSuspect = "suspect"
+        case withoutState = "without_state"
+        case withOtherKey = "with_other_key"
         case withoutJob = "without_job"
         case missingUnits = "missing_units"
         case lastOutage = "last_outage"
@@ -267,6 +275,8 @@ extension Status: JSONWritable {
             if let lastOutage { writer.field("last_outage", lastOutage.write) }
             if !locks.isEmpty { writer.field("locks", locks) }
             if !applicants.isEmpty { writer.field("applicants", applicants) }
+            if !withoutState.isEmpty { writer.field("without_state", withoutState) }
+            if !withOtherKey.isEmpty { writer.field("with_other_key", withOtherKey) }
             if let diagnosis { writer.field("diagnosis", diagnosis.write) }
             writer.field("cause", cause)
             writer.field("text", text)

@@ -27,7 +27,9 @@ struct NoLeader {
             return
         }
         let recovered = view.members.filter(\.isOfOtherCluster).map(\.id.name)
-        if let refusal = view.refusal {
+        if recovered.isEmpty, state.voters.count - view.withoutState.count < view.needed {
+            self = .withoutState(view, state)
+        } else if let refusal = view.refusal {
             let isLeftBehind = refusal.isEmpty && !recovered.isEmpty
             self =
                 isLeftBehind
@@ -130,6 +132,20 @@ struct NoLeader {
         )
     }
 
+    /// So many voters have lost their state that the others cannot form a majority.
+    private static func withoutState(_ view: View, _ state: ClusterState) -> NoLeader {
+        let hasSurvivor = view.withoutState.count < state.voters.count
+        let section = hasSurvivor ? "A majority is lost" : "Create the cluster again"
+        return NoLeader(
+            view.refusal == nil ? .noQuorum : .notMember,
+            "no quorum on this host: \(view.lostStateClause)",
+            caveat: "if the original hosts still run elsewhere, they may have a leader",
+            remedy:
+                "if a disk or volume is only missing, mount it there and restart electd; if the "
+                + "state is gone for good, follow '\(section)' in electd-troubleshooting(7)"
+        )
+    }
+
     private static func withoutQuorum(_ view: View, _ state: ClusterState, _ obstacle: Obstacle?)
         -> NoLeader
     {
@@ -144,15 +160,18 @@ struct NoLeader {
                 remedy: "copy the key file from there, and run 'electctl key rotate' here"
             )
         }
-        let silent = view.members.filter { state.voters.contains($0.id) && !$0.isReachable }
+        let silent = view.members.filter {
+            state.voters.contains($0.id) && !$0.isReachable && !$0.hasLostState
+        }
         let names = silent.map(\.id.name)
         let oneWay = silent.filter(\.isDeaf).map(\.id.name)
         let direction =
             oneWay.isEmpty
             ? "" : " (packets from \(oneWay.listed) arrive, but this host's are lost)"
+        let lost = view.withoutState.isEmpty ? "" : ", and \(view.lostStateClause)"
         var explanation = NoLeader(
             .noQuorum,
-            "no quorum on this host: \(names.subject("does", "do")) not answer\(direction)",
+            "no quorum on this host: \(names.subject("does", "do")) not answer\(direction)\(lost)",
             caveat: "the others may still have a leader",
             remedy: "check with 'electctl status' there, then start them or repair the network"
         )
@@ -160,5 +179,14 @@ struct NoLeader {
             "only if \(names.subject("is", "are")) powered off and cannot be started, see 'electctl "
             + "recover --help'; recovering while they run causes split brain, with two leaders"
         return explanation
+    }
+}
+
+extension View {
+    var withoutState: [String] { members.filter(\.hasLostState).map(\.id.name) }
+
+    fileprivate var lostStateClause: String {
+        withoutState.subject("has returned without its", "have returned without their")
+            + " state and cannot vote"
     }
 }

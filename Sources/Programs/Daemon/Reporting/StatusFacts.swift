@@ -42,6 +42,7 @@ struct StatusFacts {
     var epochStart: HistoryEntry?
     var leaderChange: HistoryEntry?
     var withoutNewKey: [String] = []
+    var withOtherKey: [NodeID] = []
     var runtimeError: String?
     /// The records of this host's claims, by their keys.
     var lockRecords: [String: LockRecord.State] = [:]
@@ -86,6 +87,9 @@ extension Status {
         }
         applicants = view.applicants
         inOtherCluster = view.members.filter(\.isOfOtherCluster).map(\.id.name)
+        withoutState = view.withoutState
+        withOtherKey = view.members.filter { !$0.isReachable && facts.withOtherKey.contains($0.id) }
+            .map(\.id.name)
         withoutNewKey = facts.withoutNewKey
         runtimeError = facts.runtimeError
 

@@ -27,6 +27,7 @@ extension Node: ControlHost {
         facts.epochStart = reporter.history.start(of: epoch, by: WallClock.seconds, at: now)
         facts.leaderChange = reporter.history.leaderChange
         facts.withoutNewKey = withoutNewKey(of: view.decree?.state.members ?? [])
+        facts.withOtherKey = network.membersWithOtherKey(at: now)
         facts.runtimeError = publisher.writeFailure
         facts.isSuspect = replica.inspect { $0.isSuspect(at: now) }
         for (claim, state) in lockCleanup.claims { facts.lockRecords[claim.key] = state }

@@ -37,8 +37,10 @@ func examine(leaderOf status: Status, _ setup: Setup?) -> Examination {
             "cluster-other-key",
             "the host at \(address) contacts this host, but uses another cluster key",
             remedy:
-                "run 'electctl status' on that host; if this host should belong to that cluster, "
-                + "run 'electctl leave' and 'electctl join' here"
+                !status.withOtherKey.isEmpty
+                ? Problem.otherKeyRemedy
+                : "run 'electctl status' on that host; if this host should belong to that cluster, "
+                    + "run 'electctl leave' and 'electctl join' here"
         )
     }
     return Examination("leader", summary: "\(leader), epoch \(status.answer.epoch)", findings)

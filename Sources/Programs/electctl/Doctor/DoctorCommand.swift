@@ -179,7 +179,9 @@ extension DoctorReport {
     ) -> Examination {
         let outdated = snapshot.setup?.outdated ?? []
         // The diagnosis explains why these hosts do not answer, and the network is not to blame.
-        let explained = snapshot.status.applicants + snapshot.status.inOtherCluster
+        let explained =
+            snapshot.status.applicants + snapshot.status.withoutState
+            + snapshot.status.inOtherCluster
         var hosts = snapshot.hosts.filter { !explained.contains($0.name) }
         // The decree numbers of two clusters cannot be compared.
         if !snapshot.status.inOtherCluster.isEmpty {
@@ -190,6 +192,7 @@ extension DoctorReport {
             hosts: hosts,
             lease: snapshot.timing.lease,
             members: snapshot.status.members,
+            withOtherKey: snapshot.status.withOtherKey,
             own: snapshot.setup?.own.filter { !outdated.contains($0.address) } ?? [],
             port: snapshot.setup?.listen.lazy.compactMap { try? Endpoint($0).port }.first
                 ?? configuration?.listen.first?.port ?? Endpoint.defaultPort,

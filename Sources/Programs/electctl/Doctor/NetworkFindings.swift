@@ -208,6 +208,7 @@ struct PathSnapshot {
     var hosts: [MeasuredHost]
     var lease: UInt64
     var members: [Member] = []
+    var withOtherKey: [String] = []
     var own: [OwnAddress] = []
     var port: UInt16
     var rules: String?
@@ -336,7 +337,13 @@ struct PathSnapshot {
             let rule = firewall.rule(dropping: nil, port: port)
             return unheard + (rule.map { [dropped(from: "every host", by: $0)] } ?? [])
         }
-        return silent.map { name in
+        // If this host is the one with the wrong key, only the leader keeps contacting it.
+        let isLockedOut = !withOtherKey.isEmpty && silent.count == hosts.count - 1
+        return (isLockedOut ? withOtherKey : silent).map { name in
+            if withOtherKey.contains(name) {
+                let message = "\(name) does not answer this host, because their cluster keys differ"
+                return .fault("way-silent", message, remedy: Problem.otherKeyRemedy)
+            }
             let addresses = members.first { $0.name == name }?.addresses ?? []
             let rule = addresses.lazy.compactMap { address in
                 let source = try? Endpoint(address).socketAddress
