@@ -226,3 +226,12 @@ groups:
         annotations:
           summary: "{{ $labels.holder }} has held the lock {{ $labels.lock }} for more than a day"
           description: Other hosts may be waiting for it. If its work has ended, free it with 'electctl unlock'.
+
+      - alert: ElectdLockAbandoned
+        expr: (electd_locks_abandoned > 0) * on (job, instance) group_left (cluster) (instance:electd_up == 1)
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: A lock on {{ $labels.instance }} is still held although its holder is gone
+          description: Other hosts cannot take it. 'electctl status' on that host names the lock, and says how to free it.

@@ -303,6 +303,25 @@ tests:
         eval_time: 23m
         exp_samples: []
 
+  - name: the holder of a lock is killed, and the lock is freed ten minutes later
+    interval: 1m
+    input_series:
+      - { series: 'up{job="db",instance="a"}', values: 1x30 }
+      - { series: 'electd_build_info{job="db",instance="a",cluster="one"}', values: 1x30 }
+      - { series: 'electd_has_leader{job="db",instance="a"}', values: 1x30 }
+      - { series: 'electd_locks_abandoned{job="db",instance="a"}', values: 0x4 1x9 0x15 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples: []
+      - expr: count by (alertname, instance, cluster) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - { labels: '{alertname="ElectdLockAbandoned",instance="a",cluster="one"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 16m
+        exp_samples: []
+
   - name: a change of the key is never finished
     interval: 1m
     input_series:

@@ -455,6 +455,8 @@ def a_killed_electctl_is_reported(host):
         eventually("electd notices", lambda: status(host)["locks"][0]["holder_gone"])
         said = does(host, "status")
         assert "that process is gone" in said and "unlock deploy --force" in advised(said)
+        assert "the lock deploy is still held although its holder is gone" in said.splitlines()[0]
+        assert "electd_locks_abandoned 1\n" in does(host, "metrics")
         assert "lock-holder-gone" in findings(host)
         # Neither a damaged record nor a path outside the control groups is a proof.
         for text in ("\n", f"{pathlib.Path('/proc/self/ns/cgroup').readlink()} 1 /../../../../nowhere\n"):

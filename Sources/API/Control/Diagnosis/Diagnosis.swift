@@ -47,12 +47,19 @@ package struct Diagnosis: Hashable, Sendable, Decodable, JSONWritable {
 
     private init(_ problems: [Problem], in status: Status) {
         self.problems = problems
+        // An abandoned lock is not among the problems, because an older electctl would drop the
+        // whole diagnosis for its unknown code. `Status.locks` has the details.
+        let lock: String? = status.locks.first { $0.isHolderGone == true }.map {
+            "the lock \($0.name) is still held although its holder is gone"
+        }
+        func withLock(_ message: String) -> String { message + (lock.map { "; \($0)" } ?? "") }
         if let main = problems.first(where: { $0.kind.impact == .service }) {
             severity = main.isFault || main.kind == .jobAbsent ? .fault : .warning
-            text = main.message
+            text = withLock(main.message)
             return
         }
-        let risk = problems.first { $0.kind.impact == .failover }?.message
+        let risk =
+            problems.first { $0.kind.impact == .failover }.map { withLock($0.message) } ?? lock
         severity = risk == nil ? .ok : .warning
         let clauses = [status.runningJob, risk].compactMap(\.self)
         text = clauses.isEmpty ? "the cluster is healthy" : clauses.joined(separator: ", but ")

@@ -133,6 +133,11 @@ extension Node {
                 .init($0.age(at: WallClock.seconds), ("lock", $0.name), ("holder", $0.host))
             }
         )
+        page.gauge(
+            "electd_locks_abandoned",
+            "Locks of this host that are still held although their holder is gone.",
+            .init(status.locks.count { $0.isHolderGone == true })
+        )
     }
 
     private func addNetwork(to page: inout Exposition, at now: Instant) {

@@ -220,7 +220,7 @@ extension Status {
 
     /// The advice for the problem in the headline, and then the other problems with theirs.
     private func advice(_ diagnosis: Diagnosis) -> [String] {
-        let inHeadline = diagnosis.severity == .ok ? nil : diagnosis.problems.first
+        let inHeadline = diagnosis.problems.first { $0.kind.impact != .information }
         return diagnosis.problems.flatMap { problem -> [String?] in
             switch problem.kind {
             // These have a line of their own.
