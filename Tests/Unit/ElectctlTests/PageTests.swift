@@ -142,7 +142,7 @@ struct StatusPageTests {
     @Test(
         "the last change is one plain line",
         arguments: [
-            ("down", "db3 down", "", "db3 stopped answering"),
+            ("down", "db3 down", "", "db3 was declared down"),
             ("settings", "lease 2s to 10s", "", "the settings changed: lease 2s to 10s"),
             ("settings", "db1 undrained", "", "db1 was undrained"),
             ("settings", "db1 releases the lock a.b", "", "db1 released the lock a.b"),

@@ -53,7 +53,7 @@ extension HistoryEntry {
     private var memberEvent: String? {
         guard let (name, event) = MemberEvent.parse(change) else { return nil }
         return switch event {
-        case .down: "\(name) stopped answering"
+        case .down: "\(name) was declared down"
         case .stopped: "electd was stopped on \(name)"
         case .up: "\(name) is up again"
         case .removed where Cause(name: cause) == .left: "\(name) left the cluster"
