@@ -52,6 +52,7 @@ extension Node {
         reporter.longestGrant = recovered.record.maxLease
         reporter.counters.begin(decided)
         for warning in state.warnings + network.warnings { warn(warning) }
+        if state.wasEmpty { mistakes.missingDiskDue = .now() + JoinNotice.timeout }
         if let warning = reporter.history.warning { warn(warning) }
         if let work = reporter.history.begin(decided) { writer.submit(.history, work) }
         var recovered = recovered
@@ -122,7 +123,8 @@ extension Node {
         )
         do throws(SystemError) {
             try tombstone.write(in: state.directory)
-            warn(tombstone.message(at: state.directory.path))
+            let isWanted = survivor == nil && replica.hasAskedToLeave
+            log(isWanted ? .notice : .warning, tombstone.message(at: state.directory.path))
         } catch {
             log(.error, "\(error): remove the state directory before electd is started again")
         }

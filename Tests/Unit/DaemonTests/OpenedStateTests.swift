@@ -48,8 +48,8 @@ struct OpenedStateTests {
         #expect(state.record.origin == .join)
         #expect(state.record.node.name == "db1")
         #expect(state.record.id == RecordID(2), "created as write 1, and written again")
-        #expect(state.warnings.count == 1)
-        #expect(state.warnings.first?.contains("its disk may be missing") == true)
+        #expect(state.warnings.count == 0)
+        #expect(state.wasEmpty == true)
         let status = try File.contents("\(path)/identity", limit: 4096)
         #expect(status.count == Identity.fileLength)
     }

@@ -194,11 +194,15 @@ extension Status {
         // After a split, adding hosts is wrong until the operator has chosen which cluster to keep.
         guard inOtherCluster.isEmpty else { return nil }
         if quorum.voters < 3 {
+            let waiting = members.filter { $0.up && $0.waitsFor != nil }.map(\.name)
             return Problem(
                 .noFailover,
                 "the cluster cannot fail over: it has \(quorum.voters == 1 ? "1 voter" : "2 voters")",
                 remedy:
-                    "run 'electctl token' here, and 'electctl join' on more hosts, until there are 3"
+                    quorum.voters + waiting.count >= 3
+                    ? "wait until \(waiting.subject("has", "have")) a vote; if this lasts, check "
+                        + "auto-promote and max-voters in 'electctl settings'"
+                    : "run 'electctl token' here, and 'electctl join' on more hosts, until there are 3"
             )
         }
         guard members.count(where: \.mayLead) < 2 else { return nil }

@@ -27,6 +27,8 @@ struct OpenedState: ~Copyable {
     let key: StaticKey
     let recordFile: RecordFile
     let warnings: [String]
+    /// Whether there was no record, as on a new host, or on a member whose disk is missing.
+    let wasEmpty: Bool
     let wantedCluster: ClusterID?
     /// The contents of the files `outlived` and `leaving`, kept so that only changes are written.
     var outlived: [NodeID]
@@ -48,6 +50,7 @@ struct OpenedState: ~Copyable {
         if let objection = MachineBinding.objection(to: directory) {
             throw Failure(.configuration, objection)
         }
+        let hasRecord = (try? directory.contains(StateFile.record)) ?? true
         var (identity, record, slots, warnings) = try Self.load(directory, name)
         // A host cannot be renamed, because its name is part of its identity (R2).
         guard record.node.name == name || !isNameConfigured else {
@@ -91,6 +94,7 @@ struct OpenedState: ~Copyable {
         self.record = record
         self.key = key
         self.warnings = warnings
+        wasEmpty = !hasRecord && warnings.isEmpty
     }
 
     private static func open(_ path: String) throws(Failure) -> Directory {
@@ -126,10 +130,7 @@ struct OpenedState: ~Copyable {
             case .whole(let identity, let record, let slots):
                 return (identity, record, slots, [])
             case .none:
-                let warning =
-                    "\(directory.path) is empty, so \(name) starts as a new host; if it was a member "
-                    + "before, its disk may be missing: stop electd, mount it, and start again"
-                return try createIdentity(in: directory, name, warnings: [warning])
+                return try createIdentity(in: directory, name, warnings: [])
             case .lost(let lost):
                 let suffix = try directory.setAside()
                 let warning = "\(directory.path): \(lost); they now end in .\(suffix)"

@@ -20,6 +20,7 @@ extension Node {
             reporter.successorDue = nil
             log(Event.unsure.priority, Event.unsure.message(on: me), Event.unsure.fields)
         }
+        checkForMissingDisk(at: now)
         if let notice = joinNotice(at: now) { warn(notice) }
         if lifetime.isRestarting, replica.mayRestart(at: now) { lifetime.end(with: .success) }
         guard reporter.hasNewAnswer else { return }

@@ -57,6 +57,8 @@ struct SetupMistakes {
     /// Set if the list of `electctl init` has an address on which this daemon does not listen.
     var listenMismatch: ListenMismatch?
     var joinNotice = JoinNotice()
+    /// After a start without any state, how long to wait for a decree; see `checkForMissingDisk`.
+    var missingDiskDue: Instant?
     private var ownAddresses: [SocketAddress] = []
     private var incompatible: [NodeID] = []
     private var hasWarnedOfName = false
@@ -150,6 +152,20 @@ extension Node {
         guard let sender = network.notices.otherKeySenders.last else { return nil }
         let other = Obstacle(kind: .otherKey, source: sender.source, seenAt: sender.at)
         return other.isExpired(at: now) ? nil : other
+    }
+
+    /// An empty state directory is normal on a new host. So this warns only if the cluster already
+    /// has a member of this name, or if no member answers that could tell.
+    func checkForMissingDisk(at now: Instant) {
+        guard let due = mistakes.missingDiskDue else { return }
+        let cluster: ClusterState? = publisher.published.decree?.state
+        guard cluster != nil || due <= now || settings.join.isEmpty else { return }
+        mistakes.missingDiskDue = nil
+        if let cluster, cluster.member(named: name)?.id ?? me == me { return }
+        warn(
+            "\(state.directory.path) was empty, so \(name) has started as a new host; if it was a "
+                + "member before, its disk may be missing: stop electd, mount it, and start again"
+        )
     }
 
     func joinNotice(at now: Instant) -> String? {

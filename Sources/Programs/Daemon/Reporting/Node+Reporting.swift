@@ -29,7 +29,8 @@ extension Node {
             log(.info, "\(me.name) waits for the next leader", event.fields)
         } else {
             let message: String = event.message(on: me, command: command?.typed)
-            log(event.priority, message + change, event.fields)
+            let isWanted = event == .removed && replica.hasAskedToLeave
+            log(isWanted ? .notice : event.priority, message + change, event.fields)
         }
         emit(kind: event.kind, cause: event.cause, text: event.description + change)
         switch event {
