@@ -108,8 +108,9 @@ def member_loop_waits_for_the_daemon():
     """the manual's loop over members --watch may start before electd, as it does at boot"""
     text = pages.example("electd.7", "electctl wait-leader --quiet")
     with Cluster(PROGRAMS, election=LONG_LEASE) as cluster, script(cluster.hosts[0], f"exec 2>&1\n{text}") as loop:
-        eventually("electctl finds no daemon", lambda: loop.lines)
-        assert loop.process.poll() is None
+        with pytest.raises(subprocess.TimeoutExpired):
+            loop.process.wait(3)
+        assert not loop.lines
         cluster.start()
         eventually("the list", lambda: any(line.endswith("these are up: n1 n2 n3") for line in loop.lines))
 

@@ -65,10 +65,7 @@ struct SetCommand: ParsableCommand {
 
     /// Waits until the leader reports that the job has ended. The leader may change meanwhile.
     private func waitForJob(_ daemon: LocalDaemon) throws(Failure) {
-        let wait = LocalDaemon.Wait(
-            goal: "until the job has ended",
-            noticeAfter: options.quiet ? nil : progressDelay
-        )
+        let wait = LocalDaemon.Wait(goal: "until the job has ended")
         try daemon.wait(wait) { status -> Progress<Void> in
             if status.settings?.jobs == true {
                 throw Failure(.failure, "another command has set jobs=on")

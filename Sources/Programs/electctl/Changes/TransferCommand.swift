@@ -30,7 +30,7 @@ struct TransferCommand: ParsableCommand {
     @Flag(help: "Wait until the next leader has its lease.") var wait = false
     @Flag(help: "Check that the job runs there for 10s, and otherwise transfer it back.")
     var verify = false
-    @Flag(name: .shortAndLong, help: "Print nothing.") var quiet = false
+    @Flag(name: .shortAndLong, help: "Print only errors and --json.") var quiet = false
     @Flag(help: "Print the reply as JSON.") var json = false
 
     mutating func validate() throws {

@@ -97,7 +97,7 @@ extension LocalDaemon {
             // A reason in which only a time has changed is not new.
             let words: String = wait.reportsChanges ? reason.filter { !$0.isNumber } : ""
             if noticeAt <= .now(), words != reported {
-                standardError("electctl: waiting \(wait.goal): \(reason)")
+                notice("waiting \(wait.goal): \(reason)")
                 reported = words
             }
             let delay = min(obstacle == nil ? interval : Self.retryInterval, deadline - .now())
@@ -113,6 +113,6 @@ extension LocalDaemon {
         do { reason = try briefly.status().reasonToWait(for: leader, at: .now()) } catch {
             reason = error.explanation
         }
-        standardError("electctl: waiting for \(goal): \(reason.printable)")
+        notice("waiting for \(goal): \(reason.printable)")
     }
 }

@@ -178,7 +178,7 @@ struct TimeoutOption: ParsableArguments {
 /// The options of all commands that change the cluster, and the call that makes the change.
 struct ChangeOptions: ParsableArguments {
     @OptionGroup var timeoutOption: TimeoutOption
-    @Flag(name: .shortAndLong, help: "Print nothing.") var quiet = false
+    @Flag(name: .shortAndLong, help: "Print only errors and --json.") var quiet = false
     @Flag(help: "Print the reply as JSON.") var json = false
     @OptionGroup var socket: SocketOption
 

@@ -6,7 +6,15 @@ import ElectClient
 import ElectTypes
 import Glibc
 import Linux
+import Synchronization
 import SystemPackage
+
+/// What the command line implies for all messages. `Selection` sets it before the command runs.
+struct OutputStyle {
+    var isQuiet = false
+
+    static let current = Mutex(OutputStyle())
+}
 
 // Prints a line in a single write. A reader that closes the pipe early, as in `electctl status |
 // grep -q db1`, then cannot change the exit status.
@@ -39,6 +47,11 @@ func standardOutput(page lines: [String]) {
 
 func standardError(_ line: String) {
     writeLine(Array(Instance.current.qualify(line).utf8), to: .standardError)
+}
+
+/// Tells the user about progress or a next step, unless the command has `--quiet`.
+func notice(_ text: String) {
+    if !OutputStyle.current.withLock({ $0.isQuiet }) { standardError("electctl: \(text)") }
 }
 
 /// Whether a person, and not a script, reads standard output.

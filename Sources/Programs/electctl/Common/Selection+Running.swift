@@ -38,9 +38,7 @@ extension Selection {
         // This comes last, where a person looks for the result.
         defer {
             let options = "--instance \(names[0])\(scope.isRepeatable ? " or --all" : "")"
-            if !isQuiet {
-                standardError("electctl: this does not cover \(names.listed); add \(options)")
-            }
+            notice("this does not cover \(names.listed); add \(options)")
         }
         try command.perform()
     }
@@ -96,8 +94,6 @@ extension Selection {
         report("\nVERDICT: \(scope.verdicts.no) (see \(failed.listed))")
         throw Failure(status)
     }
-
-    private var isQuiet: Bool { arguments.contains(where: ["-q", "--quiet"].contains) }
 
     private func report(_ line: String) {
         if !isQuiet { standardOutput(line) }

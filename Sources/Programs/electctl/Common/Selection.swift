@@ -5,6 +5,7 @@ import Control
 import ElectClient
 import ElectTypes
 import Linux
+import Synchronization
 
 /// Which clusters of this host a command line is for. `--instance` and `--all` are handled here, so
 /// that each command only ever works for `Instance.current`.
@@ -30,6 +31,10 @@ struct Selection {
     /// Nil if nothing selects a cluster.
     var instance: Instance? { choices.first?.instance }
 
+    var isQuiet: Bool {
+        arguments.prefix { $0 != "--" }.contains(where: ["-q", "--quiet"].contains)
+    }
+
     init(_ words: [String]) throws(Failure) {
         try readOptions(words[...])
         if wantsAll, let choice = choices.first {
@@ -48,6 +53,7 @@ struct Selection {
     func apply() throws(Failure) {
         let instance = instance ?? .default
         let isByName = wantsAll || (!choices.isEmpty && choices.allSatisfy(\.isName))
+        OutputStyle.current.withLock { $0 = OutputStyle(isQuiet: isQuiet) }
         let inherited = Electd.socket
         _ = Self.callerVariables
         Instance.current = instance

@@ -26,7 +26,6 @@ struct LockClaimant {
     let name: String
     let daemon: LocalDaemon
     let isForCommand: Bool
-    let isQuiet: Bool
     let signals: SignalForwarder
     /// The keys of this caller's recent claims. They are all removed each time, because a claim whose
     /// outcome was unknown may take effect late.
@@ -48,12 +47,10 @@ struct LockClaimant {
     /// How long to try a release that the daemon can finish. The last call still ends within 5 s.
     private static let releaseTime = Span.seconds(4)
 
-    init(_ name: String, at daemon: LocalDaemon, isForCommand: Bool, isQuiet: Bool) throws(Failure)
-    {
+    init(_ name: String, at daemon: LocalDaemon, isForCommand: Bool) throws(Failure) {
         self.name = name
         self.daemon = daemon
         self.isForCommand = isForCommand
-        self.isQuiet = isQuiet
         // A reader that has closed standard error must not make this process give up its claim.
         do { signals = try SignalForwarder(surviving: [SIGPIPE]) } catch {
             throw Failure(.failure, error.description)
@@ -86,7 +83,7 @@ struct LockClaimant {
         let daemon = daemon.within(canDaemonRelease ? Self.releaseTime : timeout)
         var wait = LocalDaemon.Wait(goal: "to release the lock \(name)", signals: signals)
         wait.outlasts = \.mayPass
-        if isQuiet || canDaemonRelease { wait.noticeAfter = nil }
+        if canDaemonRelease { wait.noticeAfter = nil }
         do throws(Failure) {
             try daemon.poll(wait) {
                 guard mayHaveClaim, !isRemoved else { return .done(()) }
@@ -109,10 +106,7 @@ struct LockClaimant {
                         + "stays, run 'electctl unlock \(name) --force'"
                 )
             }
-            if isQuiet { return }
-            standardError(
-                "electctl: electd will release the lock \(name) once it runs and has a quorum"
-            )
+            notice("electd will release the lock \(name) once it runs and has a quorum")
         }
     }
 
@@ -147,7 +141,6 @@ struct LockClaimant {
 
     private mutating func waitForTurn() throws(Failure) -> UInt64 {
         var wait = LocalDaemon.Wait(goal: "for the lock \(name)", signals: signals)
-        if isQuiet { wait.noticeAfter = nil }
         wait.outlasts = { [self] error in error.mayPass && !isRemoved }
         return try daemon.wait(wait) { status in
             guard status.answer.role != .unsure else {

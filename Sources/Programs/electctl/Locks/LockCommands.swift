@@ -40,18 +40,13 @@ struct LockCommand: ParsableCommand {
 
     func run() throws {
         let daemon = socket.daemon.within(waiting.timeout)
-        var claimant = try LockClaimant(
-            name,
-            at: daemon,
-            isForCommand: !command.isEmpty,
-            isQuiet: quiet
-        )
+        var claimant = try LockClaimant(name, at: daemon, isForCommand: !command.isEmpty)
         let token = try claimant.acquire(waits: !noWait)
         guard !command.isEmpty else {
             if !quiet {
                 standardOutput("this host holds the lock \(name), with the token \(token)")
             }
-            return
+            return notice("the lock stays until you run 'electctl unlock \(name)'")
         }
         ProcessEnvironment["ELECTD_LOCK_TOKEN"] = "\(token)"
         var status = Control.ExitCode.failure.rawValue
@@ -116,8 +111,7 @@ struct UnlockCommand: ParsableCommand {
 
     /// Waits for a quorum, because the network may come late during a boot.
     private func remove(_ keys: [String], on host: String, at daemon: LocalDaemon) throws(Failure) {
-        var wait = LocalDaemon.Wait(goal: "to release the lock \(name)")
-        if quiet { wait.noticeAfter = nil }
+        let wait = LocalDaemon.Wait(goal: "to release the lock \(name)")
         // The attempts watch the deadline, so that a lost quorum keeps its own exit status.
         try daemon.within(nil).poll(wait) { () throws -> Progress<Void> in
             let left: Span? = daemon.timeout.map { _ in

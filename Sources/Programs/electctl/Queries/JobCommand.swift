@@ -20,7 +20,7 @@ struct JobCommand: ParsableCommand {
     @OptionGroup var socket: SocketOption
     @Flag(help: "Wait until the job runs.") var wait = false
     @OptionGroup var waiting: WaitOption
-    @Flag(name: .shortAndLong, help: "Print nothing.") var quiet = false
+    @Flag(name: .shortAndLong, help: "Print only errors and --json.") var quiet = false
     @Flag(help: "Print the state as JSON.") var json = false
 
     func validate() throws {

@@ -59,7 +59,7 @@ struct IsLeaderCommand: ParsableCommand {
     )
 
     @OptionGroup var socket: SocketOption
-    @Flag(name: .shortAndLong, help: "Print nothing.") var quiet = false
+    @Flag(name: .shortAndLong, help: "Print only errors and --json.") var quiet = false
     @Flag(help: "Print the whole reply as JSON.") var json = false
 
     func run() throws { try printRole(askingAt: socket.path, quiet: quiet, json: json) }

@@ -35,11 +35,16 @@ struct WatchCommand: ParsableCommand {
             var watch = try Watch(socket: socket.path)
             var lines = 0
             var lastSentence = ""
+            var isHung = false
             while lines < count ?? .max {
                 // Check every second whether the reader has exited, because there may be nothing to
                 // write for days.
                 endIfOutputIsClosed()
-                guard let notice = try watch.next(timeout: .seconds(1)) else { continue }
+                guard let notice = try watch.next(timeout: .seconds(1)) else {
+                    endIfOutputIsClosed()
+                    checkDaemon(&isHung)
+                    continue
+                }
                 if json {
                     standardOutput(notice.json)
                 } else if isOutputTerminal {
@@ -58,6 +63,21 @@ struct WatchCommand: ParsableCommand {
             }
         } catch {
             throw Failure(error)
+        }
+    }
+
+    /// A daemon that hangs sends no events, just like that of an idle cluster. Only a call can tell.
+    private func checkDaemon(_ isHung: inout Bool) {
+        do throws(ClientError) {
+            _ = try socket.daemon.within(progressDelay).read { electd throws(ClientError) in
+                try electd.leader()
+            }
+            if isHung { notice("electd answers again") }
+            isHung = false
+        } catch {
+            guard case .silent = error, !isHung else { return }
+            notice("no events can arrive, because \(error)")
+            isHung = true
         }
     }
 }

@@ -45,7 +45,7 @@ struct WaitLeaderCommand: ParsableCommand {
     var minValidity: Span = .zero
     @Option(name: .customLong("print"), help: LeaderFields.help, transform: LeaderFields.parse)
     var fields: LeaderFields?
-    @Flag(name: .shortAndLong, help: "Print nothing.") var quiet = false
+    @Flag(name: .shortAndLong, help: "Print only errors and --json.") var quiet = false
     @Flag(help: "Print the whole reply as JSON.") var json = false
 
     func validate() throws {
@@ -99,7 +99,7 @@ struct WaitLeaderCommand: ParsableCommand {
 
     private func answer(to wait: WaitLeader, until end: Instant) throws(Failure) -> LeaderReply {
         do throws(ClientError) {
-            let noticeAt = Instant.now() + progressDelay
+            let noticeAt = Instant.now() + (isHostUnknown ? .milliseconds(100) : progressDelay)
             do throws(ClientError) {
                 return try match(wait, until: min(end, noticeAt))
             } catch .answered(.timedOut) where noticeAt < end {
@@ -114,6 +114,14 @@ struct WaitLeaderCommand: ParsableCommand {
         } catch {
             throw Failure(error)
         }
+    }
+
+    /// Whether `--host` names no member. It may be mistyped, or its host may be about to join.
+    private var isHostUnknown: Bool {
+        guard let host, let status = try? PublicFiles(beside: socket.path).lastStatus() else {
+            return false
+        }
+        return !status.members.isEmpty && !status.members.contains { $0.name == host }
     }
 
     private static let timedOut = "there was no matching leader in time"
