@@ -64,7 +64,17 @@ struct RunCommand: ParsableCommand {
                 "cannot watch the processes of a command: mount /proc for this PID namespace"
             )
         }
+        exportSocket()
         Glibc.exit(try runAsLeader())
+    }
+
+    /// Makes the command ask the daemon under whose lease it runs, even from another directory.
+    private func exportSocket() {
+        guard let path = socket.socket, path != Electd.socket else { return }
+        // An electctl in the command would refuse two variables that disagree.
+        if Instance(owning: path) != .current { Instance.current = .default }
+        ProcessEnvironment["ELECTD_SOCKET"] =
+            path.hasPrefix("/") ? path : "\(SymbolicLink.resolve("."))/\(path)"
     }
 
     /// How other commands refer to this one. It leaves out the arguments, which may be secret.
