@@ -8,6 +8,11 @@ import ArgumentParser
 //      run --as web echo -n hi    ──▶   run --as web -- echo -n hi
 //      lock db -q psql -h db1     ──▶   lock db -q -- psql -h db1
 
+/// A command that runs a command of the user.
+protocol WrapperCommand: ParsableCommand {
+    var command: [String] { get set }
+}
+
 extension Electctl {
     /// The options whose next argument is their value, and therefore not the name of a command.
     private static let optionsWithValue = [
@@ -38,6 +43,18 @@ extension Electctl {
             path.append(rest.removeFirst())
         }
         return path + options + rest
+    }
+
+    /// Parses a normalized command line. The parser's time grows with the square of the number of
+    /// words, so it gets only the beginning of the user's own command.
+    static func parseCommand(_ words: [String]) throws -> any ParsableCommand {
+        guard ["run", "lock", "sandbox"].contains(words.first), let end = words.firstIndex(of: "--")
+        else { return try parseAsRoot(words) }
+        let head = Array(words.prefix(end + 3))
+        let parsed = try parseAsRoot(head)
+        guard var wrapper = parsed as? any WrapperCommand else { return parsed }
+        wrapper.command += words.dropFirst(head.count)
+        return wrapper
     }
 
     private static func removeOptions(from arguments: inout ArraySlice<String>) -> [String] {

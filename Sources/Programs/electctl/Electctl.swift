@@ -42,7 +42,7 @@ struct Electctl: ParsableCommand {
                 throw Failure(.usage, objection)
             }
             try JoinCommand.refuseToken(among: arguments[...])
-            var command = try parseAsRoot(arguments)
+            var command = try parseCommand(arguments)
             // A missing command must fail. In `if electctl $COMMAND`, an empty variable would
             // otherwise count as "yes".
             if command is Electctl || command is KeyCommand {

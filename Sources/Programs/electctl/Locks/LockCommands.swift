@@ -8,7 +8,7 @@ import Glibc
 import Linux
 
 /// `electctl lock` lets hosts take turns, as flock(1) does for the processes of one host.
-struct LockCommand: ParsableCommand {
+struct LockCommand: WrapperCommand {
     static let configuration = CommandConfiguration(
         commandName: "lock",
         abstract: "Take a cluster-wide lock, so that one host at a time does something.",

@@ -10,7 +10,7 @@ import JobRules
 import Linux
 
 /// `electctl run` waits for the leadership, and then lets `CommandSupervisor` run the user's command.
-struct RunCommand: ParsableCommand {
+struct RunCommand: WrapperCommand {
     static let configuration = CommandConfiguration(
         commandName: "run",
         abstract: "Run a command while this host leads, and end it before another host may lead.",

@@ -7,7 +7,7 @@ import Glibc
 import Linux
 
 /// `electctl sandbox` lets a developer try a program against a temporary cluster.
-struct SandboxCommand: ParsableCommand {
+struct SandboxCommand: WrapperCommand {
     static let configuration = CommandConfiguration(
         commandName: "sandbox",
         abstract: "Start a temporary cluster on this machine, for development and tests.",
