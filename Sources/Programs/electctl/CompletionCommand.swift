@@ -30,7 +30,18 @@ struct CompletionCommand: ParsableCommand {
             case .fish: .fish
             }
         standardOutput(Electctl.completionScript(for: kind))
+        if shell == .bash { standardOutput(Self.bashKeys) }
     }
+
+    /// The generated script treats every word as a file name, so bash would escape the `=` of a key,
+    /// and add a space before its value.
+    private static let bashKeys: String = """
+        _electctl_with_keys() {
+            _electctl "$@"
+            [[ ${COMPREPLY[0]-} != *= ]] || compopt -o nospace +o filenames
+        }
+        complete -o filenames -F _electctl_with_keys electctl
+        """
 }
 
 func memberCompletion(or keys: [String] = []) -> CompletionKind {
