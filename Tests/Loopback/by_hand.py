@@ -2,9 +2,11 @@
 """Daemons that a person sets up and starts by hand, without root or systemd."""
 
 import contextlib
+import datetime
 import json
 import os
 import re
+import shlex
 import signal
 import subprocess
 import tempfile
@@ -12,9 +14,9 @@ import tempfile
 import pytest
 
 from harness import options, pages
-from harness.electctl import alone, configure, does
+from harness.electctl import alone, configure, does, on_terminal
 from harness.hosts import LONG_LEASE, Cluster, free_ports
-from harness.paths import PROGRAMS
+from harness.paths import PROGRAMS, ROOT
 from harness.setting_up import new_hosts, run, start
 from harness.waiting import PATIENCE, eventually
 
@@ -137,3 +139,40 @@ def init_with_another_address():
         host.start()
         does(host, "wait-leader")
         assert f"add 'Listen={other.endpoint}'" in does(host, "doctor", status=1)
+
+
+@pytest.mark.case
+def log_has_times():
+    """each line in a file or on a terminal begins with the time, but a pipe's reader adds its own"""
+    began = datetime.datetime.now(datetime.timezone.utc)
+    with alone(election=LONG_LEASE) as host:
+        stamps = [line.split(" electd: ")[0] for line in host.journal.splitlines()]
+        times = [datetime.datetime.strptime(stamp, "%Y-%m-%dT%H:%M:%S.%f%z") for stamp in stamps]
+        assert began <= min(times) <= max(times) <= datetime.datetime.now(datetime.timezone.utc)
+        line = f"{PROGRAMS}/electd --config {host.directory}/none"
+        assert re.match(r"\S+\.\d{3}Z electd: ", subprocess.getoutput(f"{shlex.join(on_terminal(line))} </dev/null"))
+        assert subprocess.getoutput(line).startswith("electd: ")
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGKILL])
+def no_advice_to_run_systemctl(number):
+    """systemctl and journalctl know nothing of such a daemon, so no advice names them once it has ended"""
+    with alone(election=LONG_LEASE) as host:
+        host.send(number)
+        host.ended()
+        for line in ("status", "leader", "doctor", "doctor --json"):
+            said = does(host, *line.split(), "--config", str(host.configuration), ask=False, status=69)
+            assert "electd is not running" in said and not re.search("systemctl|journalctl", said), said
+        assert "systemctl" not in (host.runtime / "status.json").read_text()
+
+
+@pytest.mark.case
+def all_advice_has_a_form_without_systemd():
+    """each message that quotes a command for electd's own service uses a phrase that is rewritten for other daemons"""
+    table = ROOT / "Sources/API/ElectTypes/Host/Instance+Advice.swift"
+    phrases = re.findall(r'^ +"(.*)": "', table.read_text(), re.MULTILINE)
+    for file in (ROOT / "Sources").rglob("*.swift"):
+        text = re.sub(r'"\s+\+ "|\\\n *', "", file.read_text())
+        text = re.sub("|".join(map(re.escape, phrases)), "", text)
+        assert not re.findall(r"'(?:systemctl (?!edit)\w+|journalctl -u) electd'", text), file

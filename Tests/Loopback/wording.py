@@ -11,6 +11,10 @@ from harness.paths import PROGRAMS
 from harness.waiting import eventually
 
 
+def without_times(host):
+    return [line.split(" ", 1)[1] for line in host.journal.splitlines()]
+
+
 @pytest.mark.case
 def journal_names_commands():
     """the journal says which command was done or refused, and never speaks of a slot"""
@@ -45,7 +49,7 @@ def journal_begins_and_ends():
     with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
         leader = cluster.start()
         host, removed = cluster.others(leader)
-        assert host.journal.splitlines()[0] == (
+        assert without_times(host)[0] == (
             f"electd: starting electd {host.status()['version']}: host={host.name} cluster=test "
             f"listen={host.endpoint} address={host.endpoint} socket={host.socket}"
         )
@@ -58,7 +62,7 @@ def journal_begins_and_ends():
         with bound_socket(int(host.endpoint.split(":")[1])):
             host.start()
             assert host.ended() == 1
-        first, *_, again, last = host.journal.splitlines()
+        first, *_, again, last = without_times(host)
         assert again == first and "another program has that port" in last
 
 
@@ -71,5 +75,5 @@ def journal_of_a_waiting_daemon():
         host.start()
         eventually("it answers", lambda: host.electctl("status")[0] == 4)
         does(host, "key", "generate", "--config", str(host.configuration), ask=False)
-        assert host.ended() == 0 and host.journal.startswith("electd: starting electd ")
+        assert host.ended() == 0 and without_times(host)[0].startswith("electd: starting electd ")
         assert host.journal.endswith("exiting, so that the next start can try again\n")

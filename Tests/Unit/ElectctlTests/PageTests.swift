@@ -437,8 +437,7 @@ struct LookingTests {
         }
         #expect(
             try electctl("metrics --socket \(daemon.socket)") == """
-                electctl: cannot read metrics, because electd is older than electctl: run 'systemctl \
-                restart electd'
+                electctl: cannot read metrics, because electd is older than electctl: restart electd
                 exit 1
 
                 """

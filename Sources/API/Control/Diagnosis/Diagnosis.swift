@@ -65,13 +65,13 @@ package struct Diagnosis: Hashable, Sendable, Decodable, JSONWritable {
         text = clauses.isEmpty ? "the cluster is healthy" : clauses.joined(separator: ", but ")
     }
 
-    /// Rewrites the commands in the advice, so that they address this instance.
-    package mutating func qualify(for instance: Instance) {
-        text = instance.qualify(text)
+    /// Rewrites every text, so that the commands in it address the right daemon.
+    package mutating func rewrite(with adapt: (String) -> String) {
+        text = adapt(text)
         for index in problems.indices {
-            problems[index].message = instance.qualify(problems[index].message)
-            problems[index].remedy = instance.qualify(problems[index].remedy)
-            problems[index].lastResort = problems[index].lastResort.map(instance.qualify)
+            problems[index].message = adapt(problems[index].message)
+            problems[index].remedy = adapt(problems[index].remedy)
+            problems[index].lastResort = problems[index].lastResort.map(adapt)
         }
     }
 

@@ -33,3 +33,22 @@ extension Instance {
         }.joined(separator: " ")
     }
 }
+
+extension String {
+    /// This message for the user of a daemon that systemd does not run. Messages are written for the
+    /// service, so this too is applied where they leave the program, before `Instance.qualify`.
+    package var withoutServiceCommands: String {
+        guard utf8.contains(UInt8(ascii: "'")) else { return self }
+        let phrases: KeyValuePairs<String, String> = [
+            "to start it, run 'systemctl start electd'": "start it again",
+            "run 'systemctl start electd'": "start electd",
+            "run 'systemctl restart electd'": "restart electd",
+            "run 'systemctl reload electd'": "send SIGHUP to electd",
+            "run 'journalctl -u electd'": "read the log of electd",
+            "'systemctl restart electd'": "a restart of electd",
+            "'systemctl status electd'": "the log of electd",
+            "'journalctl -u electd'": "the log of electd",
+        ]
+        return phrases.reduce(self) { $0.replacing($1.key, with: $1.value) }
+    }
+}

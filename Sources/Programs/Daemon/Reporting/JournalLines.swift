@@ -18,11 +18,15 @@ struct JournalLines: ~Copyable {
     private let descriptor: Int32
     private let hasPriorities: Bool
     private let entries: UnixDatagram?
+    /// Whether lines begin with the time. The reader of a pipe, such as Docker, adds its own.
+    private var hasTimes = false
     private var lost = 0
 
     init(_ environment: RunEnvironment) {
         descriptor = STDERR_FILENO
         hasPriorities = environment.hasJournal
+        let stream = FileDescriptor.standardError
+        hasTimes = stream.isTerminal || (try? stream.stat())?.type == .regular
         entries = hasPriorities ? try? UnixDatagram(to: JournalEntry.socketPath) : nil
     }
 
@@ -35,7 +39,7 @@ struct JournalLines: ~Copyable {
 
     /// Each line of the text becomes an entry.
     mutating func log(_ priority: Priority, _ text: String, _ fields: [JournalField] = []) {
-        for line in Instance.current.qualify(text).split(separator: "\n") {
+        for line in adaptAdvice(text).split(separator: "\n") {
             let line = line.printable
             switch logEntry(priority, line, fields) {
             case .bytes: break
@@ -83,6 +87,16 @@ struct JournalLines: ~Copyable {
     }
 
     private func prefix(_ priority: Priority) -> String {
-        hasPriorities ? "<\(priority.rawValue)>" : "electd: "
+        if hasPriorities { return "<\(priority.rawValue)>" }
+        guard hasTimes else { return "electd: " }
+        let milliseconds = Int(WallClock.microseconds / 1000)
+        let fraction = String(1000 + milliseconds % 1000).dropFirst()
+        return "\(timestamp(unixSeconds: milliseconds / 1000).dropLast()).\(fraction)Z electd: "
     }
+}
+
+/// Rewrites the commands that a message quotes, so that they work for this daemon.
+func adaptAdvice(_ message: String) -> String {
+    let isService = ProcessEnvironment["NOTIFY_SOCKET"] != nil
+    return Instance.current.qualify(isService ? message : message.withoutServiceCommands)
 }

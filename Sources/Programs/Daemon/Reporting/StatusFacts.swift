@@ -107,7 +107,7 @@ extension Status {
 
         let handover = facts.expectsSuccessor ? NoLeader.handover(in: self, at: now) : nil
         diagnosis = Diagnosis(toPublish: self, noLeader: handover ?? noLeader?.problem, at: now)
-        diagnosis?.qualify(for: facts.instance)
+        diagnosis?.rewrite(with: facts.instance.qualify)
     }
 }
 

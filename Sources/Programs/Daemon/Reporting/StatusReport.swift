@@ -151,8 +151,8 @@ extension Status {
     func last(because cause: NoLeaderCause) -> Status {
         var last = self
         last.withdraw(because: cause)
-        last.text = Instance.current.qualify(last.text)
-        last.diagnosis?.qualify(for: .current)
+        last.text = adaptAdvice(last.text)
+        last.diagnosis?.rewrite(with: adaptAdvice)
         return last
     }
 }

@@ -108,7 +108,7 @@ extension PrerequisiteWait: ControlHost {
         status.prerequisite = missing.code
         status.job = JobStatus(nil, in: status)
         status.diagnosis = Diagnosis(missing.explanation.problem)
-        status.diagnosis?.qualify(for: .current)
+        status.diagnosis?.rewrite(with: adaptAdvice)
         return status
     }
 

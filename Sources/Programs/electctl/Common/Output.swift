@@ -12,15 +12,23 @@ import SystemPackage
 /// What the command line implies for all messages. `Selection` sets it before the command runs.
 struct OutputStyle {
     var isQuiet = false
+    /// Whether systemd runs the selected daemon, so that systemctl can control it.
+    var isForService = true
 
     static let current = Mutex(OutputStyle())
+}
+
+/// Rewrites the commands that a message quotes, so that they work for the selected daemon.
+func adaptAdvice(_ message: String) -> String {
+    let isForService = OutputStyle.current.withLock { $0.isForService }
+    return Instance.current.qualify(isForService ? message : message.withoutServiceCommands)
 }
 
 // Prints a line in a single write. A reader that closes the pipe early, as in `electctl status |
 // grep -q db1`, then cannot change the exit status.
 
 func standardOutput(_ line: String) {
-    standardOutput(Array(Instance.current.qualify(line).utf8))
+    standardOutput(Array(adaptAdvice(line).utf8))
 }
 
 func standardOutput(_ bytes: [UInt8]) {
@@ -41,12 +49,12 @@ func standardOutput(data lines: [String]) {
 /// that grep finds a value on the same line as its label.
 func standardOutput(page lines: [String]) {
     let width = FileDescriptor.standardOutput.terminalWidth
-    let lines = lines.map(Instance.current.qualify)
+    let lines = lines.map(adaptAdvice)
     standardOutput(lines: lines.flatMap { line in width.map { folded(line, width: $0) } ?? [line] })
 }
 
 func standardError(_ line: String) {
-    writeLine(Array(Instance.current.qualify(line).utf8), to: .standardError)
+    writeLine(Array(adaptAdvice(line).utf8), to: .standardError)
 }
 
 /// Tells the user about progress or a next step, unless the command has `--quiet`.

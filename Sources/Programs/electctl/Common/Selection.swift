@@ -23,9 +23,14 @@ struct Selection {
         /// The option or variable, as it is shown in an error.
         var source: String
         var instance: Instance
-        /// Whether the cluster was selected by name, and not by a path, which a container may have
-        /// mounted anywhere.
-        var isName = false
+        /// The socket or file that was named, which a container may have mounted anywhere; nil if the
+        /// cluster was selected by name.
+        var path: String?
+
+        var isName: Bool { path == nil }
+        var hasUsualPath: Bool {
+            [nil, instance.socket, instance.configurationFile].contains(path)
+        }
     }
 
     /// Nil if nothing selects a cluster.
@@ -53,7 +58,10 @@ struct Selection {
     func apply() throws(Failure) {
         let instance = instance ?? .default
         let isByName = wantsAll || (!choices.isEmpty && choices.allSatisfy(\.isName))
-        OutputStyle.current.withLock { $0 = OutputStyle(isQuiet: isQuiet) }
+        let isForService = HostProbe.hasSystemd && choices.allSatisfy(\.hasUsualPath)
+        OutputStyle.current.withLock {
+            $0 = OutputStyle(isQuiet: isQuiet, isForService: isForService)
+        }
         let inherited = Electd.socket
         _ = Self.callerVariables
         Instance.current = instance
@@ -98,19 +106,21 @@ struct Selection {
             let source = "\(option) \(value)"
             switch option {
             case "--instance":
-                choices.append(
-                    Choice(source: source, instance: try Self.parse(value), isName: true)
-                )
+                choices.append(Choice(source: source, instance: try Self.parse(value)))
                 if option == word { rest.removeFirst() }
             case "--all" where option == word: wantsAll = true
             case "--config" where Self.needsOnlySocket(arguments):
                 guard !value.isEmpty, !words.prefix(while: { $0 != "--" }).contains(where: isSocket)
                 else { throw Failure(.usage, "give either --config FILE or --socket PATH") }
-                choices.append(Choice(source: source, instance: Instance(reading: value)))
+                choices.append(
+                    Choice(source: source, instance: Instance(reading: value), path: value)
+                )
                 arguments += ["--socket", try Configuration.socket(configuredIn: value)]
                 if option == word { rest.removeFirst() }
             case "--socket", "--config":
-                choices.append(Choice(source: source, instance: Instance(reading: value)))
+                choices.append(
+                    Choice(source: source, instance: Instance(reading: value), path: value)
+                )
                 arguments.append(word)
             default: arguments.append(word)
             }
@@ -138,13 +148,15 @@ struct Selection {
     private mutating func readVariables() throws(Failure) {
         if let name = ProcessEnvironment["ELECTD_INSTANCE"], !name.isEmpty {
             let instance = try Self.parse(name)
-            choices.append(
-                Choice(source: "ELECTD_INSTANCE=\(name)", instance: instance, isName: true)
-            )
+            choices.append(Choice(source: "ELECTD_INSTANCE=\(name)", instance: instance))
         }
         if let path = ProcessEnvironment["ELECTD_SOCKET"], !path.isEmpty {
             choices.append(
-                Choice(source: "ELECTD_SOCKET=\(path)", instance: Instance(owning: path))
+                Choice(
+                    source: "ELECTD_SOCKET=\(path)",
+                    instance: Instance(owning: path),
+                    path: path
+                )
             )
         }
     }

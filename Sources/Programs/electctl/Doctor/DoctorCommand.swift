@@ -277,8 +277,8 @@ struct Examination: JSONWritable, Sendable {
         writer.object { writer in
             writer.field("word", finding.code)
             writer.field("fault", finding.isFault)
-            writer.field("sentence", finding.message)
-            writer.field("step", Instance.current.qualify(finding.remedy))
+            writer.field("sentence", adaptAdvice(finding.message))
+            writer.field("step", adaptAdvice(finding.remedy))
         }
     }
 }

@@ -213,7 +213,7 @@ struct ProcessSnapshot {
                 "electd may open only \(files) files, but needs \(SocketLimit.openFiles) to serve "
                     + "\(SocketLimit.connections) programs at once",
                 remedy:
-                    "run 'systemctl edit electd', add LimitNOFILE=8192 to [Service], and restart electd"
+                    "restart electd with LimitNOFILE=8192 in its unit's [Service], or after 'ulimit -n 8192'"
             )
         }
         let locked = HostProbe.value("VmLck", in: status)?.split(separator: " ").first

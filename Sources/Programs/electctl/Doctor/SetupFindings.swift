@@ -25,7 +25,7 @@ func examine(
                     "configuration-wrong",
                     problem.description,
                     remedy:
-                        "correct it, run 'electd --check-config', then 'systemctl reload electd'"
+                        "correct it, run 'electd --check-config', then run 'systemctl reload electd'"
                 )
         }
         return Examination("configuration", summary: "cannot be used", findings)
