@@ -13,6 +13,9 @@ struct TransferCommand: ParsableCommand {
         discussion: """
             Run it on any member, as root, in the groups electd and electd-admin, or as the user that \
             electd runs as.
+
+            Example:
+              electctl transfer --to db2 --wait
             """
     )
 

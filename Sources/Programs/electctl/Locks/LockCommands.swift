@@ -16,7 +16,10 @@ struct LockCommand: WrapperCommand {
             With a command, it waits for the lock, runs the command, releases the lock, and exits with \
             the command's status. Without one, this host holds the lock until 'electctl unlock', even \
             across reboots. A lock never expires. Unlike 'flock -w 0', '--timeout 0' waits without a \
-            limit; use --no-wait instead.
+            limit; use --no-wait instead. 'electctl status' lists the locks that are held.
+
+            Example:
+              electctl lock deploy -- ./deploy
             """
     )
 

@@ -12,9 +12,10 @@ struct LeaderCommand: ParsableCommand {
         commandName: "leader",
         abstract: "Print the name of the leader.",
         discussion: """
-            If this host does not know the leader, it prints nothing and exits with status 4. To follow \
-            the leader in a script:
+            If this host does not know the leader, it prints nothing and exits with status 4.
 
+            Examples:
+              electctl leader --print host
               electctl leader --watch --print host,label.port |
                   while read -r host port; do ...; done
             """
@@ -55,6 +56,9 @@ struct IsLeaderCommand: ParsableCommand {
         discussion: """
             "unsure" does not mean "no": another host may lead, or none. This host must not act as \
             the leader.
+
+            Example:
+              if electctl is-leader --quiet; then echo "this host leads"; fi
             """
     )
 

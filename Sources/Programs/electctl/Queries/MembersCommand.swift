@@ -15,6 +15,9 @@ struct MembersCommand: ParsableCommand {
         discussion: """
             --up, --ready and --label print one member per line, for scripts. If this host's list may be \
             old, they print it and exit with status 4.
+
+            Example:
+              electctl members --up
             """
     )
 

@@ -13,7 +13,12 @@ struct StatusCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
         abstract: "Show who leads, the quorum, the members, and any problem.",
-        discussion: "Exits with status 4 if this host does not know who leads."
+        discussion: """
+            Exits with status 4 if this host does not know who leads.
+
+            Example:
+              electctl status --json >status.json
+            """
     )
 
     @OptionGroup var socket: SocketOption

@@ -19,6 +19,9 @@ struct WaitLeaderCommand: ParsableCommand {
 
             To work only on the leader, start after --self, and stop after --lost. However, a hand-over \
             does not wait for that stop. For work that must never overlap, use 'electctl run -- JOB'.
+
+            Example:
+              host=$(electctl wait-leader --timeout 30s --print host)
             """
     )
 

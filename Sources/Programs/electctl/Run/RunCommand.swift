@@ -21,6 +21,9 @@ struct RunCommand: WrapperCommand {
 
             If this host is cut off, the command has only a fraction of the lease to stop: 0.34s with \
             a lease of 2s. 'electctl timing' shows this time.
+
+            Example:
+              electctl run --forever -- ./scheduler
             """
     )
 

@@ -18,6 +18,9 @@ struct JoinCommand: ParsableCommand {
         discussion: """
             It writes the configuration and the cluster key, starts electd, and waits until this host is \
             a member. 'electctl token' prints the token on any member.
+
+            Example:
+              electctl join --token-file token
             """
     )
 

@@ -62,6 +62,9 @@ struct CreateCommand: ParsableCommand {
         discussion: """
             It writes the configuration and the cluster key, starts electd, and waits until this host \
             leads. Only the token goes to standard output. It contains the key: keep it secret.
+
+            Example:
+              (umask 077; electctl create prod >token)
             """
     )
 
