@@ -57,7 +57,7 @@ struct LockedWork {
                 let awaited =
                     first.map { "process \($0.process) (\($0.name))" }
                     ?? "the command's last process"
-                standardError("electctl: keeping the lock until \(awaited) has ended too")
+                notice("keeping the lock until \(awaited) has ended too")
                 noticeAt = .never
             }
             signals.sleep(for: progressDelay)
