@@ -75,6 +75,26 @@ def application_follows_the_readme():
 
 
 @pytest.mark.case
+def normal_steps_leave_no_warning_in_the_journal():
+    """neither electd's services nor systemd warn during create, join, a transfer, a rotation, restarts and leave"""
+    with fresh_hosts() as machines:
+        db1, _, db3 = machines
+        cursors = [machine.journal("-n", "1", "--show-cursor").split()[-1] for machine in machines]
+        follow_readme()
+        db1.run("electctl", "transfer", "--wait", "--to", "db2", check=True)
+        for machine in machines:
+            machine.write("/etc/electd/cluster.key", db1.file("/etc/electd/cluster.key").read_text(), mode=0o600)
+            machine.run("electctl", "key", "rotate", check=True)
+        for machine in machines:
+            machine.run("sh", "-c", "systemctl restart electd && electctl wait-ready", check=True)
+        db3.run("electctl", "leave", "--force", "--yes", check=True)
+        for machine, cursor in zip(machines, cursors):
+            own = ("-q", "-u", "electd*", "--after-cursor", cursor)
+            assert "leader elected" in machine.journal(*own)
+            assert machine.journal(*own, "-p", "warning") == ""
+
+
+@pytest.mark.case
 @pytest.mark.parametrize("release", ["176cabd3", "d61960b2"])
 def readme_then_upgrade(release):
     """after README's steps with an older release, an upgrade interrupts neither job nor address, and both can move"""
