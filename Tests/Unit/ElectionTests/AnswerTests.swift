@@ -219,8 +219,8 @@ struct AnswerTests {
         let proposals = accepts(fixture.hear(CandidateFixture.promise(own)))
 
         // A refusal of a node that does not vote has no effect.
-        let hasUnmountTimedOut = it.role.votes && it.ballot == .equal
-        #expect(proposals.map(\.to) == (hasUnmountTimedOut ? [] : voters(it)))
+        let abandonsBallot = it.role.votes && it.ballot == .equal
+        #expect(proposals.map(\.to) == (abandonsBallot ? [] : voters(it)))
         // The value is the one that this host has accepted, otherwise its own.
         for (_, request) in proposals {
             let held = fixture.reported(it.held, slot: 6)?.value

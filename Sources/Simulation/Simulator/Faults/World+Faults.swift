@@ -70,7 +70,7 @@ extension World {
         case .turnover: turnOver(host)
         case .upkeep: maintain()
         case .helper, .unit, .systemd, .fullRun, .check: strikeJob(fault, on: host)
-        case .ripple: ripple()
+        case .ripple: injectTolerableFault()
         case .control: switchOffOrPause()
         default: break
         }

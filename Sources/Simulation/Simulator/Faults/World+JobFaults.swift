@@ -137,7 +137,7 @@ extension World {
     var rippleInterval: Moment { min(plan.lease * 6, plan.lease + 5 * Self.second) }
 
     /// One disturbance that must end no job.
-    mutating func ripple() {
+    mutating func injectTolerableFault() {
         guard let host = leader, isJobUp(host), let process = hosts[host].process,
             now > 5 * Self.second
         else { return }
