@@ -12,7 +12,7 @@ def main():
     with open(sys.argv[1], "w") as listing:
         for name, record in re.findall(r"^SF:(.*?)\n(.*?)^end_of_record", sys.stdin.read(), re.M | re.S):
             path = pathlib.Path(name).resolve().relative_to(pathlib.Path.cwd())
-            module, source = path.parts[1], path.read_text().split("\n")
+            module, source = path.parts[2], path.read_text().split("\n")
             for number, count in re.findall(r"^DA:(\d+),(\d+)", record, re.M):
                 counted[module] += 1
                 if count == "0":
