@@ -33,18 +33,17 @@ struct HostReadiness: ~Copyable {
 
     mutating func update(_ seen: Observation, isSystemdSilent: Bool, at now: Instant) {
         let addresses = seen.set.leader.members.filter { $0.virtualIP != nil }.sorted()
-        let link = linkFailure(of: addresses, seen.set, at: now)
-        let unit = failures.step(seen, at: now)
-        let own = systemd.failure(isSilent: isSystemdSilent, at: now)
-        let parts = [
-            (SwitchLiveness.name, own), (Readiness.addressName, link),
-            (Readiness.unitsName, unit),
-            (ReadySettings.ownPrefix + "start", obstacles.step(seen, at: now)),
-        ]
-        var statements = parts.map { SetReady(name: $0, isReady: $1 == nil, reason: $1) }
-        if moveAfter > .zero { statements[0].milliseconds = UInt64(moveAfter.millisecondsUp) }
-        statements[2].milliseconds = failures.backoffLeft.map { UInt64($0.millisecondsUp) }
-        reporter.state(statements)
+        func statement(_ name: String, _ failure: String?) -> SetReady {
+            SetReady(name: name, isReady: failure == nil, reason: failure)
+        }
+        let link = statement(Readiness.addressName, linkFailure(of: addresses, seen.set, at: now))
+        var units = statement(Readiness.unitsName, failures.step(seen, at: now))
+        units.milliseconds = failures.backoffLeft.map { UInt64($0.millisecondsUp) }
+        let silence = systemd.failure(isSilent: isSystemdSilent, at: now)
+        var liveness = statement(SwitchLiveness.name, silence)
+        if moveAfter > .zero { liveness.milliseconds = UInt64(moveAfter.millisecondsUp) }
+        let start = statement(ReadySettings.ownPrefix + "start", obstacles.step(seen, at: now))
+        reporter.state([liveness, link, units, start])
     }
 
     private mutating func linkFailure(of units: [UnitName], _ set: UnitSet, at now: Instant)
