@@ -17,10 +17,10 @@ MISS = "missed a renewal"
 
 @pytest.mark.case
 def stalling_leader_hands_over() -> None:
-    """after two stalls that are too short for a failover, another host leads, and each view says why"""
+    """after three stalls that are too short for a failover, another host leads, and each view says why"""
     with Cluster(PROGRAMS, election="Lease=6s\nHeartbeat=100ms") as cluster:
         sick = cluster.start()
-        for count in (1, 2):
+        for count in (1, 2, 3):
             # Both followers must have answered, and a renewal must lie between two misses.
             does(sick, "ok-to-stop", "--wait")
             sick.send(signal.SIGSTOP)

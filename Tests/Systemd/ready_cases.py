@@ -133,7 +133,7 @@ def failing_job_reaches_the_third_host():
 
 @pytest.mark.case
 def stalling_leader_gives_way() -> None:
-    """a leader that keeps stalling for less than its lease restarts the unit at most three times"""
+    """a leader that keeps stalling for less than its lease restarts the unit at most four times"""
     fleet.ready()
     afresh()
     sick = fleet.ready()
@@ -149,7 +149,7 @@ def stalling_leader_gives_way() -> None:
             everywhere(f"pid=$(systemctl show -P MainPID electd); {stall}", [sick])
         print(f"  restarts: {starts() - before}")
         successor = fleet.ready()
-        assert successor is not sick and starts() - before <= 3
+        assert successor is not sick and starts() - before <= 4
         assert "missed renewals" in successor.run("electctl", "history").stdout
     finally:
         afresh()

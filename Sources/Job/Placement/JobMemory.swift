@@ -33,7 +33,7 @@ package struct JobMemory: Hashable, Sendable {
     private(set) var wasElectedWithoutJob = false
     /// Whether the leader has had units in this epoch, even if it has not named them.
     private var hadUnits = false
-    private var leader = NodeID.nobody
+    private(set) var leader = NodeID.nobody
     private var leaderUnits: [Inventory.Item] = []
     private var lost: [LostUnit] = []
     /// The hosts whose units this leader has yet to learn for the first time.
@@ -41,10 +41,8 @@ package struct JobMemory: Hashable, Sendable {
     /// Whether the units of the previous job are known. If not, as after a boot, every unit in a
     /// host's first report is assumed to have been part of the job.
     private var knowsFormerJob = false
-    /// When the job last moved to regain a lost unit. Any later change of leader clears this,
-    /// except for a hand-over by an unready leader.
-    package private(set) var returnedAt: Instant?
     private(set) var record = TrackRecord()
+    var avoided = AvoidedHosts()
 
     package init() {}
 
@@ -75,11 +73,11 @@ package struct JobMemory: Hashable, Sendable {
             lost = []
             knowsFormerJob = true
         }
-        if origin != .unreadyLeader { returnedAt = origin == .lostUnit ? now : nil }
         // A host that has missed an epoch does not know how the job has fared in the meantime.
         if epoch != self.epoch + 1 { record = TrackRecord() }
-        record.changeLeader(from: self.leader, to: leader, wasUnready: origin == .unreadyLeader)
-        record.provenHosts.removeAll { node in !placement.hosts.contains { $0.id == node } }
+        let wasUnready = origin == .unreadyLeader
+        record.changeLeader(from: self.leader, to: leader, wasUnready: wasUnready, at: now)
+        record.provenHosts.removeAll { host in !placement.hosts.contains { $0.id == host.id } }
         self.epoch = epoch
         self.leader = leader
         self.origin = origin
@@ -113,7 +111,9 @@ package struct JobMemory: Hashable, Sendable {
 
     /// Call this with the state of the job in each heartbeat that this host sends or follows.
     package mutating func observe(_ state: JobState, on host: NodeID, at now: Instant) {
-        if host == leader { record.observe(state, at: now) }
+        guard host == leader else { return }
+        record.observe(state, at: now)
+        if record.outcome != .fails { avoided.leadsWell(leader, at: now) }
     }
 
     private mutating func addLost(_ units: [Inventory.Item], of owner: NodeID) {
@@ -136,10 +136,14 @@ extension JobMemory {
         lines += leaderUnits.map { "unit \($0.name)" }
         lines += lost.map { "lost \($0.unit.name) \($0.owner.name)" }
         lines += unheard.map { "unheard \($0.name)" }
-        lines += record.provenHosts.map { "proven \($0.name)" }
+        lines += record.provenHosts.map { "proven \($0.id.name) \($0.ledUntil.nanoseconds)" }
+        lines += avoided.entries.map {
+            "avoided \($0.host.name) \($0.cause.rawValue) \($0.count) \($0.since.nanoseconds)"
+        }
         if let outcome = record.outcome { lines.append("outcome \(outcome.rawValue)") }
         if record.failedLeaders > 0 { lines.append("failed-leaders \(record.failedLeaders)") }
-        if let returnedAt { lines.append("returned \(returnedAt.nanoseconds)") }
+        if avoided.ledSince > .zero { lines.append("led-since \(avoided.ledSince.nanoseconds)") }
+        if avoided.isOnTrial { lines.append("on-trial") }
         if wasElectedWithoutJob { lines.append("elected-without-job") }
         if hadUnits { lines.append("had-units") }
         if knowsFormerJob { lines.append("knows-former-job") }
@@ -150,6 +154,10 @@ extension JobMemory {
     package init?(text: String, epoch: UInt64, leader: NodeID, members: [NodeID], at now: Instant) {
         func member(_ name: String) -> NodeID {
             members.first { $0.name == name } ?? NodeID(name: name, key: .none)
+        }
+        // If the directory has survived a reboot, a time may be months ahead of this boot's clock.
+        func time(_ word: String) -> Instant? {
+            Int64(word).flatMap { $0 < 0 || $0 > now.nanoseconds ? nil : Instant(nanoseconds: $0) }
         }
         let lines = text.split(separator: "\n").map { $0.split(separator: " ").map(String.init) }
         guard let header = lines.first, header.dropLast() == ["epoch", "\(epoch)", leader.name]
@@ -162,18 +170,26 @@ extension JobMemory {
             case ("unit", 2): leaderUnits.append(Inventory.Item(words[1]))
             case ("lost", 3): addLost([Inventory.Item(words[1])], of: member(words[2]))
             case ("unheard", 2): unheard.append(member(words[1]))
-            case ("proven", 2): record.provenHosts.append(member(words[1]))
+            case ("proven", 2...3):
+                // Release 0.7.0 has saved no time.
+                guard let end = words.count == 2 ? now : time(words[2]) else { break }
+                record.provenHosts.append(.init(id: member(words[1]), ledUntil: end))
+            case ("avoided", 5):
+                guard let cause = DelayedMove.Cause(rawValue: words[2]),
+                    let count = UInt32(words[3]).map({ Int($0) }), let since = time(words[4])
+                else { break }
+                let host = member(words[1])
+                avoided.entries.append(.init(host: host, cause: cause, count: count, since: since))
             case ("outcome", 2): record.outcome = TrackRecord.Outcome(rawValue: words[1])
             case ("failed-leaders", 2): record.failedLeaders = Int(UInt32(words[1]) ?? 0)
-            case ("returned", 2): returnedAt = Int64(words[1]).map { Instant(nanoseconds: $0) }
+            case ("led-since", 2): avoided.ledSince = time(words[1]) ?? .zero
+            case ("on-trial", 1): avoided.isOnTrial = true
             case ("elected-without-job", 1): wasElectedWithoutJob = true
             case ("had-units", 1): hadUnits = true
             case ("knows-former-job", 1): knowsFormerJob = true
             default: break
             }
         }
-        // If the directory has survived a reboot, the time may be months ahead of this boot's clock.
-        if let returnedAt, returnedAt > now { self.returnedAt = nil }
     }
 }
 

@@ -9,10 +9,11 @@ public struct JobPolicy: LeaderPolicy {
     /// The daemon saves this across its restarts. Its epoch is 0 before the first decree.
     package private(set) var memory = JobMemory()
     private var priorityWait = PriorityWait()
+    private var abortedStop: Avoidance?
 
     public init() {}
 
-    public static func ranking(of reports: Reports) -> any HostRanking { Placement(reports) }
+    public func ranking(of reports: Reports) -> any HostRanking { placement(reports) }
 
     public mutating func start(from saved: String, keepsLease: Bool, with reports: Reports) {
         guard let state = reports.decree?.state else { return }
@@ -34,6 +35,9 @@ public struct JobPolicy: LeaderPolicy {
         let placement = Placement(reports)
         if state.epoch != memory.epoch {
             priorityWait = PriorityWait()
+            abortedStop = nil
+            let former = state.epoch == memory.epoch + 1 ? memory.leader : nil
+            memory.avoided.changeLeader(from: former, by: state, at: reports.now)
             memory.begin(
                 epoch: state.epoch,
                 leader: state.leader,
@@ -43,6 +47,7 @@ public struct JobPolicy: LeaderPolicy {
                 at: reports.now
             )
         }
+        memory.avoided.excuseShutdown(in: state, at: reports.now)
         memory.update(placement)
     }
 
@@ -54,23 +59,41 @@ public struct JobPolicy: LeaderPolicy {
         memory.awaitsReports || priorityWait.isWaiting || leaderReport(own, settings).mayMove
     }
 
-    public mutating func move(
-        to candidates: [NodeID],
-        with reports: Reports,
-        ledFor: Span,
-        hasAborted: Bool
-    ) -> Move? {
-        guard let settings = reports.decree?.state.settings else { return nil }
+    public mutating func move(to candidates: [NodeID], with reports: Reports) -> Move? {
         // The first word about a host's units may come in an ack, which causes no `update`.
         if memory.awaitsReports { update(with: reports) }
-        let now = reports.now
-        var leader = leaderReport(reports.own, settings)
-        leader.stateAge = now - (reports.own.state?.since ?? now)
-        leader.ledFor = ledFor
-        leader.returnedAgo = memory.returnedAt.map { now - $0 }
-        leader.hasAborted = hasAborted
-        let move = Placement(reports).move(from: leader, among: candidates)
-        return priorityWait.delays(move, for: reports.own.state?.runs ?? [], at: now) ? nil : move
+        let move = placement(reports).move(from: leaderReport(reports), among: candidates)
+        let runs = reports.own.state?.runs ?? []
+        return priorityWait.delays(move, for: runs, at: reports.now) ? nil : move
+    }
+
+    public mutating func moveFailed(_ failure: Move.Failure, at now: Instant) {
+        switch failure {
+        case .jobDidNotStop:
+            abortedStop = Avoidance(memory.leader, .abortedStop, after: abortedStop, at: now)
+        case .successorDidNotAnswer(let move):
+            guard move.reason == .priority || move.reason == .lostUnit else { return }
+            memory.avoided.avoid(move.successor, .silent, at: now)
+        }
+    }
+
+    fileprivate func delayedMove(_ reports: Reports) -> DelayedMove? {
+        priorityWait.delayed ?? placement(reports).delayedMove(from: leaderReport(reports))
+    }
+
+    fileprivate func placement(_ reports: Reports) -> Placement {
+        var placement = Placement(reports)
+        placement.avoided = memory.avoided.entries.filter { reports.now < $0.until }
+        return placement
+    }
+
+    private func leaderReport(_ reports: Reports) -> LeaderReport {
+        var leader = leaderReport(reports.own, reports.decree?.state.settings ?? Settings())
+        leader.now = reports.now
+        leader.stateAge = reports.now - (reports.own.state?.since ?? reports.now)
+        leader.ledFor = reports.ledFor
+        leader.abortedStop = abortedStop
+        return leader
     }
 
     private func leaderReport(_ own: LocalJob, _ settings: Settings) -> LeaderReport {
@@ -86,6 +109,17 @@ public struct JobPolicy: LeaderPolicy {
 extension Replica where Policy == JobPolicy {
     /// This host's view of where the job is installed. Without a job there is nothing to compare.
     package var placement: Placement { jobExists ? Placement(reports()) : Placement() }
+
+    package func delayedMove(at now: Instant) -> DelayedMove? {
+        answer(at: now).standing == .leader && !handsOver ? policy.delayedMove(reports()) : nil
+    }
+
+    /// The standbys that are suspect or avoided. Only the leader hears which ones are suspect.
+    package func distrustedMembers(at now: Instant) -> [NodeID] {
+        guard answer(at: now).standing == .leader else { return [] }
+        let view = policy.placement(reports())
+        return view.hosts.filter { $0.id != view.me && view.isDistrusted($0) }.map(\.id)
+    }
 
     /// What will become of the job; nil unless it has failed.
     package func outlook(at now: Instant) -> JobState.Outlook? {

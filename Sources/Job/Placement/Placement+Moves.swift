@@ -11,10 +11,9 @@ package struct LeaderReport: Sendable {
     package var stateAge = Span.zero
     /// For how long it has held its lease.
     package var ledFor = Span.zero
-    /// The time since `JobMemory.returnedAt`.
-    package var returnedAgo: Span?
-    /// Whether it has had to abort a move in this epoch, because the job did not stop.
-    package var hasAborted = false
+    var now = Instant.zero
+    /// The back-off after a move in this epoch was aborted, because the job did not stop.
+    var abortedStop: Avoidance?
     package var lease = Span.zero
     package var preemptAfter: Span?
 
@@ -28,8 +27,6 @@ package struct LeaderReport: Sendable {
 }
 
 extension Placement {
-    /// An unready leader prefers a successor that has not led within this time.
-    private static var rotationMemory: Span { .seconds(600) }
     /// How long a leader that took over from an unready host waits before it tries a host that has
     /// failed before. This limits the rate of moves if `MoveAfter=` does not.
     private static var retryInterval: Span { .seconds(15) }
@@ -40,9 +37,6 @@ extension Placement {
     /// How long a host must have been ready before the job moves there for a unit that the leader
     /// lacks. The move interrupts the rest of the job, so the host should be stable.
     private static var lostUnitDelay: Span { .seconds(2) }
-    /// A job that serves clients is not interrupted for another attempt within this time, if the
-    /// successor did not answer, or became unready after a move for a lost unit.
-    private static var interruptionInterval: Span { .seconds(600) }
 
     /// Returns nil if this leader should stay. electd(7) lists the five rules.
     package func move(from leader: LeaderReport, among candidates: [NodeID]) -> Move? {
@@ -58,16 +52,21 @@ extension Placement {
         if self[me].shouldGiveWay, let host = trustedHost(among: candidates.map { self[$0] }) {
             return Move(successor: host, reason: .missedRenewals)
         }
-        // After an aborted move, a lost unit or a priority does not justify interrupting the job
-        // again in this epoch.
-        guard !leader.hasAborted else { return nil }
-        let ready = preferringJob(heard.filter { $0.isReady && $0.isUp })
-        if let host = hostWithLostUnit(among: ready, leader) {
-            return Move(successor: host.id, reason: .lostUnit)
+        for (reason, hosts) in improvements(among: heard, leader) {
+            let unhindered = hosts.filter { delay(ofMoveTo: $0, for: reason, leader) == nil }
+            if let host = best(of: unhindered) { return Move(successor: host.id, reason: reason) }
         }
-        return preferredHost(among: ready, leader).map {
-            Move(successor: $0.id, reason: .priority)
+        return nil
+    }
+
+    /// The most urgent move that is due, if the leader puts it off.
+    func delayedMove(from leader: LeaderReport) -> DelayedMove? {
+        guard leader.job.unreadyReason == nil else { return nil }
+        let heard = hosts.filter { $0.mayLead && $0.id != me && $0.readyFor != nil }
+        for (reason, hosts) in improvements(among: heard, leader) {
+            if let host = best(of: hosts) { return delay(ofMoveTo: host, for: reason, leader) }
         }
+        return nil
     }
 
     /// What the rule for an unready leader will do with its failed job.
@@ -98,7 +97,7 @@ extension Placement {
         let isOverdue = runsNothing && leader.stateAge >= Self.installationGrace
         guard leader.memory.wasElectedWithoutJob || isOverdue, leader.memory.origin != .transfer
         else { return nil }
-        return hosts.filter { offersJob($0) && isRetryDue($0, leader) }.min { rank($0) < rank($1) }
+        return best(of: hosts.filter { offersJob($0) && isRetryDue($0, leader) })
     }
 
     private func healthierHost(among hosts: [HostReport], _ leader: LeaderReport) -> HostReport? {
@@ -109,11 +108,18 @@ extension Placement {
         // only after a while must not keep the job between them, so the second one takes turns too.
         let record = leader.memory.record
         let takesTurns = leader.memory.origin == .unreadyLeader && record.outcome == .steady
+        let memory = rotationMemory(of: leader)
+        let proven = record.provenHosts.filter { leader.now - $0.ledUntil < memory }.map(\.id)
         func merit(_ host: HostReport) -> (Int, Int, Span) {
-            let isProven = !takesTurns && record.provenHosts.contains(host.id)
-            return (host.isUp ? 1 : 0, isProven ? 1 : 0, timeSinceLeading(of: host, leader))
+            let ledAgo = min(host.ledAgo ?? memory, memory)
+            let isProven = !takesTurns && proven.contains(host.id)
+            // A distrusted host comes last in a round, but before the others get a second turn.
+            let hadTurn = leader.memory.origin == .unreadyLeader && ledAgo < memory
+            let standing = isDistrusted(host) ? 0 : isProven ? 2 : hadTurn ? 0 : 1
+            return (host.isUp ? 1 : 0, standing, ledAgo)
         }
-        return better.filter { isRetryDue($0, leader) }.min { merit($0) > merit($1) }
+        let due = better.filter { isRetryDue($0, leader) }
+        return best(of: due.filter { host in !due.contains { merit($0) > merit(host) } })
     }
 
     /// The ready hosts. If there are none, those in `heldBack` and those with milder failures.
@@ -136,36 +142,58 @@ extension Placement {
         return best(among: trusted.filter { $0.failedHandovers == fewest }.map(\.id))
     }
 
-    private func hostWithLostUnit(among hosts: [HostReport], _ leader: LeaderReport) -> HostReport?
+    /// The two moves that interrupt a working job, each with the hosts for which it is due.
+    private func improvements(among hosts: [HostReport], _ leader: LeaderReport)
+        -> [(MoveReason, [HostReport])]
     {
-        // A move would start a job that an operator has stopped.
-        guard let state = leader.job.state?.kind, state != .stopped, state != .unknown else {
-            return nil
+        let ready = preferringJob(hosts.filter { $0.isReady && $0.isUp })
+        func steady(for delay: Span) -> [HostReport] {
+            ready.filter {
+                min($0.readyFor ?? .zero, leader.ledFor) >= delay && isRetryDue($0, leader)
+            }
         }
-        let hasFailedReturn =
-            leader.memory.origin == .unreadyLeader
-            && leader.returnedAgo.map { $0 < Self.interruptionInterval } == true
-        return hosts.first { host in
-            // Without its service or its virtual IP, the job has no clients to protect.
-            let servesClients = self[me].hasService && (self[me].hasAddress || !host.hasAddress)
-            return host.restores(leader.memory.lostUnits, missingOn: self[me])
-                && isSteady(host, for: Self.lostUnitDelay, leader)
-                && !(servesClients && (hasFailedReturn || hasMissedHandover(host)))
+        // A job whose state is unknown may have been stopped on purpose.
+        let isKnown = leader.job.state?.kind ?? .unknown != .unknown
+        let complete = steady(for: Self.lostUnitDelay).filter {
+            isKnown && $0.restores(leader.memory.lostUnits, missingOn: self[me])
         }
+        let preferred = leader.preemptAfter.map(steady)?.filter(outranksLeader) ?? []
+        return [(.lostUnit, complete), (.priority, preferred)]
     }
 
-    private func preferredHost(among ready: [HostReport], _ leader: LeaderReport) -> HostReport? {
-        guard let delay = leader.preemptAfter else { return nil }
+    /// What keeps one of those moves from happening now.
+    private func delay(ofMoveTo host: HostReport, for reason: MoveReason, _ leader: LeaderReport)
+        -> DelayedMove?
+    {
+        let name = host.id.name
+        // A move would start a unit that an operator has stopped, perhaps to restore its data.
+        let isStopped =
+            reason == .priority ? leader.job.hasStoppedUnit : leader.job.state?.kind == .stopped
+        if isStopped { return DelayedMove(to: name, .stoppedUnit) }
         let job = self[me].units + leader.memory.lostUnits
-        return ready.first { host in
-            !host.isSuspect && outranksLeader(host) && isSteady(host, for: delay, leader)
-                && !hasMissedHandover(host)
-                && !hosts.contains { $0.mayLead && $0.restores(job, missingOn: host) }
+        if reason == .priority,
+            hosts.contains(where: { $0.mayLead && $0.restores(job, missingOn: host) })
+        {
+            return DelayedMove(to: name, .missingUnit)
         }
+        if let abort = leader.abortedStop, leader.now < abort.until {
+            return DelayedMove(to: name, abort.cause, until: abort.until)
+        }
+        if restoresService(host) { return nil }
+        if let entry = avoided.first(where: { $0.host == host.id }) {
+            return DelayedMove(to: name, entry.cause, until: entry.until)
+        }
+        return host.isSuspect ? DelayedMove(to: name, .suspect) : nil
     }
 
-    private func hasMissedHandover(_ host: HostReport) -> Bool {
-        host.missedHandoverAgo.map { $0 < Self.interruptionInterval } ?? false
+    /// Whether the job lacks its service or its virtual IP here, but not on that host. It then has
+    /// no clients to protect, so even a bad host is worth a try.
+    private func restoresService(_ host: HostReport) -> Bool {
+        let own = self[me]
+        guard own.areUnitsKnown else { return false }
+        let gained = host.units.filter { !own.units.contains($0) }
+        return (!own.hasService && !gained.isEmpty) || (!own.hasAddress && host.hasAddress)
+            || gained.contains { $0.name == missingService }
     }
 
     /// Keeps the hosts that have the job. If neither they nor the leader have it, keeps them all.
@@ -182,13 +210,11 @@ extension Placement {
             || !hosts.contains { $0.mayLead && $0.priority > host.priority && lacksJob($0) }
     }
 
-    private func timeSinceLeading(of host: HostReport, _ leader: LeaderReport) -> Span {
-        var memory = Self.rotationMemory
+    /// For how long an unready leader remembers that a host has led, and that the job ran well there.
+    private func rotationMemory(of leader: LeaderReport) -> Span {
+        guard case .unit(let moveAfter) = leader.job.fault else { return .seconds(600) }
         // Each turn lasts for `MoveAfter=`, and must not be forgotten before the round is over.
-        if case .unit(let moveAfter) = leader.job.fault {
-            memory = memory + moveAfter * hosts.count
-        }
-        return min(host.ledAgo ?? memory, memory)
+        return .seconds(600) + moveAfter * hosts.count
     }
 
     // A host that has failed stays unready for a while, to protect a job that runs. For a job that
@@ -212,18 +238,10 @@ extension Placement {
         return leader.job.isIdle || leader.ledFor >= wait
     }
 
-    // If a chosen successor never became the leader, the other voters may be unable to reach it.
-    // Each such failure doubles the wait before it is chosen again.
-
-    /// The back-off while the job is down, which is short: 0, 1, 3, 7 and then 15 leases.
+    /// If a chosen successor never became the leader, the other voters may be unable to reach it. So
+    /// even a job that is down waits before it goes there again: 0, 1, 3, 7 and then 15 leases.
     private func isRetryDue(_ host: HostReport, _ leader: LeaderReport) -> Bool {
         let backoff = Backoff(from: leader.lease, to: leader.lease * 16)
         return leader.ledFor >= backoff.delay(doublings: host.failedHandovers) - backoff.first
-    }
-
-    /// The back-off while the job runs. Each attempt interrupts the job, so it may become long.
-    private func isSteady(_ host: HostReport, for delay: Span, _ leader: LeaderReport) -> Bool {
-        let wait = Backoff(from: delay, to: delay * 1024).delay(doublings: host.failedHandovers)
-        return min(host.readyFor ?? .zero, leader.ledFor) >= wait
     }
 }

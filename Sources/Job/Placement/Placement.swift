@@ -5,7 +5,7 @@ package import Paxos
 
 /// Decides where the job should run, from one host's view of the members.
 ///
-/// This file ranks the hosts, for an election or a hand-over that somebody has asked for.
+/// This file ranks the hosts, for an election and for every kind of hand-over.
 /// `Placement+Moves.swift` says when a leader hands over by itself. Neither can harm safety, because
 /// they only choose among hosts that the election allows to lead.
 package struct Placement: HostRanking, Sendable {
@@ -13,6 +13,8 @@ package struct Placement: HostRanking, Sendable {
     let hosts: [HostReport]
     /// Whether any member has leader units, even one that is not in `hosts`.
     let jobExists: Bool
+    /// The hosts that are avoided at present.
+    var avoided: [Avoidance] = []
 
     package init(me: NodeID = .nobody, hosts: [HostReport] = [], jobExists: Bool = false) {
         self.me = me
@@ -84,22 +86,31 @@ package struct Placement: HostRanking, Sendable {
         return host.failures.areMilder(than: other.failures)
     }
 
-    /// For a command or SIGTERM, even an unready host will do.
-    package func best(among candidates: [NodeID]) -> NodeID? {
-        let all = candidates.map { self[$0] }
-        let best = all.filter { host in
-            host.isRecovering || !all.contains { isLessBroken($0, than: host) }
-        }
-        return best.map(\.id).min(by: isBetterSuccessor)
+    func isDistrusted(_ host: HostReport) -> Bool {
+        host.isSuspect || avoided.contains { $0.host == host.id }
     }
 
-    /// A planned hand-over should not lose a part of the job, so the leader's units count too.
-    package func isBetterSuccessor(_ node: NodeID, than other: NodeID) -> Bool {
-        func order(_ host: HostReport) -> (Int, Int, Int) {
+    package func best(among candidates: [NodeID]) -> NodeID? {
+        best(of: candidates.map { self[$0] })?.id
+    }
+
+    /// The successor in any hand-over; the rules for the moves only narrow the candidates down. Of
+    /// equally good hosts, the first is chosen.
+    func best(of candidates: [HostReport]) -> HostReport? {
+        guard candidates.count > 1 else { return candidates.first }
+        let handicap = handicap
+        func order(_ host: HostReport) -> (Int, Int, Int, Int, Int, Int) {
+            // A planned hand-over should not lose a part of the job.
             let lacksUnit = host.areUnitsKnown && !self[me].units.allSatisfy(host.units.contains)
-            return (rank(host), host.isRecovering ? 0 : 1, lacksUnit ? 1 : 0)
+            return (
+                rank(host), host.isRecovering ? 0 : 1, lacksUnit ? 1 : 0,
+                isDistrusted(host) ? 1 : 0, host.mayLead ? -host.priority : 0, handicap(host.id)
+            )
         }
-        return order(self[node]) < order(self[other])
+        let leastBroken = candidates.filter { host in
+            host.isRecovering || !candidates.contains { isLessBroken($0, than: host) }
+        }
+        return leastBroken.min { order($0) < order($1) }
     }
 
     package func objection(to successor: NodeID, isNamed: Bool, rivals: [NodeID], mayWait: Bool)

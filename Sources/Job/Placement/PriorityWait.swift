@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package import Election
+import Paxos
 
 /// Delays a move for a priority until the scheduled runs under way have finished. The other moves
 /// repair a job that is down or incomplete, so they never wait.
@@ -10,6 +11,8 @@ package struct PriorityWait: Hashable, Sendable {
 
     private var runs = RunWait()
     private var began: Instant?
+    /// The move that is waiting for a run, if any.
+    private(set) var delayed: DelayedMove?
 
     package init() {}
 
@@ -19,12 +22,15 @@ package struct PriorityWait: Hashable, Sendable {
     package mutating func delays(_ move: Move?, for current: [ScheduledRun], at now: Instant)
         -> Bool
     {
-        guard move?.reason == .priority else {
+        guard let move, move.reason == .priority else {
             self = PriorityWait()
             return false
         }
         let since = began ?? now
         began = since
-        return !runs.remaining(of: current).isEmpty && now - since < Self.limit
+        let end = since + Self.limit
+        let waits = !runs.remaining(of: current).isEmpty && now < end
+        delayed = waits ? DelayedMove(to: move.successor.name, .scheduledRun, until: end) : nil
+        return waits
     }
 }

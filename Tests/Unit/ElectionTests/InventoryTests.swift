@@ -123,7 +123,7 @@ import Placement
     }
 
     @Test(
-        "a missing unit breaks a tie between successors, and a priority outranks it only after a failure",
+        "a missing unit breaks a tie between successors, and a priority outranks it only in an election",
         .long,
         arguments: ["crash n1", "stop n1", "unready n1", "ask n1 transfer", "ask n1 drain n1"],
         [false, true]
@@ -133,9 +133,9 @@ import Placement
         install("a.service", "b.service", on: "n1", "n3")
         install("a.service", on: "n2")
         stage.run(event, "advance 2s")
-        let isFailure = ["crash n1", "unready n1"].contains(event)
+        let isElection = event == "crash n1"
         #expect(
-            stage.leader == (hasPriority && isFailure ? "n2" : "n3") && stage.newest?.epoch == 2
+            stage.leader == (hasPriority && isElection ? "n2" : "n3") && stage.newest?.epoch == 2
         )
     }
 

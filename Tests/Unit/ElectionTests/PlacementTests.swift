@@ -78,8 +78,15 @@ import Placement
     @Test("a saved time that lies in the future does not delay the return")
     func timeOfEarlierBoot() {
         let header = "epoch 7 n1 unreadyLeader\n"
-        #expect(memory(from: header + "returned 50")?.returnedAt == Instant(50))
-        #expect(memory(from: header + "returned 51")?.text == header)
+        let saved = header + "avoided n2 unready 1 50\n"
+        #expect(memory(from: saved)?.text == saved)
+        #expect(memory(from: header + "avoided n2 unready 1 51")?.text == header)
+    }
+
+    @Test("a host that release 0.7.0 has saved as proven counts as proven from now")
+    func olderMemory() {
+        let header = "epoch 7 n1 unreadyLeader\n"
+        #expect(memory(from: header + "proven n2\nreturned 9")?.text == header + "proven n2 50\n")
     }
 
     @Test("it also returns if the complete host is the last to boot")
@@ -236,6 +243,13 @@ import Placement
         #expect(stage.newest?.members.map(\.isUp) == [true, false, true])
         stage.run("unready n1", "advance 200ms")
         #expect(stage.leader == "n2" && stage.newest?.members.allSatisfy(\.isUp) == true)
+    }
+
+    @Test("a standby that cannot reach a majority is tried less and less often")
+    func unreachable() {
+        let stage = Stage("founded n1 n2 n3:witness n4:witness")
+        stage.run("partition n2 | n3 n4", "unready n1", "advance 12s")
+        #expect(stage.decrees.values.count { $0.state.reason == "unready" } == 4)
     }
 
     @Test(

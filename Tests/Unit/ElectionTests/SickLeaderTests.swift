@@ -18,10 +18,10 @@ import Testing
 
     private var misses: Int? { stage["n1"].replica?.misses.times.count }
 
-    @Test("it gives way at the second miss, and stays ready", arguments: ["300ms", "410ms"])
+    @Test("it gives way at the third miss, and stays ready", arguments: ["300ms", "410ms"])
     func givesWay(time: String) {
-        stall(for: time)
-        #expect(stage.leader == "n1" && misses == 1)
+        stall(for: time, times: 2)
+        #expect(stage.leader == "n1" && misses == 2)
         stall(for: time)
         #expect(stage.leader == "n2" && stage.newest?.reason == "missed renewals")
         #expect(stage["n2"].replica?.unreadyMembers == [])
@@ -29,10 +29,16 @@ import Testing
         #expect(stage.leader == "n1")
     }
 
+    @Test("a snapshot of each host, which pauses it twice, moves nothing")
+    func snapshots() {
+        for host in ["n1", "n2", "n3"] { stall(host, times: 2) }
+        #expect(stage.newest?.epoch == 1)
+    }
+
     @Test("the successor is the best host, not the first one that answers")
     func bestSuccessor() {
         stage.run("ask n1 set n3 priority=200", "far n3 10ms", "advance 300ms")
-        stall(times: 2)
+        stall(times: 3)
         #expect(stage.leader == "n3")
     }
 
@@ -64,7 +70,7 @@ import Testing
     @Test("a pause prevents the move, which then waits for the next miss")
     func onlyAfterMiss() {
         stage.run("ask n1 pause 60s", "advance 200ms")
-        stall(times: 2)
+        stall(times: 3)
         stage.run("ask n1 resume", "advance 1s")
         #expect(stage.leader == "n1")
         stall()
@@ -77,7 +83,7 @@ import Testing
     )
     func slowJob(isAborted: Bool) {
         stage.run("held n1")
-        stall(times: 2)
+        stall(times: 3)
         stage.run("advance 3s")
         #expect(stage.leader == "n1" && stage["n1"].replica?.handsOver == true)
         if isAborted { stage.run("calloff n1") }
@@ -92,7 +98,7 @@ import Testing
     func unfitSuccessor(defect: String) {
         for host in ["n1", "n2", "n3"] { stage.run("install \(host) a.service b.service") }
         stage.run(defect, "unready n3", "advance 300ms")
-        stall(times: 2)
+        stall(times: 3)
         #expect(stage.newest?.epoch == 1)
         stage.run("ready n3", "advance 200ms")
         stall()
@@ -101,7 +107,7 @@ import Testing
 
     @Test("if all hosts are sick, the last one stays, but a suspect still takes over in a failover")
     func allSick() {
-        for host in ["n1", "n2", "n3", "n3"] { stall(host, times: 2) }
+        for host in ["n1", "n2", "n3", "n3"] { stall(host, times: 3) }
         #expect(stage.leader == "n3" && stage.newest?.epoch == 3)
         stage.run("crash n3", "advance 600ms")
         #expect(stage.leader == "n1")
@@ -110,23 +116,22 @@ import Testing
     @Test("failovers count too, and a priority does not bring the job back to a suspect")
     func priority() {
         stage.run("ask n1 set n1 priority=200", "ask n1 set preempt-after=1s", "advance 300ms")
-        for leader in ["n1", "n2"] {
-            stall(for: "800ms")
-            stage.run("advance 2s")
-            #expect(stage.leader == leader)
-        }
+        stall(times: 2)
+        stall(for: "800ms")
+        stage.run("advance 2s")
+        #expect(stage.leader == "n2")
     }
 
-    @Test("a host that is too slow to take over for its priority is tried only twice")
+    @Test("a host that is too slow to take over for its priority is tried only once")
     func failedTakeover() {
         stage.run("far n2 700ms", "ask n1 set n2 priority=200", "ask n1 set preempt-after=1s")
         stage.run("advance 20s")
-        #expect(stage.decrees.values.count { $0.state.reason == "priority" } == 2)
+        #expect(stage.decrees.values.count { $0.state.reason == "priority" } == 1)
     }
 
     @Test("the successor does not inherit the longer lease that a deaf leader asks for")
     func deaf() {
-        for _ in 0..<2 { stage.run("cut *>n1", "advance 700ms", "heal", "advance 600ms") }
+        for _ in 0..<3 { stage.run("cut *>n1", "advance 700ms", "heal", "advance 600ms") }
         #expect(stage.leader == "n2" && stage.newest?.reason == "missed renewals")
         #expect(stage.newest?.settings.lease == .milliseconds(500))
     }
@@ -160,7 +165,7 @@ import Testing
     func memory(gap: Int) {
         var misses = MissedRenewals()
         let last = Instant.zero + .seconds(gap)
-        for time in [.zero, last] {
+        for time in [.zero, .zero + .seconds(10), last] {
             misses.overdue(isOwnFault: true, Settings())
             misses.renewed(
                 sentAt: time,

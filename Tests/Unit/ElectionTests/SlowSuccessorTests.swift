@@ -49,7 +49,9 @@ import Testing
     )
     func sickLeader(isStuck: Bool) {
         stall()
-        stage.run("advance 600ms", "cut n1>* accept")
+        stage.run("advance 600ms")
+        stall()
+        stage.run("advance 560ms", "cut n1>* accept")
         setLabel()
         stall()
         #expect(isJobStopped)
@@ -62,7 +64,7 @@ import Testing
     func stillTrusted() {
         preferSuccessor()
         stage.run("pause n2", "advance 900ms", "resume n2", "advance 2s", "letgo n1")
-        for _ in 0..<2 {
+        for _ in 0..<3 {
             stall()
             stage.run("advance 600ms")
         }
@@ -90,24 +92,21 @@ import Testing
         #expect(stage.leader == "n2")
     }
 
-    @Test(
-        "after a long silence, the job is left alone for ten minutes, or until the successor restarts",
-        arguments: [["advance 600s"], ["crash n2", "start n2", "advance 4s"]]
-    )
-    func longSilence(recovery: [String]) {
+    @Test("after a long silence, the job is left alone for ten minutes")
+    func longSilence() {
         preferSuccessor()
         stage.run("pause n2", "advance 900ms")
         #expect(!isJobStopped)
         stage.run("resume n2", "advance 10s")
         #expect(!isJobStopped)
-        for step in recovery { stage.run(step) }
+        stage.run("advance 600s")
         #expect(isJobStopped)
     }
 
     @Test("a move for a lost unit is not repeated at once either")
     func lostUnit() {
         stage.run("install n1 a.service", "install n2 a.service b.service", "advance 2s")
-        stage.run("letgo n1", "ask n1 transfer n2", "advance 5s", "crash n2", "advance 3s")
+        stage.run("ask n1 transfer n2", "letgo n1", "advance 5s", "crash n2", "advance 3s")
         stage.run("held n1", "start n2", "advance 5s")
         #expect(isJobStopped)
         stage.run("pause n2", "advance 900ms", "resume n2", "advance 10s")

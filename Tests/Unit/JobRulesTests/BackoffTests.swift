@@ -87,6 +87,19 @@ import Testing
         #expect(!host.isReady && host.jobs.local.fault == .unit(moveAfter: .seconds(30)))
     }
 
+    @Test(
+        "a unit that is stopped on purpose is reported, even while another one fails",
+        arguments: [UnitReport.Statement.stoppedByHand, .frozen, .unobserved, .masked, .skipped]
+    )
+    func stoppedUnit(statement: UnitReport.Statement) {
+        host.facts.files.report = UnitReport([
+            .init("t", is: .target(.open(epoch: 1))), .init("a.service", is: statement),
+            .init("b.service", is: .failed(state: "failed", reason: "exit-code")),
+        ])
+        lead()
+        #expect(host.jobs.local.hasStoppedUnit == ![.masked, .skipped].contains(statement))
+    }
+
     // Without electd-switch, the leader cannot tell whether its units still run. If it kept
     // them, a job that is down could wait for a whole back-off beside a host that works.
     @Test("an electd-switch that is silent for MoveAfter= counts as a failure of the job")

@@ -129,13 +129,6 @@ private let address = HostReport.address
     @Test("a new memory saves only the epoch")
     func emptyMemory() { #expect(JobMemory().text.split(separator: "\n").count == 1) }
 
-    @Test("the time of a return is kept only across hand-overs by unready leaders")
-    func returnTime() {
-        let hosts = Self.afterFailover(by: .lostUnit)
-        #expect(hosts.with { $0.elect(\.b, by: .unreadyLeader) }.leader.memory.returnedAt == .zero)
-        #expect(hosts.with { $0.elect(\.b) }.leader.memory.returnedAt == nil)
-    }
-
     @Test("a restarted daemon reads everything back, but only for the same epoch and leader")
     func saved() {
         var hosts = ThreeHosts { $0.a.install() }

@@ -31,6 +31,15 @@ private let address = HostReport.address
         #expect(successor { $0.b.downgrade(hasJob: true) } == "b")
     }
 
+    @Test("distrust counts after the units, and before the priority", arguments: [false, true])
+    func distrusted(isSuspect: Bool) {
+        var hosts = ThreeHosts { $0.b.priority = 200 }
+        hosts.distrustB(asSuspect: isSuspect)
+        #expect(hosts.placement.best(among: hosts.others)?.name == "c")
+        hosts.c.install("other.service")
+        #expect(hosts.placement.best(among: hosts.others)?.name == "b")
+    }
+
     @Test("among unready hosts, it prefers one that is recovering, and then milder failures")
     func unreadyHosts() {
         func successor(b: [String], c: [String], _ change: (inout ThreeHosts) -> Void = { _ in })

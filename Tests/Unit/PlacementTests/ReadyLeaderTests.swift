@@ -92,7 +92,8 @@ private let address = HostReport.address
         #expect(hosts.move == "b lost unit")
         #expect(hosts.with { $0.b.fail() }.move == nil)
         #expect(hosts.with { $0.b.readyFor = .seconds(1) }.move == nil)
-        #expect(hosts.with { $0.leader.hasAborted = true }.move == nil)
+        let abort = Avoidance(hosts.a.id, .abortedStop, after: nil, at: .zero)
+        #expect(hosts.with { $0.leader.abortedStop = abort }.move == nil)
         #expect(hosts.with { $0.a.install(service, "own.service") }.move == nil)
         #expect(hosts.with { $0.a.units = [] }.move == nil)
         #expect(hosts.with { $0.a.install(service, "report.timer") }.move == nil)
@@ -106,21 +107,13 @@ private let address = HostReport.address
         #expect(Self.hosts().with { $0.leader.job.state = JobState(kind) }.move == nil)
     }
 
-    @Test("after a failed return, only a job without clients returns within ten minutes")
-    func failedReturn() {
-        func move(
-            _ start: ThreeHosts,
-            after seconds: Int = 599,
-            by origin: JobMemory.Origin = .unreadyLeader
-        ) -> String? {
-            var hosts = start
-            hosts.elect(\.a, by: origin)
-            hosts.leader.returnedAgo = .seconds(seconds)
-            return hosts.move
+    @Test("only a job without clients goes to a suspect or avoided host", arguments: [false, true])
+    func distrusted(isSuspect: Bool) {
+        func move(_ hosts: ThreeHosts) -> String? {
+            hosts.with { $0.distrustB(asSuspect: isSuspect) }.move
         }
         #expect(move(Self.hosts()) == nil)
-        #expect(move(Self.hosts(), after: 600) == "b lost unit")
-        #expect(move(Self.hosts(), by: .failover) == "b lost unit")
+        #expect(move(Self.hosts(lost: service, own: "report.timer")) == "b lost unit")
         #expect(move(Self.hosts(lost: address)) == "b lost unit")
         #expect(move(Self.hosts(lost: service, own: "data.mount")) == "b lost unit")
         var withAddress = Self.hosts()
@@ -144,11 +137,30 @@ private let address = HostReport.address
         #expect(hosts.with { $0.b.install() }.move == nil)
     }
 
+    @Test("it waits while a unit is stopped by hand, but not for a masked one")
+    func stoppedUnit() {
+        var hosts = hosts.with { $0.leader.job.state = JobState(.stopped, cause: .masked) }
+        #expect(hosts.move == "b priority" && hosts.delay == nil)
+        hosts.leader.job.hasStoppedUnit = true
+        #expect(hosts.move == nil && hosts.delay == .stoppedUnit)
+        #expect(hosts.with { $0.fail() }.move == "b unready")
+    }
+
+    @Test("it waits for a suspect or avoided host, whatever the job is", arguments: [false, true])
+    func distrusted(isSuspect: Bool) {
+        var hosts = hosts.with { $0.distrustB(asSuspect: isSuspect) }
+        #expect(hosts.move == nil && hosts.delay == (isSuspect ? .suspect : .election))
+        for host in [\ThreeHosts.a, \.b, \.c] { hosts[keyPath: host].install(address) }
+        #expect(hosts.move == nil)
+        for host in [\ThreeHosts.a, \.b, \.c] { hosts[keyPath: host].install() }
+        #expect(hosts.move == nil)
+    }
+
     @Test("it stays if the job would have to move on to a host with the lost unit")
     func lostUnit() {
         var hosts = hosts
         hosts.a.install(service, address)
-        #expect(hosts.move == nil)
+        #expect(hosts.move == nil && hosts.delay == .missingUnit)
         #expect(hosts.with { $0.a.isDrained = true }.move == "b priority")
     }
 
@@ -162,6 +174,6 @@ private let address = HostReport.address
         #expect(hosts.move == nil)
         #expect(hosts.with { $0.c.isDrained = true }.move == "b priority")
         #expect(hosts.with { $0.c.priority = 1 }.move == "b priority")
-        #expect(hosts.with { $0.c.install(service) }.move == "b priority")
+        #expect(hosts.with { $0.c.install(service) }.move == "c priority")
     }
 }

@@ -11,6 +11,7 @@ struct ThreeHosts {
     var b = HostReport("b")
     var c = HostReport("c")
     var leader = LeaderReport()
+    private var avoided: [Avoidance] = []
     private var me = HostReport("a").id
 
     init(_ prepare: (inout ThreeHosts) -> Void = { _ in }) {
@@ -23,7 +24,9 @@ struct ThreeHosts {
 
     var placement: Placement {
         let hosts = [a, b, c]
-        return Placement(me: me, hosts: hosts, jobExists: hosts.contains { $0.hasJob == true })
+        var view = Placement(me: me, hosts: hosts, jobExists: hosts.contains { $0.hasJob == true })
+        view.avoided = avoided
+        return view
     }
 
     var others: [NodeID] { [a.id, b.id, c.id].filter { $0 != me } }
@@ -34,6 +37,13 @@ struct ThreeHosts {
             return nil
         }
         return "\(move.successor.name) \(move.reason.text)"
+    }
+
+    var delay: DelayedMove.Cause? { placement.delayedMove(from: leader)?.cause }
+
+    mutating func distrustB(asSuspect: Bool) {
+        b.isSuspect = asSuspect
+        avoided = asSuspect ? [] : [Avoidance(b.id, .election, after: nil, at: .zero)]
     }
 
     func with(_ change: (inout ThreeHosts) -> Void) -> ThreeHosts {

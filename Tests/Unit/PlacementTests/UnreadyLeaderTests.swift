@@ -108,6 +108,18 @@ import Testing
         }
         #expect(hosts.move == "c unready")
         #expect(hosts.with { $0.observe(.running, for: 60) }.move == "c unready")
+        #expect(hosts.with { $0.leader.now = .zero + .seconds(599) }.move == "c unready")
+        #expect(hosts.with { $0.leader.now = .zero + .seconds(600) }.move == "b unready")
+    }
+
+    @Test("a suspect or avoided host gets the last turn of a round", arguments: [false, true])
+    func distrusted(isSuspect: Bool) {
+        var hosts = ThreeHosts { $0.fail() }
+        hosts.distrustB(asSuspect: isSuspect)
+        hosts.c.ledAgo = .seconds(30)
+        #expect(hosts.move == "c unready")
+        #expect(hosts.with { $0.c.fail() }.move == "b unready")
+        #expect(hosts.with { $0.elect(\.a, by: .unreadyLeader) }.move == "b unready")
     }
 
     @Test("a host whose check failed briefly gets the job back, unless it ran well here too")

@@ -15,6 +15,8 @@ public struct LocalJob: Hashable, Sendable {
     public var isIdle = false
     /// Why this leader cannot run the job properly; nil if it can, or if an operator has stopped a unit.
     package var fault: JobFault?
+    /// Whether an operator has stopped or frozen a unit on this leader, or may have done so.
+    package var hasStoppedUnit = false
     /// `StopGuard=`, which decides how late a renewal of the lease may be before units are stopped.
     package var stopGuard: Span?
     /// Whether units for the leader are installed. With nil, the replica says nothing about the job,

@@ -290,14 +290,13 @@ package enum Succession {
         return rank
     }
 
-    static func successors(of decree: Decree, _ handicap: (NodeID) -> Int = noHandicap) -> [NodeID]
-    {
+    static func successors(of decree: Decree) -> [NodeID] {
         decree.state.members
             .filter { $0.mayLead && $0.isUp && $0.id != decree.leader }
             .map(\.id)
             .sorted {
-                rank(of: $0, by: decree, leaderIsPresent: false, handicap)
-                    < rank(of: $1, by: decree, leaderIsPresent: false, handicap)
+                rank(of: $0, by: decree, leaderIsPresent: false)
+                    < rank(of: $1, by: decree, leaderIsPresent: false)
             }
     }
 

@@ -25,7 +25,9 @@ extension Replica {
             switch waiter {
             case .command(let id):
                 if let queued = queue.remove(id) { refuse(queued, .refused(why)) }
-            case .leader: maintenance.backOffHandover(at: now)
+            case .leader:
+                maintenance.backOffHandover(at: now)
+                policy.moveFailed(.jobDidNotStop, at: now)
             case .chosenDecree: leader.abortTransition(at: now)
             }
         }

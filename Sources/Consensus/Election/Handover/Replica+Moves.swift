@@ -23,7 +23,7 @@ enum SuccessorWait: Hashable, Sendable {
 
 extension Replica {
     /// Hands over if the `LeaderPolicy` finds a better host.
-    mutating func preempt(
+    mutating func moveIfDue(
         _ state: inout ClusterState,
         after decided: Decree,
         at now: Instant
@@ -36,6 +36,12 @@ extension Replica {
             endJob(for: move, wait: .allowed, at: now)
             return false
         }
+        if awaitsBetterHost(than: move, by: decided, at: now) {
+            let end = maintenance.successorWait.end ?? now + settings.lease
+            endJob(for: move, wait: .waiting(until: end), at: now)
+            maintenance.scheduleCheck(by: confirmationDeadline)
+            return false
+        }
         stopWaitingForMove()
         withPeer(move.successor) { $0.report.nominated() }
         if let index = state.index(of: move.successor) { state.members[index].isUp = true }
@@ -46,11 +52,23 @@ extension Replica {
         return true
     }
 
+    /// Until when a hand-over waits for a better host to confirm the newest decree.
+    var confirmationDeadline: Instant { maintenance.decidedAt + settings.commandTimeout }
+
+    /// An unready leader does not wait, because its service is already down.
+    private mutating func awaitsBetterHost(than move: Move, by decided: Decree, at now: Instant)
+        -> Bool
+    {
+        guard report.isReady, now < confirmationDeadline else { return false }
+        let best = dueMove(by: decided, awaiting: \.isReportFresh, at: now) ?? move
+        return best.successor != move.successor
+    }
+
     /// Begins the move of a sick leader in this step, so that the job does not start here once more.
     mutating func giveWay(at now: Instant) {
         maintenance.scheduleCheck(at: now)
         guard phase == .holdingBallot, !handsOver, let decided = learner.decided,
-            let move = dueMove(by: decided, toSlowHosts: true, at: now),
+            let move = dueMove(by: decided, awaiting: \.isHeard, at: now),
             move.reason == .missedRenewals
         else { return }
         // A decree that is under way needs one more round trip.
@@ -79,10 +97,10 @@ extension Replica {
     private mutating func awaitSuccessorOrStay(by decided: Decree, at now: Instant) {
         guard handover.waiters.contains(.leader),
             let end = maintenance.successorWait.begin(until: now + settings.lease),
-            let move = dueMove(by: decided, toSlowHosts: true, at: now)
+            let move = dueMove(by: decided, awaiting: \.isHeard, at: now)
         else { return stopWaitingForMove() }
         if now < end { return endJob(for: move, wait: .waiting(until: end), at: now) }
-        withPeer(move.successor) { $0.report.missedHandover(at: now) }
+        policy.moveFailed(.successorDidNotAnswer(move), at: now)
         abandonOverdueMove(at: now)
     }
 

@@ -8,6 +8,8 @@ struct Maintenance: Hashable, Sendable {
     private(set) var epoch: UInt64 = 0
     /// When this host last began to lead.
     private(set) var since = Instant.zero
+    /// When the members were sent the newest decree, which a successor must confirm.
+    var decidedAt = Instant.zero
     /// When to check for automatic changes, if that should not wait for the next heartbeat.
     private(set) var due = Instant.never
     /// Set while automatic changes have their turn before the next command: after a command's decree,
@@ -50,9 +52,12 @@ struct Maintenance: Hashable, Sendable {
         if self.epoch != epoch { self = Maintenance() }
         self.epoch = epoch
         since = now
+        decidedAt = now
     }
 
     mutating func scheduleCheck(at time: Instant) { due = time }
+
+    mutating func scheduleCheck(by time: Instant) { due = min(due, time) }
 
     mutating func beginTurn(until end: Instant) { turnEndsAt = end }
 

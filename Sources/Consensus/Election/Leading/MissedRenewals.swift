@@ -17,19 +17,19 @@ struct MissedRenewals: Hashable, Sendable {
     /// When the job is stopped unless another renewal arrives.
     private(set) var dueAt = Instant.never
     private var isMissing = false
-    /// Whether this host was made the leader for its priority, and has not got its first lease yet.
-    private var isNominated = false
-    /// When the last misses ended, oldest first. Three are kept, because the last may be excused.
+    /// When the last misses ended, oldest first. Four are kept, because the last may be excused.
     private(set) var times: [Instant] = []
     /// Until when a hand-over costs little, because the job has just been stopped anyway.
     private var handsOverUntil = Instant.zero
 
-    /// Two misses within this time make the host suspect, for the same time.
+    /// Three misses within this time make the host suspect, for the same time. Two are not enough,
+    /// because harmless gaps come in pairs, as when a snapshot is created and later deleted.
     private static var memory: Span { .seconds(600) }
 
     func isSuspect(at now: Instant) -> Bool {
-        guard let last = times.last, let previous = times.dropLast().last else { return false }
-        return last - previous <= Self.memory && now - last < Self.memory
+        zip(times, times.dropFirst(2)).contains { first, third in
+            third - first <= Self.memory && now - third < Self.memory
+        }
     }
 
     func shouldGiveWay(at now: Instant) -> Bool { now < handsOverUntil && isSuspect(at: now) }
@@ -47,7 +47,6 @@ struct MissedRenewals: Hashable, Sendable {
     ) {
         // Allow only the time in which a successor can confirm the newest decree.
         if isMissing { handsOverUntil = now + settings.commandTimeout + (now - sentAt) * 2 }
-        isNominated = false
         endMiss(at: now)
         self.sentAt = sentAt
         self.validUntil = validUntil
@@ -65,10 +64,6 @@ struct MissedRenewals: Hashable, Sendable {
 
     mutating func expectNoRenewal() { dueAt = .never }
 
-    /// A first lease that never comes is a miss too. Otherwise a priority would keep sending the job
-    /// to a host that is too sick to begin.
-    mutating func nominatedForPriority() { isNominated = true }
-
     mutating func otherHostLeads(at now: Instant) {
         endMiss(at: now)
         stopGivingWay()
@@ -81,7 +76,6 @@ struct MissedRenewals: Hashable, Sendable {
             stopGivingWay()
         }
         isMissing = false
-        isNominated = false
         expectNoRenewal()
     }
 
@@ -92,14 +86,13 @@ struct MissedRenewals: Hashable, Sendable {
     mutating func stopGivingWay() { handsOverUntil = .zero }
 
     private mutating func endMiss(at now: Instant) {
-        if isMissing || isNominated { times = times.suffix(2) + [now] }
-        isNominated = false
+        if isMissing { times = times.suffix(3) + [now] }
         isMissing = false
     }
 }
 
 extension Replica {
-    /// Whether this host has recently missed two renewals of its lease as the leader.
+    /// Whether this host has recently missed three renewals of its lease as the leader.
     package func isSuspect(at now: Instant) -> Bool { misses.isSuspect(at: now) }
 
     package var lastMissedRenewal: Instant? { misses.times.last }

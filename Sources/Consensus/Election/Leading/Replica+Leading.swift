@@ -160,6 +160,7 @@ extension Replica {
         stopResending(.accept)
         candidate.succeeded()
         decide(decree, at: now)
+        maintenance.decidedAt = now
         // Members that were just removed also get the decree.
         let removed = before?.state.members.filter { decree.state.member($0.id) == nil } ?? []
         // Send the decree to observers only after a new leader has stored it. If the hosts share

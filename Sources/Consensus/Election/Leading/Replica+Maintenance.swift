@@ -98,13 +98,13 @@ extension Replica {
             // A longer lease is the last resort, because a healthy successor does not need it.
             var moved = state
             moved.settings = decided.state.settings
-            if preempt(&moved, after: decided, at: now) { return moved }
+            if moveIfDue(&moved, after: decided, at: now) { return moved }
             if handover.waiters.contains(.leader) { return nil }
         }
         let isChanged =
             updateLearnedAddresses(&state, after: decided, at: now) || endPause(&state, at: now)
             || adaptLease(&state, after: decided, at: now)
-            || preempt(&state, after: decided, at: now)
+            || moveIfDue(&state, after: decided, at: now)
         return isChanged ? state : nil
     }
 

@@ -27,6 +27,8 @@ public struct Refused: Error, Hashable {
 }
 
 extension Refused {
+    static let betterHostLags = Refused("a better successor lags", isTemporary: true)
+
     init(olderHosts hosts: [NodeID]) {
         let names = hosts.map(\.name).joined(separator: ", ")
         self = Refused("an older release cannot lead with jobs=off; upgrade \(names) first")
@@ -46,6 +48,10 @@ struct ChangeRules {
     /// Whether the command's deadline is still ahead, so that a temporary refusal makes the leader
     /// try again instead of answering.
     var mayWait = false
+    /// Whether a better successor still has time to confirm the newest decree.
+    var awaitsConfirmations = false
+    /// Whether the job must end first, after which the successor is chosen again.
+    var isHeld = false
 
     func health(of node: NodeID) -> HostHealth {
         hosts.first { $0.id == node } ?? HostHealth(id: node)
@@ -64,11 +70,16 @@ struct ChangeRules {
     /// so that the leadership does not go to a quicker host that is a poor leader.
     private func bestSuccessor(among nodes: [NodeID]) throws(Refused) -> NodeID? {
         guard let best = ranking.best(among: nodes.filter(canTakeOver)) else { return nil }
-        let better = nodes.map(health).first {
-            $0.isReportFresh && !$0.isUpToDate
-                && ranking.isBetterSuccessor($0.id, than: best)
+        let answering = nodes.filter {
+            health(of: $0).isReportFresh && health(of: $0).understands(decided.state.settings)
         }
-        if let better, mayWait { throw Refused("\(better.id) lags", isTemporary: true) }
+        guard awaitsConfirmations, ranking.best(among: [best] + answering) != best else {
+            return best
+        }
+        // The job can stop in the meantime, provided that the quicker host would do.
+        let rivals = [leader] + answering
+        let objection = ranking.objection(to: best, isNamed: false, rivals: rivals, mayWait: false)
+        guard isHeld, objection == nil else { throw .betterHostLags }
         return best
     }
 
@@ -133,7 +144,7 @@ struct ChangeRules {
             }
             successor = member.id
         } else {
-            let successors = Succession.successors(of: decided, ranking.handicap)
+            let successors = Succession.successors(of: decided)
             guard let next = try bestSuccessor(among: successors) else {
                 try requireSupport(of: successors, for: state.settings)
                 throw Refused(
@@ -357,7 +368,7 @@ struct ChangeRules {
         if state.leader != leader || state.member(leader)?.mayLead ?? false { return }
         // Rank the successors by the current decree, but keep only those that may still lead after
         // the change.
-        let successors = Succession.successors(of: decided, ranking.handicap).filter {
+        let successors = Succession.successors(of: decided).filter {
             state.member($0)?.mayLead ?? false
         }
         // Also consider members that become eligible only through this change.

@@ -130,6 +130,9 @@ extension Replica {
             } catch {
                 if error.isTemporary, !error.takesLong, now < queued.deadline {
                     queue.putBack(queued)
+                    if error == .betterHostLags {
+                        maintenance.scheduleCheck(by: min(queued.deadline, confirmationDeadline))
+                    }
                     return nil
                 }
                 if queued.isStop { release(to: nil, at: now) }
@@ -158,6 +161,8 @@ extension Replica {
         }
         var rules = rules(after: decided, at: now)
         rules.mayWait = now < queued.deadline
+        rules.awaitsConfirmations = rules.mayWait && now < confirmationDeadline
+        rules.isHeld = leader.isHeld
         var state = nextState(after: decided)
         guard let members = queued.members else {
             return try rules.change(state, by: queued.ask.command, force: queued.ask.force)

@@ -11,7 +11,7 @@ public import Paxos
 public protocol LeaderPolicy: Hashable, Sendable {
     init()
 
-    static func ranking(of reports: Reports) -> any HostRanking
+    func ranking(of reports: Reports) -> any HostRanking
 
     /// Called at the start if this host has a decree.
     ///
@@ -32,17 +32,12 @@ public protocol LeaderPolicy: Hashable, Sendable {
 
     /// The hand-over that this leader should make now, if any. It is asked at each heartbeat.
     ///
-    /// - Parameters:
-    ///   - candidates: The hosts that could take over now, in the order of succession. The last ones
-    ///     may be on probation: they answer again, but the decree still marks them as down.
-    ///   - ledFor: For how long this host has held its lease.
-    ///   - hasAborted: Whether it has had to abort a move in this epoch.
-    mutating func move(
-        to candidates: [NodeID],
-        with reports: Reports,
-        ledFor: Span,
-        hasAborted: Bool
-    ) -> Move?
+    /// - Parameter candidates: The hosts that could take over. Some may be on probation: they answer
+    ///   again, but the decree still marks them as down.
+    mutating func move(to candidates: [NodeID], with reports: Reports) -> Move?
+
+    /// Called when this leader has disturbed its job for a move, and stays the leader after all.
+    mutating func moveFailed(_ failure: Move.Failure, at now: Instant)
 }
 
 /// The order in which a policy wants the hosts to lead.
@@ -53,11 +48,8 @@ public protocol HostRanking {
     /// Breaks ties between hosts of the same priority: the lower number goes first.
     var handicap: (NodeID) -> Int { get }
 
-    /// The successor for a command or SIGTERM. Of equally good candidates, the first is chosen.
+    /// The successor in a hand-over. Of equally good candidates, the first is chosen.
     func best(among candidates: [NodeID]) -> NodeID?
-
-    /// Whether `node` is a better successor than `other`, whatever their priorities are.
-    func isBetterSuccessor(_ node: NodeID, than other: NodeID) -> Bool
 
     /// Why `transfer` should not go to this successor without `--force`; nil if it may.
     ///
@@ -70,6 +62,11 @@ public protocol HostRanking {
 
 /// A hand-over that a leader makes without a command.
 public struct Move: Hashable, Sendable {
+    public enum Failure: Sendable {
+        case jobDidNotStop
+        case successorDidNotAnswer(Move)
+    }
+
     public let successor: NodeID
     public let reason: MoveReason
 

@@ -21,11 +21,8 @@ struct PeerReport: Hashable, Sendable {
     /// How often this host has tried to hand over to the peer automatically since it last heard the
     /// peer lead.
     private(set) var failedHandovers = 0
-    /// When this host last stopped the job for the peer, which then did not answer in time.
-    private(set) var missedHandoverAt: Instant?
 
     mutating func restarted() {
-        missedHandoverAt = nil
         isRecovering = false
         inventory = InventoryExchange()
     }
@@ -53,10 +50,7 @@ struct PeerReport: Hashable, Sendable {
 
     mutating func nominated() { failedHandovers += 1 }
 
-    mutating func missedHandover(at now: Instant) { missedHandoverAt = now }
-
     mutating func leads(at now: Instant) {
-        missedHandoverAt = nil
         failedHandovers = 0
         ledAt = now
     }

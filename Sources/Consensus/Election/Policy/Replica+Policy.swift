@@ -6,40 +6,35 @@ import Paxos
 
 extension Replica {
     func ranking(withObservers: Bool = false) -> any HostRanking {
-        Policy.ranking(of: reports(withObservers: withObservers))
+        policy.ranking(of: reports(withObservers: withObservers))
     }
 
     mutating func updatePolicy() { policy.update(with: reports()) }
 
     /// The hand-over that this leader should make now, if any.
     ///
-    /// - Parameter toSlowHosts: Whether to include hosts that have yet to confirm the newest decree.
-    mutating func dueMove(by decided: Decree, toSlowHosts: Bool = false, at now: Instant) -> Move? {
+    /// - Parameter isAwaited: Which hosts to consider although they cannot take over yet. They come
+    ///   last, so that one of them is chosen only if it is better than all the others.
+    mutating func dueMove(
+        by decided: Decree,
+        awaiting isAwaited: (HostHealth) -> Bool = { _ in false },
+        at now: Instant
+    ) -> Move? {
         guard misses.shouldGiveWay(at: now) || policy.considersMove(report.local, settings) else {
             return nil
         }
-        let reports = reports()
-        let candidates = candidatesForMove(by: decided, reports, at: now).filter {
-            $0.canTakeOver(settings) || (toSlowHosts && $0.isHeard && $0.understands(settings))
-        }
-        return policy.move(
-            to: candidates.map(\.id),
-            with: reports,
-            ledFor: now - maintenance.since,
-            hasAborted: maintenance.handoverRetryAt != nil
-        )
+        let hosts = candidatesForMove(by: decided, at: now).filter { $0.understands(settings) }
+        let candidates = hosts.filter(\.isLive) + hosts.filter { !$0.isLive && isAwaited($0) }
+        return policy.move(to: candidates.map(\.id), with: reports())
     }
 
     /// No host may take over during a pause, or during the back-off after an aborted move.
-    private func candidatesForMove(by decided: Decree, _ reports: Reports, at now: Instant)
-        -> [HostHealth]
-    {
+    private func candidatesForMove(by decided: Decree, at now: Instant) -> [HostHealth] {
         guard pauseEnd(at: now) == nil, maintenance.handoverRetryAt ?? now <= now else { return [] }
         let onProbation = decided.state.members.filter {
             $0.mayLead && !$0.isUp && !shouldMarkUp($0.id, at: now)
         }
-        let successors = Succession.successors(of: decided, Policy.ranking(of: reports).handicap)
-        return (successors + onProbation.map(\.id)).compactMap { node in
+        return (Succession.successors(of: decided) + onProbation.map(\.id)).compactMap { node in
             peer(node).map { health(of: $0, by: decided, at: now) }
         }
     }

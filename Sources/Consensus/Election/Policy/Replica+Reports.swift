@@ -102,6 +102,7 @@ extension Replica {
         return Reports(
             me: me,
             now: lastStep,
+            ledFor: lastStep - maintenance.since,
             decree: learner.decided,
             own: report.local,
             hosts: members.map { hostReport(of: $0) },
@@ -144,6 +145,5 @@ extension Peer {
         host.readyFor = heartbeatHistory.answeredAt.map { _ in now - heartbeatHistory.readySince }
         host.ledAgo = report.ledAt.map { now - $0 }
         host.failedHandovers = report.failedHandovers
-        host.missedHandoverAgo = report.missedHandoverAt.map { now - $0 }
     }
 }

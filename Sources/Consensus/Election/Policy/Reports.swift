@@ -6,6 +6,8 @@ package import Paxos
 public struct Reports: Sendable {
     package let me: NodeID
     package let now: Instant
+    /// On the leader, for how long it has held its lease.
+    package let ledFor: Span
     /// The newest decree; nil before the first one.
     package let decree: Decree?
     /// This host's last report, in full.
@@ -30,7 +32,7 @@ package struct HostReport: Hashable, Sendable {
     package var isReady = true
     /// Whether it passes its checks, and is unready only because of an earlier failure.
     package var isRecovering = false
-    /// Whether it has recently missed two renewals of its lease as the leader.
+    /// Whether it has recently missed three renewals of its lease as the leader.
     package var isSuspect = false
     /// Whether it is suspect, and has just missed a renewal. A host knows this only of itself.
     package var shouldGiveWay = false
@@ -49,8 +51,6 @@ package struct HostReport: Hashable, Sendable {
     package var ledAgo: Span?
     /// How often this host has handed over to it without hearing it lead afterwards.
     package var failedHandovers = 0
-    /// The time since this leader stopped the job for the host, which then did not answer in time.
-    package var missedHandoverAgo: Span?
 
     package init(id: NodeID) { self.id = id }
 }

@@ -51,9 +51,6 @@ extension Replica {
         } else if isExpected {
             removed()
         }
-        if decree.leader == me, decree.state.reason == MoveReason.priority.text {
-            misses.nominatedForPriority()
-        }
         if decree.leader == me { candidate.nominated() } else { endRelease(at: now) }
     }
 

@@ -376,6 +376,8 @@ package struct JobControl {
         let isIdle = job.handsOver ? local.isIdle : job.isIdle(in: state)
         let isMeantToRun = facts.lease != nil && job.report.stoppedUnit == nil
         let fault = job.handsOver ? local.fault : isMeantToRun ? readiness.fault : nil
+        let isStopped = !isMeantToRun || job.report.first(.unobserved, .frozen) != nil
+        let hasStoppedUnit = job.handsOver ? local.hasStoppedUnit : facts.lease != nil && isStopped
         // Add the missing part only after computing `isIdle`, because it must not make the job
         // move.
         if let part = facts.missingPart {
@@ -389,6 +391,7 @@ package struct JobControl {
             $0.state = state
             $0.isIdle = isIdle
             $0.fault = fault
+            $0.hasStoppedUnit = hasStoppedUnit
         }
     }
 

@@ -49,6 +49,14 @@ extension World {
         violate("sickClusterMovesOneRound", "\(moves) moves among \(hosts.count) sick hosts")
     }
 
+    func bestHostTakesOver(_ best: Int, from former: Int) {
+        guard !leads(best) else { return }
+        violate(
+            "bestHostTakesOver",
+            "\(hosts[former].node) has not handed over to \(hosts[best].node); " + activities
+        )
+    }
+
     /// Called when a transfer from this host has had enough time.
     func stoppingJobIsServed(on host: Int) {
         guard leads(host) else { return }

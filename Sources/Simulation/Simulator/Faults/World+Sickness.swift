@@ -37,13 +37,14 @@ extension World {
     private static let episodes = 12
 
     mutating func playSickness() {
+        playPlannedHandover()
         faultDice = Dice(seed: plan.seed, 24)
         if plan.stopsWithCommand { transferBusyJob() }
         guard violation == nil, let leader else { return }
         switch faultDice.below(8) {
         case 0: sickenEachLeader()
         case 1: sicken((leader + 1) % hosts.count, allowedRestarts: 0)
-        default: sicken(leader, allowedRestarts: 3)
+        default: sicken(leader, allowedRestarts: 4)
         }
         awaitNormal()
     }

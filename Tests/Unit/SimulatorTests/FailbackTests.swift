@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import LongTests
+import Paxos
+import Testing
+
+@testable import Simulator
+
+@Suite("failback in a simulated cluster") struct FailbackTests {
+    private var world = World(Plan(seed: 1, nodes: 3, profile: .sick, only: Selection([])))
+    private let preferred = 2
+
+    init() throws {
+        wait(10)
+        world.order(.transfer(to: "n1"), on: 0)
+        wait(5)
+        world.order(.set(name: "n3", MemberChange(priority: 200)), on: 0)
+        world.order(.settings([.preemptAfter: 5000]), on: 0)
+        wait(10)
+        try #require(world.leader == preferred)
+    }
+
+    private var attempts: Int { world.history.chosen.count { $0.state.reason == "priority" } }
+
+    private mutating func wait(_ seconds: Int64) { _ = world.pass(seconds * World.second) }
+
+    private mutating func reboot(after seconds: Int64) {
+        world.crash(preferred, power: true)
+        world.queue.plan(.boot(host: preferred), at: world.now + seconds * World.second)
+        wait(seconds)
+    }
+
+    @Test(
+        "a preferred host that stays broken is tried at most 12 times a day",
+        .long,
+        arguments: [false, true]
+    )
+    mutating func staysBroken(losesPower: Bool) {
+        // A long lease saves most of the day's heartbeats.
+        world.order(.settings([.lease: 60_000, .heartbeat: 12_000, .downAfter: 120_000]), on: 0)
+        wait(1)
+        while world.now < 86_400 * World.second, attempts <= 12 {
+            wait(30)
+            guard world.leader == preferred else { continue }
+            if losesPower {
+                reboot(after: 90)
+            } else {
+                world.toggleReadiness(preferred)
+                wait(90)
+                world.toggleReadiness(preferred)
+            }
+        }
+        #expect(attempts == 10)
+    }
+
+    @Test("it is prompt after each clean reboot")
+    mutating func cleanReboots() {
+        for _ in 1...3 {
+            world.stop(preferred)
+            wait(3)
+            #expect(world.leader != preferred)
+            reboot(after: 1)
+            wait(10)
+            #expect(world.leader == preferred)
+        }
+    }
+
+    @Test("it is prompt after a power cut that follows a transfer")
+    mutating func powerCut() {
+        for name in ["n1", "n3"] {
+            world.order(.transfer(to: name), on: 0)
+            wait(3)
+        }
+        reboot(after: 4)
+        #expect(world.leader != preferred)
+        wait(10)
+        #expect(world.leader == preferred)
+    }
+}
