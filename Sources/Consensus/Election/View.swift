@@ -41,6 +41,8 @@ public struct View: Hashable, Sendable {
         package var silentSince: Instant?
         /// The smoothed round-trip time to the member (RFC 6298).
         public var roundTrip: Span?
+        /// Whether heartbeats have just measured it. Only a leader keeps measuring.
+        package var isRoundTripCurrent = false
         public var versions: ClosedRange<UInt8>?
     }
 }
@@ -83,6 +85,7 @@ extension Replica {
                     heardAt: peer?.liveness.heardAt,
                     silentSince: answers ? nil : peer?.liveness.aliveAt,
                     roundTrip: peer?.roundTrip.smoothed,
+                    isRoundTripCurrent: peer?.recentTrip.value(at: now) ?? .zero > .zero,
                     versions: supportedVersions(of: member.id)
                 )
             },

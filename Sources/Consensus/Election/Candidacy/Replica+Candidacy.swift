@@ -8,8 +8,13 @@ extension Replica {
     /// How long this host waits for each candidate ahead of it. A follower takes no round-trip
     /// samples, so its estimate may still be inflated by an old outage. The estimate is therefore
     /// capped at the slowest reply in this election.
+    ///
+    /// An idle host does not sync either, so old syncs add at most a heartbeat. Ignoring them would
+    /// lose the order of the candidates on disks that are always slow.
     private var candidateStagger: Span {
-        stagger(roundTrip: min(longestTrip, candidate.slowestAnswer))
+        let limit = max(recordState.recentSync.value(at: lastStep), settings.heartbeat / 4)
+        let sync = min(recordState.syncTime, limit)
+        return stagger(roundTrip: min(longestTrip, candidate.slowestAnswer), sync: sync)
     }
 
     /// How long this host waits for each candidate ahead of it when a cluster is created. The first
@@ -19,9 +24,9 @@ extension Replica {
         stagger(roundTrip: longestTrip, leases: 1 << candidate.failedBallots)
     }
 
-    private func stagger(roundTrip: Span, leases: Int = 1) -> Span {
-        let limit = settings.lease * leases
-        return Succession.step(roundTrip: roundTrip, sync: recordState.syncTime, limit: limit)
+    private func stagger(roundTrip: Span, sync: Span? = nil, leases: Int = 1) -> Span {
+        let sync = sync ?? recordState.syncTime
+        return Succession.step(roundTrip: roundTrip, sync: sync, limit: settings.lease * leases)
     }
 
     private var longestTrip: Span { trips.compactMap(\.smoothed).max() ?? .zero }

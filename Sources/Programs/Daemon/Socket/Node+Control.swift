@@ -50,7 +50,7 @@ extension Node: ControlHost {
             guard let shown = status.members.first(where: { $0.name == member.id.name }) else {
                 return nil
             }
-            let trip = view.members.first { $0.id == member.id }?.roundTrip
+            let trip = view.members.first { $0.id == member.id && $0.isRoundTripCurrent }?.roundTrip
             return MemberDetail(
                 member: shown,
                 roundTrip: trip.map(UInt64.init),
