@@ -101,6 +101,7 @@ def a_priority_waits():
         does(leader, "set", "preempt-after=100ms")
         does(leader, "set", standby.name, "priority=200")
         does(standby, "wait-leader", "--self", "--timeout", "3s", status=TIMED_OUT)
+        assert status(leader)["delayed_move"]["cause"] == "scheduled-run"
         run.finish()
         cluster.led_by(standby)
 

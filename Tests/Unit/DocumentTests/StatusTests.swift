@@ -74,6 +74,8 @@ struct StatusTests {
         status.runs = [ScheduledRun(name: "backup.service", id: 1)]
         status.interruptedRuns = ["backup.service on db1"]
         status.isSuspect = true
+        status.distrusted = ["db3"]
+        status.delayedMove = DelayedMove(to: "db3", .suspect)
         status.lastOutage = outage
         status.locks = [LockClaim(key: "electd.lock.a.1", value: "", on: "db3")].compactMap(\.self)
         status.withoutState = ["db2"]

@@ -26,6 +26,7 @@ package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
         case noFailover = "cluster-no-failover"
         case unitMissing = "job-unit-missing"
         case runInterrupted = "job-run-interrupted"
+        case moveDelayed = "move-delayed"
         case applicant = "cluster-applicant"
 
         package var impact: Impact {
@@ -35,7 +36,7 @@ package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
                 .service
             case .voterDown, .paused, .notReady, .jobNotInstalled, .noFailover: .failover
             case .runtimeUnwritable, .suspect: .failover
-            case .unitMissing, .runInterrupted, .applicant: .information
+            case .unitMissing, .runInterrupted, .moveDelayed, .applicant: .information
             }
         }
     }

@@ -33,6 +33,8 @@ extension Status {
         ]
         let groups: [[Problem]] = [
             service.compactMap(\.self), downVoters, failover.compactMap(\.self),
+            // Only readers add this one, because release 0.7.0 drops a diagnosis with an unknown code.
+            delayedMove.flatMap { showsTimes ? [$0.problem(at: now)] : nil } ?? [],
             missingUnits.map(\.problem), interruptions, newApplicants,
         ]
         return Array(groups.joined())
@@ -171,7 +173,7 @@ extension Status {
         let outlook =
             answer.role == .leader
             ? "it hands over after the next miss, if failover is not paused and a healthy host is ready"
-            : "for ten minutes, its priority does not bring the leadership back"
+            : "for ten minutes, hand-overs prefer the other hosts"
         return Problem(
             .suspect,
             "\(selfName) has repeatedly renewed its lease too late",

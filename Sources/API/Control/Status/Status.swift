@@ -89,8 +89,11 @@ public struct Status: Hashable, Sendable, Decodable {
     package var runs: [ScheduledRun] = []
     /// The runs that were interrupted and have not been repeated, such as "backup.service on db1".
     package var interruptedRuns: [String] = []
-    /// Whether this host has recently missed two renewals of its lease as the leader.
+    /// Whether this host has recently missed three renewals of its lease as the leader.
     package var isSuspect = false
+    /// On the leader, the standbys that a hand-over ranks lower because they are suspect or avoided.
+    package var distrusted: [String] = []
+    package var delayedMove: DelayedMove?
     /// The last outage since the daemon's start.
     public var lastOutage: Outage?
     /// The claims to locks, which `members` does not show among the labels.
@@ -172,6 +175,9 @@ public struct Status: Hashable, Sendable, Decodable {
         runs = try object.decodeIfPresent([ScheduledRun].self, forKey: .runs) ?? []
         interruptedRuns = try object.decodeIfPresent([String].self, forKey: .interruptedRuns) ?? []
         isSuspect = try object.decodeIfPresent(Bool.self, forKey: .isSuspect) ?? false
+        distrusted = try object.decodeIfPresent([String].self, forKey: .distrusted) ?? []
+        // A later release may report a cause that this one does not know.
+        delayedMove = try? object.decodeIfPresent(DelayedMove.self, forKey: .delayedMove)
         lastOutage = try object.decodeIfPresent(Outage.self, forKey: .lastOutage)
         locks = try object.decodeIfPresent([LockClaim].self, forKey: .locks) ?? []
         applicants = try object.decodeIfPresent([String].self, forKey: .applicants) ?? []
@@ -207,6 +213,8 @@ public struct Status: Hashable, Sendable, Decodable {
         case isSuspect = "suspect"
         case withoutState = "without_state"
         case withOtherKey = "with_other_key"
+        case distrusted
+        case delayedMove = "delayed_move"
         case withoutJob = "without_job"
         case missingUnits = "missing_units"
         case lastOutage = "last_outage"
@@ -272,6 +280,8 @@ extension Status: JSONWritable {
             if !runs.isEmpty { writer.field("runs", runs) }
             if !interruptedRuns.isEmpty { writer.field("interrupted_runs", interruptedRuns) }
             if isSuspect { writer.field("suspect", true) }
+            if !distrusted.isEmpty { writer.field("distrusted", distrusted) }
+            if let delayedMove { writer.field("delayed_move", delayedMove.write) }
             if let lastOutage { writer.field("last_outage", lastOutage.write) }
             if !locks.isEmpty { writer.field("locks", locks) }
             if !applicants.isEmpty { writer.field("applicants", applicants) }

@@ -52,6 +52,8 @@ extension JobService {
                 MissingUnit(unit: $0.unit, hosts: $0.missingOn.map(\.name))
             },
             interruptedRuns: reporter.interruptedRuns.descriptions,
+            distrusted: node.replica.inspect { $0.distrustedMembers(at: now) }.map(\.name),
+            delayedMove: node.replica.inspect { $0.delayedMove(at: now) },
             lastOutage: reporter.lastOutage
         )
     }

@@ -22,6 +22,8 @@ struct StatusFacts {
         var withoutJob: [String] = []
         var missingUnits: [MissingUnit] = []
         var interruptedRuns: [String] = []
+        var distrusted: [String] = []
+        var delayedMove: DelayedMove?
         var lastOutage: Outage?
     }
 
@@ -101,6 +103,8 @@ extension Status {
         missingUnits = facts.job.missingUnits
         runs = facts.job.state?.runs ?? []
         interruptedRuns = facts.job.interruptedRuns
+        distrusted = facts.job.distrusted
+        delayedMove = facts.job.delayedMove
         lastOutage = facts.job.lastOutage
         job = JobStatus(facts.job.state, outlook: facts.job.outlook, in: self)
         job?.qualify(for: facts.instance)

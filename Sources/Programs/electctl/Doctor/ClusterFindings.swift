@@ -20,7 +20,7 @@ extension Problem {
         case .notReady, .runtimeUnwritable, .suspect: "ready"
         case .notAdmitted, .noLeader, .split, .voterDown, .paused, .noFailover, .applicant: "leader"
         case .jobCannotMove, .jobFailed, .jobStopped, .jobAbsent, .jobUnknown, .jobStarting,
-            .jobStopping, .jobOff, .jobNotInstalled, .unitMissing, .runInterrupted:
+            .jobStopping, .jobOff, .jobNotInstalled, .unitMissing, .runInterrupted, .moveDelayed:
             "job"
         }
     }

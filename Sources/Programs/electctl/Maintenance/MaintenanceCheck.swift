@@ -155,10 +155,11 @@ struct MaintenanceCheck {
         status.job?.kind == .running ? "the job runs on \(leader.name)" : "\(leader.name) leads"
     }
 
-    /// The standbys in the order of `Succession`, in which a priority outweighs a missing unit.
+    /// The standbys in the order of succession, in which a priority outweighs a missing unit.
     private var succession: [Member] {
-        func rank(_ member: Member) -> (Int, Int) {
-            (-Int(member.priority), status.missingUnits.count { $0.hosts.contains(member.name) })
+        func rank(_ member: Member) -> (Int, Int, Int) {
+            let missing = status.missingUnits.count { $0.hosts.contains(member.name) }
+            return (status.distrusted.contains(member.name) ? 1 : 0, -Int(member.priority), missing)
         }
         return status.members
             .filter { $0.role == .voter && $0.name != status.answer.leader }
