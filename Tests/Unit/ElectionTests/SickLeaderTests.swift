@@ -136,7 +136,7 @@ import Testing
         #expect(stage.newest?.settings.lease == .milliseconds(500))
     }
 
-    @Test("one outage is one miss, however slowly its backlog of acks is read")
+    @Test("a first outage is one miss, however slowly its backlog of acks is read")
     func backlog() {
         var misses = MissedRenewals()
         func renew(sentAt: Int, arrivedAt: Int) {
@@ -159,6 +159,13 @@ import Testing
         #expect(misses.times.count == 1)
         renew(sentAt: 10_500, arrivedAt: 10_501)
         #expect(misses.times.count == 2)
+        misses = MissedRenewals()
+        renew(sentAt: 0, arrivedAt: 1)
+        renew(sentAt: 3900, arrivedAt: 3901)
+        for time in stride(from: 4000, to: 7000, by: 100) {
+            renew(sentAt: time, arrivedAt: time + 3950)
+        }
+        #expect(misses.times.count == 3, "the backlog of a second outage is the third miss")
     }
 
     @Test("misses and suspicion are forgotten after ten minutes", arguments: [600, 601])

@@ -56,9 +56,11 @@ struct MissedRenewals: Hashable, Sendable {
 
     /// Called once `dueAt` has passed. After a stall, a backlog of old acks may renew the lease for
     /// a moment each. They were requested well before the last miss ended, and belong to that one.
+    /// After a second miss they do count, because late packets would keep restarting the job.
     mutating func overdue(isOwnFault: Bool, _ settings: Settings) {
         let isBacklog = times.last.map { sentAt + settings.heartbeat < $0 } ?? false
-        isMissing = isOwnFault && !isBacklog
+        let isThird = times.count { arrivedAt - $0 < Self.memory } == 2
+        isMissing = isOwnFault && (!isBacklog || isThird)
         expectNoRenewal()
     }
 
