@@ -26,18 +26,18 @@ struct PeerMeasurementsTests {
 
     @Test("probes are sent only during a measurement, and rarely in a large cluster")
     func rounds() {
-        var soundings = PeerMeasurements()
-        #expect(soundings.deadline == nil)
-        #expect(soundings.dueProbe(members: 25, at: at(1000)) == nil)
-        #expect(soundings.begin(own: true, at: at(1000)) == at(2500))
+        var measurements = PeerMeasurements()
+        #expect(measurements.deadline == nil)
+        #expect(measurements.dueProbe(members: 25, at: at(1000)) == nil)
+        #expect(measurements.begin(own: true, at: at(1000)) == at(2500))
         var rounds: [Int64] = []
-        while let due = soundings.deadline, rounds.count < 100 {
-            guard let probe = soundings.dueProbe(members: 25, at: due) else { break }
+        while let due = measurements.deadline, rounds.count < 100 {
+            guard let probe = measurements.dueProbe(members: 25, at: due) else { break }
             #expect(probe.requestsMeasurement)
             rounds.append(due.nanoseconds / 1_000_000)
         }
         #expect(rounds == [1000, 1250, 1500, 1750, 2000, 2250])
-        #expect(soundings.deadline == nil)
+        #expect(measurements.deadline == nil)
     }
 
     @Test(
@@ -82,12 +82,15 @@ struct PeerMeasurementsTests {
 
     @Test("a host that was asked to measure does so for a while and asks no other host")
     func prompted() {
-        var soundings = PeerMeasurements()
-        #expect(soundings.begin(own: false, at: at(0)) == at(600))
-        #expect(soundings.dueProbe(members: 25, at: at(0))?.requestsMeasurement == false)
-        #expect(soundings.begin(own: false, at: at(250)) == at(850), "each prompt makes it longer")
-        #expect(soundings.begin(own: true, at: at(300)) == at(1800))
-        #expect(soundings.dueProbe(members: 25, at: at(300))?.requestsMeasurement == true)
+        var measurements = PeerMeasurements()
+        #expect(measurements.begin(own: false, at: at(0)) == at(600))
+        #expect(measurements.dueProbe(members: 25, at: at(0))?.requestsMeasurement == false)
+        #expect(
+            measurements.begin(own: false, at: at(250)) == at(850),
+            "each prompt makes it longer"
+        )
+        #expect(measurements.begin(own: true, at: at(300)) == at(1800))
+        #expect(measurements.dueProbe(members: 25, at: at(300))?.requestsMeasurement == true)
     }
 
     @Test("two hosts that measure at the same time both come to an end")
@@ -113,44 +116,44 @@ struct PeerMeasurementsTests {
 
     @Test("a member that died during another host's measurement does not count as answering")
     func died() {
-        var soundings = PeerMeasurements()
+        var measurements = PeerMeasurements()
         for moment in stride(from: 0, through: 5500, by: 250) as StrideThrough<Int64> {
-            if moment < 4000 { _ = soundings.begin(own: false, at: at(moment)) }
-            if moment == 4000 { #expect(soundings.begin(own: true, at: at(4000)) == at(5500)) }
-            _ = soundings.dueProbe(members: 25, at: at(moment))
+            if moment < 4000 { _ = measurements.begin(own: false, at: at(moment)) }
+            if moment == 4000 { #expect(measurements.begin(own: true, at: at(4000)) == at(5500)) }
+            _ = measurements.dueProbe(members: 25, at: at(moment))
             let living = reply(sent: moment, clock: at(moment))
-            soundings.heard(living, from: Samples.db3, at: at(moment + 2))
+            measurements.heard(living, from: Samples.db3, at: at(moment + 2))
             guard moment < 4000 else { continue }
-            soundings.heard(living, from: Samples.db2, at: at(moment + 2))
+            measurements.heard(living, from: Samples.db2, at: at(moment + 2))
         }
         let members = [Samples.db1, Samples.db2, Samples.db3]
-        let hosts = soundings.results(for: members, me: Samples.db1)
+        let hosts = measurements.results(for: members, me: Samples.db1)
         #expect(hosts.map(\.answered) == [true, false, true])
     }
 
     @Test("a host that was upgraded meanwhile is shown with its new release")
     func updated() {
-        var soundings = PeerMeasurements()
-        _ = soundings.begin(own: true, at: at(0))
+        var measurements = PeerMeasurements()
+        _ = measurements.begin(own: true, at: at(0))
         let old = ProbeReply(sentAt: at(0), clock: at(0), release: "0.1.0", trips: [])
-        soundings.heard(old, from: Samples.db2, at: at(2))
-        soundings.heard(reply(sent: 250, clock: at(250)), from: Samples.db2, at: at(252))
-        let host = soundings.results(for: [Samples.db2], me: Samples.db1)[0]
+        measurements.heard(old, from: Samples.db2, at: at(2))
+        measurements.heard(reply(sent: 250, clock: at(250)), from: Samples.db2, at: at(252))
+        let host = measurements.results(for: [Samples.db2], me: Samples.db1)[0]
         #expect(host.release == "0.2.0")
     }
 
     @Test("replies are kept only during a measurement, and only of as many nodes as a cluster has")
     func strangers() {
-        var soundings = PeerMeasurements()
+        var measurements = PeerMeasurements()
         let probe = Probe(sentAt: at(0), requestsMeasurement: false)
-        soundings.heard(reply(sent: 0, clock: at(0)), from: Samples.db2, at: at(1))
-        #expect(soundings.reply(to: probe, at: at(1)).trips.isEmpty)
-        _ = soundings.begin(own: true, at: at(0))
+        measurements.heard(reply(sent: 0, clock: at(0)), from: Samples.db2, at: at(1))
+        #expect(measurements.reply(to: probe, at: at(1)).trips.isEmpty)
+        _ = measurements.begin(own: true, at: at(0))
         for number in 0..<ClusterState.memberLimit + 5 {
             let node = NodeID(name: "x\(number)", key: Samples.db2.key)
-            soundings.heard(reply(sent: 0, clock: at(0)), from: node, at: at(1))
+            measurements.heard(reply(sent: 0, clock: at(0)), from: node, at: at(1))
         }
-        let kept = soundings.reply(to: probe, at: at(1))
+        let kept = measurements.reply(to: probe, at: at(1))
         #expect(kept.trips.count == ClusterState.memberLimit)
         #expect(!kept.encoded.isEmpty)
     }
@@ -158,19 +161,19 @@ struct PeerMeasurementsTests {
     @Test("the shortest round trip counts, and other hosts' results are passed on unchanged")
     func results() {
         let members = [Samples.db1, Samples.db2, Samples.db3]
-        var soundings = PeerMeasurements()
-        _ = soundings.begin(own: true, at: at(0))
-        soundings.heard(reply(sent: 0, clock: at(70_000)), from: Samples.db2, at: at(4))
+        var measurements = PeerMeasurements()
+        _ = measurements.begin(own: true, at: at(0))
+        measurements.heard(reply(sent: 0, clock: at(70_000)), from: Samples.db2, at: at(4))
         let trip = ProbeReply.Trip(node: Samples.db1, span: .milliseconds(3))
         let second = reply(sent: 1000, clock: at(71_000), trips: [trip])
-        soundings.heard(second, from: Samples.db2, at: at(1002))
-        let hosts = soundings.results(for: members, me: Samples.db1)
+        measurements.heard(second, from: Samples.db2, at: at(1002))
+        let hosts = measurements.results(for: members, me: Samples.db1)
         #expect(hosts.map(\.name) == ["db1", "db2", "db3"])
         #expect(hosts.map(\.answered) == [true, true, false])
         #expect(hosts[0].ways == [Way(to: "db2", roundTrip: 2_000_000)])
         #expect(hosts[1].ways == [Way(to: "db1", roundTrip: 3_000_000)])
         #expect(hosts[1].release == "0.2.0")
-        let told = soundings.reply(
+        let told = measurements.reply(
             to: Probe(sentAt: at(7), requestsMeasurement: false),
             at: at(1003)
         )
@@ -180,12 +183,12 @@ struct PeerMeasurementsTests {
 
     @Test("a faster clock is detected, with the possible error")
     func clocks() {
-        var soundings = PeerMeasurements()
-        _ = soundings.begin(own: true, at: at(0))
+        var measurements = PeerMeasurements()
+        _ = measurements.begin(own: true, at: at(0))
         // Both round trips take 2 ms. In one second of our clock, its clock advances by 1,002 ms.
-        soundings.heard(reply(sent: 0, clock: at(5_001)), from: Samples.db2, at: at(2))
-        soundings.heard(reply(sent: 1000, clock: at(6_003)), from: Samples.db2, at: at(1002))
-        let host = soundings.results(for: [Samples.db2], me: Samples.db1)[0]
+        measurements.heard(reply(sent: 0, clock: at(5_001)), from: Samples.db2, at: at(2))
+        measurements.heard(reply(sent: 1000, clock: at(6_003)), from: Samples.db2, at: at(1002))
+        let host = measurements.results(for: [Samples.db2], me: Samples.db1)[0]
         #expect(host.clockPPM == 2000)
         #expect(host.clockErrorPPM == 2001)
     }
@@ -209,28 +212,28 @@ struct PeerMeasurementsTests {
 
     @Test("a single reading gives no clock rate")
     func oneReading() {
-        var soundings = PeerMeasurements()
-        _ = soundings.begin(own: true, at: at(0))
-        soundings.heard(reply(sent: 0, clock: at(1)), from: Samples.db2, at: at(2))
-        let host = soundings.results(for: [Samples.db2], me: Samples.db1)[0]
+        var measurements = PeerMeasurements()
+        _ = measurements.begin(own: true, at: at(0))
+        measurements.heard(reply(sent: 0, clock: at(1)), from: Samples.db2, at: at(2))
+        let host = measurements.results(for: [Samples.db2], me: Samples.db1)[0]
         #expect(host.clockPPM == nil && host.answered)
     }
 
     @Test("a reply from the future or to an old probe is ignored")
-    func strange() {
-        var soundings = PeerMeasurements()
-        _ = soundings.begin(own: true, at: at(5000))
-        soundings.heard(reply(sent: 5010, clock: at(1)), from: Samples.db2, at: at(5002))
-        soundings.heard(reply(sent: 1000, clock: at(1)), from: Samples.db2, at: at(5002))
-        #expect(!soundings.results(for: [Samples.db2], me: Samples.db1)[0].answered)
+    func ignoresStaleReplies() {
+        var measurements = PeerMeasurements()
+        _ = measurements.begin(own: true, at: at(5000))
+        measurements.heard(reply(sent: 5010, clock: at(1)), from: Samples.db2, at: at(5002))
+        measurements.heard(reply(sent: 1000, clock: at(1)), from: Samples.db2, at: at(5002))
+        #expect(!measurements.results(for: [Samples.db2], me: Samples.db1)[0].answered)
     }
 
     @Test("the next measurement starts without old results")
     func restarted() {
-        var soundings = PeerMeasurements()
-        _ = soundings.begin(own: true, at: at(0))
-        soundings.heard(reply(sent: 0, clock: at(1)), from: Samples.db2, at: at(2))
-        _ = soundings.begin(own: true, at: at(60_000))
-        #expect(!soundings.results(for: [Samples.db2], me: Samples.db1)[0].answered)
+        var measurements = PeerMeasurements()
+        _ = measurements.begin(own: true, at: at(0))
+        measurements.heard(reply(sent: 0, clock: at(1)), from: Samples.db2, at: at(2))
+        _ = measurements.begin(own: true, at: at(60_000))
+        #expect(!measurements.results(for: [Samples.db2], me: Samples.db1)[0].answered)
     }
 }

@@ -69,7 +69,8 @@ struct RecordWriter: ~Copyable {
 
     var descriptor: FileDescriptor { worker.descriptor }
 
-    /// A test that hangs counts only once a record waits behind it, so that a question cannot end a leader.
+    /// A test that hangs counts only once a record waits behind it, so that ok-to-stop cannot make
+    /// the leader resign.
     var busySince: Instant? {
         guard let since = worker.busySince else { return nil }
         if since < testingSince ?? .never { return since }
