@@ -28,7 +28,7 @@ extension ClusterKey {
         credentialsDirectory: String?
     ) throws(ConfigurationError) -> [ClusterKey] {
         let credential: String? = credential(in: credentialsDirectory)
-        let file: String = credential ?? path
+        let file = credential ?? path
         // Do not check the mode of a credential. systemd protects it with an ACL, which stat(2)
         // shows as if the group could read the file.
         do { return try all(in: file, checksMode: credential == nil) } catch {

@@ -87,7 +87,7 @@ struct ConfigurationReader {
             do { try reader.set(key, value) } catch { return nil }
             return reader.configuration
         }
-        let plain: String = withoutLetterEscapes(text)
+        let plain = withoutLetterEscapes(text)
         return plain != text && meaning(of: plain) == meaning(of: text)
     }
 

@@ -102,7 +102,7 @@ extension Replica {
     /// Whether another identity has used the member's name since the member was last heard. Hosts
     /// that are not members greet each other only twice in a minute.
     private func hasNamesake(_ node: NodeID, at now: Instant) -> Bool {
-        let lastHeard: Instant = peer(node)?.liveness.heardAt ?? .zero
+        let lastHeard = peer(node)?.liveness.heardAt ?? .zero
         return node.name == me.name
             || peers.contains { other in
                 other.id.name == node.name && !other.isOfOtherCluster

@@ -13,7 +13,7 @@ package struct ControlGroup {
 
     /// The path of this process's group, such as `/system.slice/cron.service`.
     package static var ownPath: String? {
-        let lines: [String] = FileSystem.lines(ofRegularFile: "/proc/self/cgroup")
+        let lines = FileSystem.lines(ofRegularFile: "/proc/self/cgroup")
         return lines.first { $0.hasPrefix("0::") }.map { String($0.dropFirst(3).dropLast()) }
     }
 

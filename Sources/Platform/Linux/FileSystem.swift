@@ -22,7 +22,7 @@ package enum FileSystem {
     /// missing.
     package static func deniesWriting(_ path: String) -> Bool {
         let error: Errno? = accessError(path, W_OK)
-        let parent: String = FilePath(path).removingLastComponent().string
+        let parent = FilePath(path).removingLastComponent().string
         if error == .noSuchFileOrDirectory, parent != path { return deniesWriting(parent) }
         return error == .permissionDenied
     }

@@ -10,7 +10,7 @@ package enum LockLabel {
     package static func name(in key: String) -> String? {
         guard key.hasPrefix(prefix) else { return nil }
         let parts: [Substring] = key.dropFirst(prefix.count).split(separator: ".")
-        let name: String = parts.dropLast().joined(separator: ".")
+        let name = parts.dropLast().joined(separator: ".")
         return isName(name) ? name : nil
     }
 

@@ -21,7 +21,7 @@ extension Span {
         if rest.isEmpty { throw .notANumber(text) }
         var total: Int64 = 0
         while !rest.isEmpty {
-            let beginsWord: Bool = text[..<rest.startIndex].last?.isWhitespace ?? true
+            let beginsWord = text[..<rest.startIndex].last?.isWhitespace ?? true
             let whole = consume(&rest) { $0.isASCII && $0.isWholeNumber }
             var fraction = ""
             if rest.first == "." {

@@ -182,7 +182,7 @@ package struct UnitFailures {
         }
         // A service of Type=notify can fail again and again without ever becoming active. One of
         // Type=simple is active for a moment even if its program cannot be executed.
-        let hasStarted: Bool = now - (runs.since ?? now) >= JobTimeout.unitRetry
+        let hasStarted = now - (runs.since ?? now) >= JobTimeout.unitRetry
         if series == nil || hasStarted { failedStarts = 0 }
         isLooping = (runs.short >= 2 || failedStarts > 2) && isShort && seen.failure == nil
     }

@@ -65,10 +65,10 @@ struct History: ~Copyable {
     /// every failover.
     private mutating func evictOldEntries() {
         guard entries.count > Self.count else { return }
-        let locks: Int = entries.count(where: \.isAboutLocks)
-        let others: Int = entries.count - locks
-        var excessLocks: Int = locks - Self.count
-        var excessOthers: Int = others - Self.count
+        let locks = entries.count(where: \.isAboutLocks)
+        let others = entries.count - locks
+        var excessLocks = locks - Self.count
+        var excessOthers = others - Self.count
         entries.removeAll { line in
             if line.isAboutLocks { excessLocks -= 1 } else { excessOthers -= 1 }
             return (line.isAboutLocks ? excessLocks : excessOthers) >= 0
@@ -150,7 +150,7 @@ struct History: ~Copyable {
         if newest?.epoch != decree.epoch { epochStart = (entry, now) }
         last = decree.state
         let json = entry.json
-        let isAboutLocks: Bool = entry.isAboutLocks(after: newest)
+        let isAboutLocks = entry.isAboutLocks(after: newest)
         newest = entry
         entries.append(Line(json: json, isAboutLocks: isAboutLocks, added: (entry, now)))
         evictOldEntries()

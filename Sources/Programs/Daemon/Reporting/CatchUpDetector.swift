@@ -29,7 +29,7 @@ struct CatchUpDetector {
 
     func isCatchingUp(lease: Span, at now: Instant) -> Bool {
         // An observer hears nothing between the end of a lease and the result of the election.
-        let election: Span = max(lease / 2, .seconds(1))
+        let election = max(lease / 2, .seconds(1))
         return currentUntil.map { now > $0 + election } ?? true
     }
 }

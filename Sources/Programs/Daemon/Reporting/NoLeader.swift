@@ -71,9 +71,9 @@ struct NoLeader {
     ) -> NoLeader {
         let reason = obstacle.map { ": \($0.message)" } ?? ""
         guard view.missing.isEmpty else {
-            let waiting: String =
+            let waiting =
                 "waiting for \(view.missing.listed), to create the cluster together"
-            let usual: String =
+            let usual =
                 "run 'electctl init' there with the same members and cluster key, start electd, "
                 + "and allow UDP between all hosts"
             // An obstacle was observed, whereas a mismatch may be meant.

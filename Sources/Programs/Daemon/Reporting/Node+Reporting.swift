@@ -28,7 +28,7 @@ extension Node {
             reporter.successorDue = .now() + max(lease, .seconds(2))
             log(.info, "\(me.name) waits for the next leader", event.fields)
         } else {
-            let message: String = event.message(on: me, command: command?.typed)
+            let message = event.message(on: me, command: command?.typed)
             let isWanted = event == .removed && replica.hasAskedToLeave
             log(isWanted ? .notice : event.priority, message + change, event.fields)
         }

@@ -131,8 +131,8 @@ extension StatusFacts {
     /// The files are refreshed several times in a lease. The time moves in whole seconds, so that it
     /// does not make each of those refreshes a write.
     fileprivate func refreshDeadline(at now: Instant) -> Instant {
-        let lease: Span = (view.decree?.state.settings ?? Settings()).lease
-        let uptime: Span = now - Instant.zero
+        let lease = (view.decree?.state.settings ?? Settings()).lease
+        let uptime = now - Instant.zero
         return Instant.zero + Span.seconds(uptime.wholeSeconds + 3) + lease
     }
 
@@ -144,13 +144,13 @@ extension StatusFacts {
     }
 
     fileprivate func text(_ noLeader: NoLeader?) -> String {
-        let reason: String = noLeader?.text ?? answer.reason?.explanation ?? ""
+        let reason = noLeader?.text ?? answer.reason?.explanation ?? ""
         let applicants: [String] = view.applicants.map { name in
             let isMember = view.decree?.state.member(named: name) != nil
             let command = isMember ? "replace \(name) --by \(name)" : "add \(name)"
             return "; \(name) asks to join: run 'electctl \(command)' on a member to admit it"
         }
-        let election: String = leaderChange?.leaderReasonClause(to: answer.reply) ?? ""
+        let election = leaderChange?.leaderReasonClause(to: answer.reply) ?? ""
         return instance.qualify(reason + applicants.joined()) + election
     }
 }

@@ -50,7 +50,7 @@ extension Node {
         guard let decree = publisher.published.decree,
             decree.slot != lockCleanup.slot || now >= lockCleanup.checkAt
         else { return }
-        let directory: String = RuntimeFile.locks.path(in: publisher.directory.path)
+        let directory = RuntimeFile.locks.path(in: publisher.directory.path)
         let labels: [Election.Label] = decree.state.member(me)?.labels ?? []
         // Only a claim that was seen and then removed can never need its record again.
         for (claim, _) in lockCleanup.claims where !labels.contains(where: { $0.key == claim.key })
@@ -59,7 +59,7 @@ extension Node {
         }
         lockCleanup.claims = labels.compactMap { label in
             guard let claim = label.claim(on: name), claim.pid != nil else { return nil }
-            let hasRebooted: Bool = LockClaim.hasEnded(
+            let hasRebooted = LockClaim.hasEnded(
                 label.value,
                 bootID: reporter.status.bootID,
                 identity: me.key.fingerprint

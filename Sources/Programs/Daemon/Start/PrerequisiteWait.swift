@@ -53,7 +53,7 @@ final class PrerequisiteWait {
         try? files.write(status(at: .now()), in: runtime)
         manager.ready(status(at: .now()), at: .now())
         var pollAt = Instant.now() + Self.interval
-        var lastLine: String = "exiting, so that the next start can try again"
+        var lastLine = "exiting, so that the next start can try again"
         while true {
             let timeout = control.hasUnfinishedCalls ? Span.zero : pollAt - .now()
             let ready = try poller.wait(timeout: timeout)

@@ -52,11 +52,11 @@ struct Startup {
         let member: MemberEntry? = record.map {
             agreed?.member($0.node) ?? configuration.member($0.node, origin: $0.origin)
         }
-        let published: [String] = member?.addresses ?? configuration.addresses.map(\.description)
+        let published = member?.addresses ?? configuration.addresses.map(\.description)
         // Without an address, the members use the one from which this host's packets come.
-        let address: String = published.isEmpty ? "automatic" : published.joined(separator: ",")
-        let listen: String = configuration.listen.map(\.description).joined(separator: ",")
-        let cluster: String = agreed?.name ?? configuration.clusterName
+        let address = published.isEmpty ? "automatic" : published.joined(separator: ",")
+        let listen = configuration.listen.map(\.description).joined(separator: ",")
+        let cluster = agreed?.name ?? configuration.clusterName
         var journal = JournalLines(environment)
         journal.log(
             .info,

@@ -95,7 +95,7 @@ extension LocalDaemon {
                 throw Failure(.timedOut, "timed out waiting \(wait.goal): \(reason)\(advice)")
             }
             // A reason in which only a time has changed is not new.
-            let words: String = wait.reportsChanges ? reason.filter { !$0.isNumber } : ""
+            let words = wait.reportsChanges ? reason.filter { !$0.isNumber } : ""
             if noticeAt <= .now(), words != reported {
                 notice("waiting \(wait.goal): \(reason)")
                 reported = words

@@ -99,7 +99,7 @@ final class SignalForwarder {
             sleep()
             while let received = try next() {
                 if isIgnored(signal: received.signal) { continue }
-                let wasSent: Bool = forward(received, to: process)
+                let wasSent = forward(received, to: process)
                 if (wasSent && !isResizeOrResume(received)) || interrupts(received.signal) {
                     disturbances.insert(received.signal)
                 }

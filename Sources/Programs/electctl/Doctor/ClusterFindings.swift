@@ -51,7 +51,7 @@ func examine(locksOf status: Status) -> Examination? {
     guard !status.locks.isEmpty else { return nil }
     var findings: [Finding] = []
     for claim in status.locks where claim.host == status.selfName {
-        let holder: String = status.holder(of: claim)
+        let holder = status.holder(of: claim)
         if claim.isHolderGone == true {
             findings.addFault(
                 "lock-holder-gone",

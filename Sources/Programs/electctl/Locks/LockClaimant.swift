@@ -184,7 +184,7 @@ struct LockClaimant {
         var label = LockClaim.label(for: name, since: since, by: process)
         // If the outcome stays unknown, this record is left empty and unlocked, so that the daemon
         // removes a claim that takes effect late.
-        let directory: String = RuntimeFile.locks.path(beside: daemon.socket)
+        let directory = RuntimeFile.locks.path(beside: daemon.socket)
         let newRecord: LockRecord? = isForCommand ? try? LockRecord(label.key, in: directory) : nil
         // A failed creation may have left such a record too, so its key must not be used.
         if newRecord == nil { label = LockClaim.label(for: name, since: since, by: process) }

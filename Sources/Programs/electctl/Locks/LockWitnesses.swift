@@ -37,7 +37,7 @@ struct LockWitnesses {
         if names.contains(where: listed.contains) { return true }
         // After `systemctl enable --now`, a unit has its gate before electd-switch has listed it.
         let instance = Instance(owning: RuntimeFile.socket.path(in: runtime))
-        let gate: String = DropIn.gate(.leader, of: unit, in: instance).name
+        let gate = DropIn.gate(.leader, of: unit, in: instance).name
         let texts: [String] = names.compactMap {
             HostProbe.file("/run/systemd/generator/\($0).d/\(gate)")
         }
@@ -55,7 +55,7 @@ struct LockWitnesses {
 
     /// Includes the other instances, because the job of one cluster may take a lock of another.
     private var runtimeDirectories: Set<String> {
-        let own: String = SymbolicLink.resolve(PublicFiles(beside: socket).directory)
+        let own = SymbolicLink.resolve(PublicFiles(beside: socket).directory)
         let all: [String] = ((try? FileSystem.entries(of: "/run")) ?? []).map { "/run/\($0)" }
         return Set(all.filter { $0.hasPrefix(Instance.default.runtimeDirectory) } + [own])
     }

@@ -26,7 +26,7 @@ struct LockedWork {
         let hadSignal = !signals.disturbances.isEmpty || signals.interruption != nil
         // A wrapper such as su(1) reports the death of its child in its own exit status. However,
         // SIGPIPE is an ordinary failure of a script with `pipefail`.
-        let reportsSignal: Bool = Self.statusesOfSignals.contains(status) && status != 128 + SIGPIPE
+        let reportsSignal = Self.statusesOfSignals.contains(status) && status != 128 + SIGPIPE
         if signals.wasCommandKilled || reportsSignal || hadSignal {
             try waitForOrphans(except: inherited) { _ in true }
         } else if Self.statusesOfAbandonment.contains(status) {

@@ -70,7 +70,7 @@ struct OkToStopCommand: AwaitedCheck {
 
     func ask(_ daemon: LocalDaemon, _ runs: inout RunWait) throws(ClientError) -> Verdict {
         let survey = try MaintenanceCheck(asking: daemon)
-        let note: String = survey.status.noteOnLockedCommands
+        let note = survey.status.noteOnLockedCommands
         if let run = runs.obstacle(in: survey.status), survey.status.answer.role == .leader {
             return .no(run + note)
         }

@@ -22,8 +22,8 @@ extension Configuration {
             written.append(clusterKeyPath)
         }
         guard let path = written.first(where: FileSystem.deniesWriting) else { return }
-        let problem: String = "this user may not write \(path)"
-        let example: String = "see \"Without systemd\" in electd(8)"
+        let problem = "this user may not write \(path)"
+        let example = "see \"Without systemd\" in electd(8)"
         guard let own = file.config, own != Self.defaultPath else {
             throw Failure(
                 .refused,
@@ -31,7 +31,7 @@ extension Configuration {
                     + example
             )
         }
-        let lines: [String] = defaults.map { "\($0.name)= in [\($0.section)]" }
+        let lines = defaults.map { "\($0.name)= in [\($0.section)]" }
         throw Failure(
             .refused,
             "\(problem), so \(own) needs paths of your own: \(lines.listed); \(example)"

@@ -39,7 +39,7 @@ extension HostSetup {
             // Restart a daemon that is no member yet: it may have the key of an earlier attempt.
             try service.systemctl(state?.member == nil ? "restart" : "start")
         } else if (try? daemon.status(orFromFiles: false)) == nil {
-            let option: String = options.file.config.map { " --config \($0)" } ?? ""
+            let option = options.file.config.map { " --config \($0)" } ?? ""
             return "\(name) is prepared: start 'electd\(option)', and then see "
                 + "'electctl status\(option)'"
         }

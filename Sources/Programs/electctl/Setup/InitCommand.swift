@@ -57,7 +57,7 @@ struct InitCommand: ParsableCommand {
         let founding = try list.prepare(configuration.nodeName, at: path)
         if founding.isNew, host.stateDir == nil { try Service(reading: host.file)?.claim(path) }
         let ofService: String? = host.file.belongsToService ? configuration.keySource : nil
-        let key: String = KeyFile.ownCredential ?? ofService ?? configuration.clusterKeyPath
+        let key = KeyFile.ownCredential ?? ofService ?? configuration.clusterKeyPath
         let isKeyNew = try key == configuration.clusterKeyPath && makeClusterKey(key)
         configuration.warnOfDefaultRuntime()
         configuration.warnOfListenMismatch()

@@ -90,7 +90,7 @@ struct CreateCommand: ParsableCommand {
         // Write the key last, so that an interrupted command never leaves a key without state.
         try host.write(keys: [.make()])
         let outcome = try host.startAndWait()
-        let step: String =
+        let step =
             isOutputTerminal ? "paste this secret token:" : "give it the secret token"
         standardError("run 'electctl join' on each other host, and \(step)")
         standardOutput(try Token(of: host.configuration).text)
@@ -103,7 +103,7 @@ struct CreateCommand: ParsableCommand {
         // A member that has lost its state but kept its key must not create a second cluster (R20).
         guard host.keys == nil || founders != nil else {
             // `leave` cannot take a mounted secret away.
-            let command: String =
+            let command =
                 KeyFile.ownCredential == nil ? "'electctl leave' first" : "'electctl init'"
             throw Failure(
                 .refused,

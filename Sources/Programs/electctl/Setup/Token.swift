@@ -88,8 +88,8 @@ extension Token {
     private static func digits(in input: [UInt8]) throws(Fault) -> Substring {
         func counts(_ sign: Character) -> Bool { sign.isLetter || sign.isNumber }
         let ascii = String(decoding: input.filter { $0 < 0x80 }, as: UTF8.self)
-        let text: String = ascii.lowercased().filter(counts)
-        let mark: String = prefix.filter(counts)
+        let text = ascii.lowercased().filter(counts)
+        let mark = prefix.filter(counts)
         guard let start = text.firstRange(of: mark)?.upperBound else { throw .missing }
         return text[start...]
     }
