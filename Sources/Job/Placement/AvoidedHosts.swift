@@ -37,10 +37,14 @@ struct AvoidedHosts: Hashable, Sendable {
     var ledSince = Instant.zero
     /// Whether it was chosen for its priority or for a lost unit.
     var isOnTrial = false
+    /// A host for each failure that a clean stop has excused.
+    var excused: [NodeID] = []
 
     private static var trial: Span { .seconds(600) }
     /// A host that shuts down may stop its programs, and so become unready, this long before electd.
     private static var shutdown: Span { .seconds(120) }
+    /// A broken host may restart together with its failing program, which looks like a shutdown.
+    private static var excuseLimit: Int { 2 }
 
     mutating func avoid(_ host: NodeID, _ cause: DelayedMove.Cause, at now: Instant) {
         let entry = Avoidance(host, cause, after: entries.first { $0.host == host }, at: now)
@@ -53,22 +57,31 @@ struct AvoidedHosts: Hashable, Sendable {
             avoid(former, cause, at: now)
         }
         let origin = JobMemory.Origin(of: state)
-        if origin == .transfer { entries.removeAll { $0.host == state.leader } }
+        if origin == .transfer { forget(state.leader) }
         entries.removeAll { state.member($0.host) == nil }
+        excused.removeAll { state.member($0) == nil }
         isOnTrial = former != nil && (origin == .priority || origin == .lostUnit)
         ledSince = now
     }
 
     mutating func leadsWell(_ leader: NodeID, at now: Instant) {
-        if now - ledSince >= Self.trial { entries.removeAll { $0.host == leader } }
+        if now - ledSince >= Self.trial { forget(leader) }
+    }
+
+    private mutating func forget(_ host: NodeID) {
+        entries.removeAll { $0.host == host }
+        excused.removeAll { $0 == host }
     }
 
     /// Excuses a host that has just become unready, if this decree says that it has stopped cleanly.
     mutating func excuseShutdown(in state: ClusterState, at now: Instant) {
         guard state.cause == .down, let stopped = state.initiator.memberName else { return }
-        entries.removeAll {
+        let index = entries.firstIndex {
             $0.host.name == stopped && $0.cause == .unready && now - $0.since < Self.shutdown
         }
+        let excuses = excused.count { $0.name == stopped }
+        guard let index, excuses < Self.excuseLimit else { return }
+        excused.append(entries.remove(at: index).host)
     }
 
     /// How the previous leader has failed; nil after a command, a clean stop or a shutdown.

@@ -140,6 +140,7 @@ extension JobMemory {
         lines += avoided.entries.map {
             "avoided \($0.host.name) \($0.cause.rawValue) \($0.count) \($0.since.nanoseconds)"
         }
+        lines += avoided.excused.map { "excused \($0.name)" }
         if let outcome = record.outcome { lines.append("outcome \(outcome.rawValue)") }
         if record.failedLeaders > 0 { lines.append("failed-leaders \(record.failedLeaders)") }
         if avoided.ledSince > .zero { lines.append("led-since \(avoided.ledSince.nanoseconds)") }
@@ -180,6 +181,7 @@ extension JobMemory {
                 else { break }
                 let host = member(words[1])
                 avoided.entries.append(.init(host: host, cause: cause, count: count, since: since))
+            case ("excused", 2): avoided.excused.append(member(words[1]))
             case ("outcome", 2): record.outcome = TrackRecord.Outcome(rawValue: words[1])
             case ("failed-leaders", 2): record.failedLeaders = Int(UInt32(words[1]) ?? 0)
             case ("led-since", 2): avoided.ledSince = time(words[1]) ?? .zero

@@ -78,6 +78,18 @@ import Testing
         #expect(stage.leader == "n3" && stage.newest?.epoch == 4)
     }
 
+    @Test("a host that restarts after each failure is excused only twice")
+    func restartsWithItsProgram() {
+        for _ in 1...3 {
+            #expect(stage.leader == "n3")
+            for step in ["unready n3", "stop n3", "start n3", "ready n3"] {
+                stage.run(step, "advance 15s")
+            }
+            stage.run("advance 60s")
+        }
+        #expect(delay == "n3 unready 10min")
+    }
+
     @Test("a shutdown does not count")
     func shutdown() {
         fail(MoveReason.shutdownDetail)
