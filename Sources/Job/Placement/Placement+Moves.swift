@@ -192,7 +192,7 @@ extension Placement {
         let own = self[me]
         guard own.areUnitsKnown else { return false }
         let gained = host.units.filter { !own.units.contains($0) }
-        return (!own.hasService && !gained.isEmpty) || (!own.hasAddress && host.hasAddress)
+        return (!own.hasService && host.hasService) || (!own.hasAddress && host.hasAddress)
             || gained.contains { $0.name == missingService }
     }
 

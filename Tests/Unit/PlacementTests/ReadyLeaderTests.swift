@@ -116,6 +116,8 @@ private let address = HostReport.address
         #expect(move(Self.hosts(lost: service, own: "report.timer")) == "b lost unit")
         #expect(move(Self.hosts(lost: address)) == "b lost unit")
         #expect(move(Self.hosts(lost: service, own: "data.mount")) == "b lost unit")
+        #expect(Self.hosts(lost: "data.mount", own: address).move == "b lost unit")
+        #expect(move(Self.hosts(lost: "data.mount", own: address)) == nil)
         var withAddress = Self.hosts()
         withAddress.a.install(service, address)
         withAddress.b.install(service, address, "report.timer")
