@@ -44,12 +44,11 @@ struct ProblemLog {
                 kind: problem.kind,
                 subject: [status.job?.host, status.job?.unit, status.job?.next]
             )
-        case .noQuorum, .notAdmitted, .split, .suspect, .unitMissing, .runInterrupted, .moveDelayed,
-            .applicant:
+        case .noQuorum, .notAdmitted, .split, .suspect, .unitMissing, .runInterrupted, .applicant:
             Key(kind: problem.kind, subject: [problem.message])
         // These are either routine, or have an event of their own.
         case .noLeader, .jobStarting, .jobStopping, .voterDown, .paused, .notReady,
-            .jobNotInstalled, .noFailover, .runtimeUnwritable:
+            .jobNotInstalled, .noFailover, .runtimeUnwritable, .moveDelayed:
             nil
         }
     }
