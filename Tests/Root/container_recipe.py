@@ -159,12 +159,13 @@ def containers_follow_the_manual():
         updated = hosts.status(3)
         assert updated["cluster_id"] == first["cluster_id"] and updated["epoch"] > first["epoch"]
 
-        hosts.podman("rm --force db3")
-        hosts.podman("volume rm db3")
-        hosts.start(3)
-        assert hosts.electctl(3, "wait-ready --timeout 5s", check=False).returncode == 124
-        eventually("db3 is replaced", lambda: hosts.electctl(1, "replace db3 --by db3", check=False).returncode == 0)
-        hosts.probe(3)
+        for loss in ("volume rm db3", "run --rm -v db3:/var/lib/electd electd rm /var/lib/electd/record"):
+            hosts.podman("rm --force db3")
+            hosts.podman(loss)
+            hosts.start(3)
+            assert hosts.electctl(3, "wait-ready --timeout 5s", check=False).returncode == 124
+            eventually("db3 is replaced", lambda: not hosts.electctl(1, "replace db3 --by db3", check=False).returncode)
+            hosts.probe(3)
 
         hosts.podman("rm --force db1 db2 db3 db4")
         hosts.podman("volume rm db1 db2 db3")
