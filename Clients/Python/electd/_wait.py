@@ -79,6 +79,9 @@ class LeaderWait:
             raise Error("InvalidParameter", f"there is no kind '{self.kind}'", {"parameter": "kind"})
         if (self.kind == "host") != (self.host is not None):
             raise Error("InvalidParameter", "the kind 'host' and a host's name go together", {"parameter": "host"})
+        for name, value in (("after_epoch", self.after_epoch), ("min_validity_ms", self.min_validity_ms)):
+            if value is not None and value < 0:
+                raise Error("InvalidParameter", f"{name} must not be negative", {"parameter": name})
 
     def _check_lease(self, status: dict[str, Any]) -> None:
         """Refuses a validity that the lease can never give. Without a leader, the settings may be outdated."""

@@ -374,6 +374,7 @@ for wanted in (
     {}, {"kind": "self"}, {"kind": "not_self"}, {"kind": "host", "host": "n1"}, {"kind": "host", "host": "n2"},
     {"after_epoch": electd.leader().epoch}, {"min_validity": 1}, {"min_validity": 2.46},
     {"kind": "not_self", "min_validity": 2.38}, {"kind": "other"}, {"kind": "host"}, {"host": "n1"},
+    {"after_epoch": -1}, {"min_validity": -1},
 ):
     try:
         print(electd.wait_leader(timeout=0.3, **wanted).leader)
