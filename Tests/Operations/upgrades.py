@@ -337,6 +337,18 @@ def a_hanging_installation_ends_the_turn(site):
 
 
 @pytest.mark.case
+def a_patch_that_ends_electd_fails_the_turn(site):
+    """the turn fails after the timeout, which this case shortens, instead of waiting in silence"""
+    first = standby_first(site)[0]
+    shell(first, f"sed -i 's/--timeout 1h/--timeout 5s/' /etc/systemd/system/{SERVICE}.d/* && systemctl daemon-reload")
+    publish(site, "2", script="systemctl stop electd")
+    assert first.run("systemctl", "start", SERVICE).returncode == 1
+    assert not first.is_active("electd")
+    shell(first, "systemctl start electd && electctl wait-leader")
+    assert holders(site) == [first.name]
+
+
+@pytest.mark.case
 @pytest.mark.parametrize("event", ["stop", "disable", "kill", "power-cut"])
 def an_interrupted_turn_leaves_electd_running(site, event):
     """the applications keep running if the installation is interrupted, and the next run finishes the turn"""
