@@ -57,7 +57,7 @@ def a_listed_program():
 @pytest.mark.case
 @pytest.mark.slow
 def a_preferred_standby_without_the_address():
-    """a complete standby is not enough if the hand-over would go to another one"""
+    """the answer names the standby that really takes over: a complete one, even if another has a higher priority"""
     with attended() as (cluster, leader):
         lacking, complete = cluster.others(leader)
         switch = leader.runtime.with_name(f"{leader.runtime.name}-switch")
@@ -73,4 +73,7 @@ def a_preferred_standby_without_the_address():
         answers(leader, YES, f"{complete.name} is ready")
 
         assert leader.electctl("set", lacking.name, "priority=200")[0] == 0
-        answers(leader, NO, f"run 'electctl transfer --to {complete.name}' first")
+        answers(leader, YES, f"{complete.name} is ready")
+        install(leader, ADDRESS, "app.service")
+        assert leader.electctl("transfer")[0] == 0
+        all_say(cluster.hosts, "leader", complete.name)

@@ -102,6 +102,34 @@ struct MaintenanceTests {
         #expect(isYes(survey { $0.status.missingUnits = [address, own] }.mayStop("db2")))
     }
 
+    @Test("the answer is about the standby that a hand-over would choose")
+    func successor() {
+        func takesOver(_ name: String) -> Verdict {
+            .yes("a quorum remains, and \(name) is ready to take over")
+        }
+        var check = MaintenanceCheck.healthy
+        check.status.members[0].priority = 200
+        check.status.members[2].role = .voter
+        check.status.members[2].priority = 100
+        #expect(check.mayStop("db2") == takesOver("db1"))
+        check.status.distrusted = ["db1"]
+        #expect(check.mayStop("db2") == takesOver("db3"))
+        // The leader's units outweigh both trust and priority.
+        check.status.distrusted = ["db3"]
+        check.status.missingUnits = [MissingUnit(unit: "vip.service", hosts: ["db1"])]
+        #expect(check.mayStop("db2") == takesOver("db3"))
+
+        // electd does not know that its choice cannot reach the other standby.
+        check.probes[2].ways.removeFirst()
+        check.status.missingUnits = []
+        check.status.distrusted = ["db1"]
+        let refusal = """
+            db3 would take over, but reaches too few of the other voters; run \
+            'electctl transfer --to db1' first
+            """
+        #expect(check.mayStop("db2") == .no(refusal))
+    }
+
     @Test("the only standby is needed while the job is down", arguments: JobState.Kind.allCases)
     func job(kind: JobState.Kind) {
         let survey = survey { $0.setJob(kind) }

@@ -47,7 +47,7 @@ struct MaintenanceCheck {
         }
         // A standby that electd would choose, although it could not run the whole job.
         var badChoice: String?
-        for standby in succession where standby.name != name {
+        for standby in successors(of: leader) where standby.name != name {
             if let reason = reasonToSkip(standby) {
                 obstacles.append("\(standby.name) \(reason)")
             } else if let defect = defect(of: standby, succeeding: leader, among: voters) {
@@ -155,14 +155,16 @@ struct MaintenanceCheck {
         status.job?.kind == .running ? "the job runs on \(leader.name)" : "\(leader.name) leads"
     }
 
-    /// The standbys in the order of succession, in which a priority outweighs a missing unit.
-    private var succession: [Member] {
-        func rank(_ member: Member) -> (Int, Int, Int) {
+    /// The standbys in the order in which `Placement.best(of:)` chooses among healthy hosts.
+    private func successors(of leader: Member) -> [Member] {
+        func rank(_ member: Member) -> (Int, Int, Int, Int) {
+            let lacksUnit = !status.units(of: leader.name, missingOn: member.name).isEmpty
+            let isDistrusted = status.distrusted.contains(member.name)
             let missing = status.missingUnits.count { $0.hosts.contains(member.name) }
-            return (status.distrusted.contains(member.name) ? 1 : 0, -Int(member.priority), missing)
+            return (lacksUnit ? 1 : 0, isDistrusted ? 1 : 0, -Int(member.priority), missing)
         }
         return status.members
-            .filter { $0.role == .voter && $0.name != status.answer.leader }
+            .filter { $0.role == .voter && $0.name != leader.name }
             .sorted { rank($0) < rank($1) }
     }
 
