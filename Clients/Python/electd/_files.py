@@ -52,9 +52,7 @@ class PublicFiles:
 
     def _last_status(self) -> dict[str, Any]:
         try:
-            with open(self._path, "rb", opener=_open_untrusted) as file:
-                size = min(os.fstat(file.fileno()).st_size, LONGEST_MESSAGE)
-                status: dict[str, Any] = json.loads(file.read(size))
+            status = read_status(self._path)
             has_exited = status["role"] == "unsure" and status["cause"] in ("stopped", "removed")
         except OSError as error:
             raise self._unusable(self._path, error.strerror, error.errno) from None
@@ -78,6 +76,14 @@ def ask_or_read(socket: str, method: str, timeout: float) -> Steps[dict[str, Any
             raise
         return PublicFiles(socket, error).status()
     return dict(reply.get("status", reply))
+
+
+def read_status(path: str) -> dict[str, Any]:
+    """Returns the contents of a status.json, which may be outdated."""
+    with open(path, "rb", opener=_open_untrusted) as file:
+        size = min(os.fstat(file.fileno()).st_size, LONGEST_MESSAGE)
+        status: dict[str, Any] = json.loads(file.read(size))
+    return status
 
 
 def _open_untrusted(path: str, flags: int) -> int:
