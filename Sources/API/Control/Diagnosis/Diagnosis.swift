@@ -36,13 +36,13 @@ package struct Diagnosis: Hashable, Sendable, Decodable, JSONWritable {
     ///
     /// - Parameter noLeader: why there is no leader, which the other fields do not tell.
     package init(toPublish status: Status, noLeader: Problem?, at now: Instant) {
-        self.init(status.problems(at: now, noLeader: noLeader, showsTimes: false), in: status)
+        self.init(status.problems(at: now, noLeader: noLeader, isForReader: false), in: status)
     }
 
     /// The diagnosis for a reader, with the times and the expiry as they are at `now`.
     package init(of status: Status, at now: Instant) {
         let published = status.answer.role == .unsure ? status.diagnosis?.mainProblem : nil
-        self.init(status.problems(at: now, noLeader: published, showsTimes: true), in: status)
+        self.init(status.problems(at: now, noLeader: published, isForReader: true), in: status)
     }
 
     private init(_ problems: [Problem], in status: Status) {

@@ -22,19 +22,19 @@ extension Status {
         return max(0, min(quorum.reachable - quorum.needed, leaders - 1))
     }
 
-    func problems(at now: Instant, noLeader: Problem?, showsTimes: Bool) -> [Problem] {
+    func problems(at now: Instant, noLeader: Problem?, isForReader: Bool) -> [Problem] {
         // Without a leader, everything else that this host knows may be outdated.
         guard answer.role(at: UInt64(now)) != .unsure else {
             return [noLeader ?? unexplainedNoLeader, split].compactMap(\.self)
         }
-        let service = [notAdmitted, split, jobProblem(at: now, showsTimes: showsTimes)]
+        let service = [notAdmitted, split, jobProblem(at: now, showsTimes: isForReader)]
         let failover = [
             runtimeUnwritable, pause(at: now), notReady, suspect, jobNotInstalled, noFailover,
         ]
         let groups: [[Problem]] = [
             service.compactMap(\.self), downVoters, failover.compactMap(\.self),
             // Only readers add this one, because release 0.7.0 drops a diagnosis with an unknown code.
-            delayedMove.flatMap { showsTimes ? [$0.problem(at: now)] : nil } ?? [],
+            delayedMove.flatMap { isForReader ? [$0.problem(at: now)] : nil } ?? [],
             missingUnits.map(\.problem), interruptions, newApplicants,
         ]
         return Array(groups.joined())
