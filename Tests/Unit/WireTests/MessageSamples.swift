@@ -98,7 +98,7 @@ struct MessageSample: CustomTestStringConvertible {
         ack.isRecovering = true
         samples.append(MessageSample("ack-recovering", "db2 waits after a failure.", .ack(ack)))
         ack.isSuspect = true
-        samples.append(MessageSample("ack-suspect", "db2 has also missed two renewals.", .ack(ack)))
+        samples.append(MessageSample("ack-suspect", "db2 is also suspect.", .ack(ack)))
         for index in samples.indices { samples[index].message.abilities = .tableChanges }
         return samples
     }

@@ -365,7 +365,7 @@ public struct Ack: Hashable, Sendable {
     /// Whether the sender is unready only because it is waiting out the delay that follows a
     /// failure.
     public var isRecovering = false
-    /// Whether the sender has recently missed two renewals of its lease as the leader.
+    /// Whether the sender has recently missed three renewals of its lease as the leader.
     public var isSuspect = false
     /// Whether the sender has units for the leader; nil from an older release.
     public var hasJob: Bool?
