@@ -50,7 +50,7 @@ extension Placement {
             }
         }
         if self[me].shouldGiveWay, let host = trustedHost(among: candidates.map { self[$0] }) {
-            return Move(successor: host, reason: .missedRenewals)
+            return Move(successor: host.id, reason: .missedRenewals)
         }
         for (reason, hosts) in improvements(among: heard, leader) {
             let unhindered = hosts.filter { delay(ofMoveTo: $0, for: reason, leader) == nil }
@@ -133,13 +133,13 @@ extension Placement {
 
     /// The successor of a leader that keeps missing its renewals. A host with only some of the
     /// leader's units will not do, because the rule for a lost unit would bring the job straight back.
-    private func trustedHost(among hosts: [HostReport]) -> NodeID? {
+    private func trustedHost(among hosts: [HostReport]) -> HostReport? {
         let trusted = hosts.filter { host in
             host.isReady && host.isUp && !host.isSuspect && !lacksJob(host)
                 && !self[me].restores(self[me].units, missingOn: host)
         }
         let fewest = trusted.map(\.failedHandovers).min()
-        return best(among: trusted.filter { $0.failedHandovers == fewest }.map(\.id))
+        return best(of: trusted.filter { $0.failedHandovers == fewest })
     }
 
     /// The two moves that interrupt a working job, each with the hosts for which it is due.
