@@ -248,8 +248,7 @@ extension Node {
         network.ownAddressProbes.begin(
             addresses.compactMap { text in
                 guard let endpoint = try? Endpoint(text) else { return nil }
-                return SocketAddress(numericHost: endpoint.host, port: endpoint.port)
-                    .map { (text, $0) }
+                return endpoint.socketAddress.map { (text, $0) }
             }
         )
         return measurements.begin(own: true, at: now)

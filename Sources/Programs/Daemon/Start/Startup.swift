@@ -271,8 +271,7 @@ struct Startup {
     /// as may happen early in a boot, so the next start may succeed.
     private func listening() throws(SystemError) -> [SocketAddress] {
         try configuration.listen.map { endpoint throws(SystemError) in
-            guard let address = SocketAddress(numericHost: endpoint.host, port: endpoint.port)
-            else {
+            guard let address = endpoint.socketAddress else {
                 throw SystemError(
                     SystemError.bind,
                     endpoint.description,
