@@ -5,20 +5,12 @@ import Paxos
 // A move is a hand-over without a command. The leader asks its policy again at each heartbeat while
 // the job stops, and chooses the successor only when the job has ended.
 
-/// Whether a leader waits for a successor that is silent, or has not confirmed the newest decree.
-enum SuccessorWait: Hashable, Sendable {
-    /// No job has been stopped for a move, so giving up costs nothing.
-    case ruledOut
-    case allowed
-    case waiting(until: Instant)
-
-    var end: Instant? { if case .waiting(let end) = self { end } else { nil } }
-
-    /// Returns the end of the wait, which may have begun earlier; nil if it is ruled out.
-    mutating func begin(until deadline: Instant) -> Instant? {
-        if self == .allowed { self = .waiting(until: deadline) }
-        return end
-    }
+/// A move for which the job has been told to stop.
+struct PendingMove: Hashable, Sendable {
+    let move: Move
+    /// Set while the leader waits for a successor that is silent, or has not confirmed the newest
+    /// decree.
+    let deadline: Instant?
 }
 
 extension Replica {
@@ -33,12 +25,12 @@ extension Replica {
             return false
         }
         guard !leader.isHeld, !awaitsAcksAfterMiss(by: decided, at: now) else {
-            endJob(for: move, wait: .allowed, at: now)
+            endJob(for: move, deadline: nil, at: now)
             return false
         }
         if awaitsBetterHost(than: move, by: decided, at: now) {
-            let end = maintenance.successorWait.end ?? now + settings.lease
-            endJob(for: move, wait: .waiting(until: end), at: now)
+            let end = maintenance.pendingMove?.deadline ?? now + settings.lease
+            endJob(for: move, deadline: end, at: now)
             maintenance.scheduleCheck(by: confirmationDeadline)
             return false
         }
@@ -73,20 +65,20 @@ extension Replica {
         else { return }
         // A decree that is under way needs one more round trip.
         let roundTrip = min(now - renewedAt, settings.lease)
-        endJob(for: move, wait: .waiting(until: now + settings.lease + roundTrip), at: now)
+        endJob(for: move, deadline: now + settings.lease + roundTrip, at: now)
     }
 
     /// Whether changes of labels must wait, because each would leave the successor a decree behind.
     /// Any other command may be meant to change the move, so it is not delayed.
     func holdsLabelsBack(at now: Instant) -> Bool {
-        guard let end = maintenance.successorWait.end else { return false }
+        guard let end = maintenance.pendingMove?.deadline else { return false }
         return now < end && handover.waiters.contains(.leader)
             && queue.waiting.allSatisfy(\.ask.command.changesOnlyLabels)
     }
 
     /// Lets the job start here again if the wait for a successor has run out.
     mutating func abandonOverdueMove(at now: Instant) {
-        guard let end = maintenance.successorWait.end, end <= now else { return }
+        guard let end = maintenance.pendingMove?.deadline, end <= now else { return }
         misses.stopGivingWay()
         stopWaitingForMove()
     }
@@ -95,24 +87,24 @@ extension Replica {
     /// that is only slow gets one lease. Otherwise a job that makes a decree whenever it stops could
     /// keep its successor a decree behind, and restart forever.
     private mutating func awaitSuccessorOrStay(by decided: Decree, at now: Instant) {
-        guard handover.waiters.contains(.leader),
-            let end = maintenance.successorWait.begin(until: now + settings.lease),
+        guard handover.waiters.contains(.leader), let pending = maintenance.pendingMove,
             let move = dueMove(by: decided, awaiting: \.isHeard, at: now)
         else { return stopWaitingForMove() }
-        if now < end { return endJob(for: move, wait: .waiting(until: end), at: now) }
+        let end = pending.deadline ?? now + settings.lease
+        if now < end { return endJob(for: move, deadline: end, at: now) }
         policy.moveFailed(.successorDidNotAnswer(move), at: now)
         abandonOverdueMove(at: now)
     }
 
-    private mutating func endJob(for move: Move, wait: SuccessorWait, at now: Instant) {
+    private mutating func endJob(for move: Move, deadline: Instant?, at now: Instant) {
         // The job may take minutes to stop, and the reason must last until it has.
         if move.reason == .missedRenewals { misses.keepGivingWay(settings, at: now) }
         handover.endJob(for: .leader)
-        maintenance.successorWait = wait
+        maintenance.pendingMove = PendingMove(move: move, deadline: deadline)
     }
 
     private mutating func stopWaitingForMove() {
         handover.withdraw(.leader)
-        maintenance.successorWait = .ruledOut
+        maintenance.pendingMove = nil
     }
 }

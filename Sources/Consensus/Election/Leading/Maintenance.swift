@@ -29,7 +29,7 @@ struct Maintenance: Hashable, Sendable {
     /// it, the job would be stopped and started again and again.
     private var handoverDelay = Span.zero
     private(set) var handoverRetryAt: Instant?
-    var successorWait = SuccessorWait.ruledOut
+    var pendingMove: PendingMove?
     private(set) var joiners: [Joiner] = []
     private(set) var applicants: [Applicant] = []
     /// The send times of the heartbeats that may still be answered, the newest last.
