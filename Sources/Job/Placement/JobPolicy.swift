@@ -71,10 +71,15 @@ public struct JobPolicy: LeaderPolicy {
         switch failure {
         case .jobDidNotStop:
             abortedStop = Avoidance(memory.leader, .abortedStop, after: abortedStop, at: now)
-        case .successorDidNotAnswer(let move):
-            guard move.reason == .priority || move.reason == .lostUnit else { return }
-            memory.avoided.avoid(move.successor, .silent, at: now)
+        case .successorDidNotAnswer(let move): avoidSuccessor(of: move, .silent, at: now)
+        case .successorBecameUnready(let move): avoidSuccessor(of: move, .unready, at: now)
         }
+    }
+
+    private mutating func avoidSuccessor(of move: Move, _ cause: DelayedMove.Cause, at now: Instant)
+    {
+        guard move.reason == .priority || move.reason == .lostUnit else { return }
+        memory.avoided.avoid(move.successor, cause, at: now)
     }
 
     fileprivate func delayedMove(_ reports: Reports) -> DelayedMove? {

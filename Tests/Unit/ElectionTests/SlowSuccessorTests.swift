@@ -103,6 +103,33 @@ import Testing
         #expect(isJobStopped)
     }
 
+    @Test(
+        "a move is put off if its successor has failed during the stop, but not after a command",
+        arguments: [
+            ("unready n2", "ready n2", true), ("stop n2", "start n2", false),
+            ("ask n1 drain n2", "ask n1 undrain n2", false),
+            ("ask n1 set n2 priority=50", "ask n1 set n2 priority=200", false),
+        ]
+    )
+    func interrupted(change: String, reversal: String, isPutOff: Bool) {
+        preferSuccessor()
+        stage.run(change, "advance 1s")
+        #expect(!isJobStopped)
+        stage.run(reversal, "advance 20s")
+        #expect(isJobStopped != isPutOff)
+    }
+
+    @Test("a sick leader does not stop its job again for a successor that has failed meanwhile")
+    func sickLeaderGivesUp() {
+        for pause in ["600ms", "600ms", "100ms"] {
+            stall()
+            stage.run("advance \(pause)")
+        }
+        #expect(isJobStopped)
+        stage.run("unready n2", "advance 300ms", "ready n2", "advance 400ms")
+        #expect(!isJobStopped)
+    }
+
     @Test("a move for a lost unit is not repeated at once either")
     func lostUnit() {
         stage.run("install n1 a.service", "install n2 a.service b.service", "advance 2s")

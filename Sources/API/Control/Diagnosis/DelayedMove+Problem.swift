@@ -17,7 +17,7 @@ extension DelayedMove: JSONWritable {
 
     private var explanation: String {
         switch cause {
-        case .unready: "\(to) became unready soon after the last move there"
+        case .unready: "\(to) became unready during or soon after the last move there"
         case .election: "\(to) lost its lease soon after the last move there"
         case .silent: "\(to) stopped answering during the last move there"
         case .missedRenewals, .suspect: "\(to) has repeatedly renewed its lease too late"

@@ -87,9 +87,17 @@ extension Replica {
     /// that is only slow gets one lease. Otherwise a job that makes a decree whenever it stops could
     /// keep its successor a decree behind, and restart forever.
     private mutating func awaitSuccessorOrStay(by decided: Decree, at now: Instant) {
-        guard handover.waiters.contains(.leader), let pending = maintenance.pendingMove,
-            let move = dueMove(by: decided, awaiting: \.isHeard, at: now)
-        else { return stopWaitingForMove() }
+        guard handover.waiters.contains(.leader), let pending = maintenance.pendingMove else {
+            return stopWaitingForMove()
+        }
+        guard let move = dueMove(by: decided, awaiting: \.isHeard, at: now) else {
+            // A standby's check may depend on the running job, and so fail at each attempt.
+            if peer(pending.move.successor)?.report.isReady == false {
+                policy.moveFailed(.successorBecameUnready(pending.move), at: now)
+                misses.stopGivingWay()
+            }
+            return stopWaitingForMove()
+        }
         let end = pending.deadline ?? now + settings.lease
         if now < end { return endJob(for: move, deadline: end, at: now) }
         policy.moveFailed(.successorDidNotAnswer(move), at: now)

@@ -65,6 +65,7 @@ public struct Move: Hashable, Sendable {
     public enum Failure: Sendable {
         case jobDidNotStop
         case successorDidNotAnswer(Move)
+        case successorBecameUnready(Move)
     }
 
     public let successor: NodeID
