@@ -37,14 +37,14 @@ struct AvoidedHosts: Hashable, Sendable {
     var ledSince = Instant.zero
     /// Whether it was chosen for its priority or for a lost unit.
     var isOnTrial = false
-    /// A host for each failure that a clean stop has excused.
+    /// A host for each of its trials that a clean stop has ended.
     var excused: [NodeID] = []
 
     private static var trial: Span { .seconds(600) }
     /// A host that shuts down may stop its programs, and so become unready, this long before electd.
     private static var shutdown: Span { .seconds(120) }
     /// A broken host may restart together with its failing program, which looks like a shutdown.
-    private static var excuseLimit: Int { 2 }
+    private static var excuseLimit: Int { 3 }
 
     mutating func avoid(_ host: NodeID, _ cause: DelayedMove.Cause, at now: Instant) {
         let entry = Avoidance(host, cause, after: entries.first { $0.host == host }, at: now)
@@ -54,7 +54,8 @@ struct AvoidedHosts: Hashable, Sendable {
     /// - Parameter former: Nil if this host has not seen the previous epoch.
     mutating func changeLeader(from former: NodeID?, by state: ClusterState, at now: Instant) {
         if let former, isOnTrial, now - ledSince < Self.trial, let cause = Self.failure(in: state) {
-            avoid(former, cause, at: now)
+            let isExcused = cause == .shutdown && useExcuse(of: former)
+            if !isExcused { avoid(former, cause, at: now) }
         }
         let origin = JobMemory.Origin(of: state)
         if origin == .transfer { forget(state.leader) }
@@ -79,17 +80,23 @@ struct AvoidedHosts: Hashable, Sendable {
         let index = entries.firstIndex {
             $0.host.name == stopped && $0.cause == .unready && now - $0.since < Self.shutdown
         }
-        let excuses = excused.count { $0.name == stopped }
-        guard let index, excuses < Self.excuseLimit else { return }
-        excused.append(entries.remove(at: index).host)
+        if let index, useExcuse(of: entries[index].host) { entries.remove(at: index) }
     }
 
-    /// How the previous leader has failed; nil after a command, a clean stop or a shutdown.
+    /// Returns false if the host has none left.
+    private mutating func useExcuse(of host: NodeID) -> Bool {
+        guard excused.count(where: { $0 == host }) < Self.excuseLimit else { return false }
+        excused.append(host)
+        return true
+    }
+
+    /// How the previous leader has lost the leadership; nil if it was not the cause, as in a transfer.
     private static func failure(in state: ClusterState) -> DelayedMove.Cause? {
         switch (state.cause, state.reason.map(MoveReason.init)) {
         case (.expired, _), (.unhealthy, _), (_, .steppedDown): .election
         case (_, .unready): .unready
         case (_, .missedRenewals): .missedRenewals
+        case (.stop, _), (_, .shutdown): .shutdown
         default: nil
         }
     }

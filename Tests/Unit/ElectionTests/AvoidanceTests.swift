@@ -78,22 +78,28 @@ import Testing
         #expect(stage.leader == "n3" && stage.newest?.epoch == 4)
     }
 
-    @Test("a host that restarts after each failure is excused only twice")
-    func restartsWithItsProgram() {
-        for _ in 1...3 {
+    @Test(
+        "a host that restarts after each move is excused only three times",
+        arguments: [
+            (["unready n3", "stop n3", "start n3", "ready n3"], "unready"),
+            (["stop n3", "start n3"], "shutdown"),
+        ]
+    )
+    func restartsWithItsProgram(steps: [String], cause: String) {
+        for _ in 1...4 {
             #expect(stage.leader == "n3")
-            for step in ["unready n3", "stop n3", "start n3", "ready n3"] {
-                stage.run(step, "advance 15s")
-            }
+            for step in steps { stage.run(step, "advance 15s") }
             stage.run("advance 60s")
         }
-        #expect(delay == "n3 unready 10min")
+        #expect(delay == "n3 \(cause) 10min")
     }
 
-    @Test("a shutdown does not count")
+    @Test("a shutdown counts only if it is the fourth in a row")
     func shutdown() {
         fail(MoveReason.shutdownDetail)
         #expect(stage.leader == "n3" && stage.newest?.epoch == 4)
+        for _ in 2...4 { fail(MoveReason.shutdownDetail) }
+        #expect(delay == "n3 shutdown 10min")
     }
 
     @Test(

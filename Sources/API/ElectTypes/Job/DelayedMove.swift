@@ -4,7 +4,7 @@
 package struct DelayedMove: Hashable, Sendable, Decodable {
     package enum Cause: String, Sendable, Decodable {
         // How the last move to the successor has failed.
-        case unready, election, silent
+        case unready, election, silent, shutdown
         case missedRenewals = "missed-renewals"
         // What is wrong with the successor now.
         case suspect
