@@ -342,8 +342,9 @@ def a_patch_that_ends_electd_fails_the_turn(site):
     first = standby_first(site)[0]
     shell(first, f"sed -i 's/--timeout 1h/--timeout 5s/' /etc/systemd/system/{SERVICE}.d/* && systemctl daemon-reload")
     publish(site, "2", script="systemctl stop electd")
-    assert first.run("systemctl", "start", SERVICE).returncode == 1
-    assert not first.is_active("electd")
+    for attempt in ("the turn of the patch", "the next day's turn"):
+        assert first.run("systemctl", "start", SERVICE).returncode == 1, attempt
+        assert not first.is_active("electd")
     shell(first, "systemctl start electd && electctl wait-leader")
     assert holders(site) == [first.name]
 
