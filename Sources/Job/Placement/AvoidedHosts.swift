@@ -37,7 +37,7 @@ struct AvoidedHosts: Hashable, Sendable {
     var ledSince = Instant.zero
     /// Whether it was chosen for its priority or for a lost unit.
     var isOnTrial = false
-    /// A host for each of its trials that a clean stop has ended.
+    /// A host for each failure that a clean stop has excused.
     var excused: [NodeID] = []
 
     private static var trial: Span { .seconds(600) }
@@ -47,6 +47,7 @@ struct AvoidedHosts: Hashable, Sendable {
     private static var excuseLimit: Int { 3 }
 
     mutating func avoid(_ host: NodeID, _ cause: DelayedMove.Cause, at now: Instant) {
+        if cause == .shutdown, useExcuse(of: host) { return }
         let entry = Avoidance(host, cause, after: entries.first { $0.host == host }, at: now)
         entries = entries.filter { $0.host != host } + [entry]
     }
@@ -54,8 +55,7 @@ struct AvoidedHosts: Hashable, Sendable {
     /// - Parameter former: Nil if this host has not seen the previous epoch.
     mutating func changeLeader(from former: NodeID?, by state: ClusterState, at now: Instant) {
         if let former, isOnTrial, now - ledSince < Self.trial, let cause = Self.failure(in: state) {
-            let isExcused = cause == .shutdown && useExcuse(of: former)
-            if !isExcused { avoid(former, cause, at: now) }
+            avoid(former, cause, at: now)
         }
         let origin = JobMemory.Origin(of: state)
         if origin == .transfer { forget(state.leader) }

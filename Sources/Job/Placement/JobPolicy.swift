@@ -73,6 +73,7 @@ public struct JobPolicy: LeaderPolicy {
             abortedStop = Avoidance(memory.leader, .abortedStop, after: abortedStop, at: now)
         case .successorDidNotAnswer(let move): avoidSuccessor(of: move, .silent, at: now)
         case .successorBecameUnready(let move): avoidSuccessor(of: move, .unready, at: now)
+        case .successorWentDown(let move): avoidSuccessor(of: move, .shutdown, at: now)
         }
     }
 

@@ -119,6 +119,16 @@ import Testing
         #expect(isJobStopped != isPutOff)
     }
 
+    @Test("a successor that shuts down whenever the job stops is tried only four times")
+    func shutsDownEachTime() {
+        preferSuccessor()
+        for _ in 1...4 {
+            #expect(isJobStopped)
+            stage.run("stop n2", "advance 1s", "start n2", "advance 60s")
+        }
+        #expect(!isJobStopped)
+    }
+
     @Test("a sick leader does not stop its job again for a successor that has failed meanwhile")
     func sickLeaderGivesUp() {
         for pause in ["600ms", "600ms", "100ms"] {

@@ -91,9 +91,8 @@ extension Replica {
             return stopWaitingForMove()
         }
         guard let move = dueMove(by: decided, awaiting: \.isHeard, at: now) else {
-            // A standby's check may depend on the running job, and so fail at each attempt.
-            if peer(pending.move.successor)?.report.isReady == false {
-                policy.moveFailed(.successorBecameUnready(pending.move), at: now)
+            if let failure = failure(of: pending.move, by: decided, at: now) {
+                policy.moveFailed(failure, at: now)
                 misses.stopGivingWay()
             }
             return stopWaitingForMove()
@@ -102,6 +101,14 @@ extension Replica {
         if now < end { return endJob(for: move, deadline: end, at: now) }
         policy.moveFailed(.successorDidNotAnswer(move), at: now)
         abandonOverdueMove(at: now)
+    }
+
+    /// Why a move is no longer due, if its successor is the cause. A standby may depend on the
+    /// running job, and so fail again at each attempt.
+    private func failure(of move: Move, by decided: Decree, at now: Instant) -> Move.Failure? {
+        guard let member = decided.state.member(move.successor) else { return nil }
+        if !member.isUp || !isHeard(member.id, at: now) { return .successorWentDown(move) }
+        return peer(member.id)?.report.isReady == false ? .successorBecameUnready(move) : nil
     }
 
     private mutating func endJob(for move: Move, deadline: Instant?, at now: Instant) {

@@ -66,6 +66,7 @@ public struct Move: Hashable, Sendable {
         case jobDidNotStop
         case successorDidNotAnswer(Move)
         case successorBecameUnready(Move)
+        case successorWentDown(Move)
     }
 
     public let successor: NodeID
