@@ -345,6 +345,11 @@ class Disk:
     def repaired(self):
         """Mounts the disk again, as a boot after a power cut does."""
         self.unmount()
+        # Any mount namespace that was made meanwhile keeps the dead file system alive, and mount(8) would reuse its
+        # loop device for the same file.
+        contents = self._image.read_bytes()
+        self._image.unlink()
+        self._image.write_bytes(contents)
         self.mount()
 
     def make_read_only(self):
