@@ -565,5 +565,5 @@ def give_the_job_time_to_stop(site):
 def no_command_is_forgotten(created):
     printed = set(re.findall(r"`((?:electctl|systemctl) [^`]*)`", OPERATIONS))
     # The text only mentions these, without arguments.
-    names = {"electctl create", "electctl init", "electctl remove", "electctl set", "systemctl stop"}
+    names = {f"electctl {name}" for name in ("create", "init", "pause", "remove", "run", "set")} | {"systemctl stop"}
     assert printed - names - executed == set()
