@@ -70,7 +70,11 @@ python_suites() {
             >"$reports/without-pytest.xml"
         return
     fi
-    find Tests/Loopback -maxdepth 1 -name '*.py' ! -name conftest.py | sort | while read -r file; do
+    # A suite without a result counts as failed, so list only the files in which a case is selected.
+    local cases
+    cases=$(Tests/Harness/known-environment.sh .venv/bin/python -m pytest --collect-only --verbosity=-2) ||
+        { echo "$cases" >&2 && exit 1; }
+    grep -oP '^Tests/Loopback/\w+\.py(?=: )' <<<"$cases" | while read -r file; do
         echo "${file#Tests/} .venv/bin/python -m pytest $file --junitxml"
     done
 }
