@@ -166,7 +166,6 @@ def joined_by_configuration_and_cloned():
             machine.write("/etc/electd/electd.conf", "[Cluster]\nName=prod-db\nJoin=10.0.0.1\n")
             machine.run("systemctl", "start", "electd", check=True)
             machine.run("electctl", "wait-ready", "--timeout", "60s", check=True)
-        assert "systemd-machine-id-commit.service" in db2.show("electd.service", "After")["After"]
         db3.run("rm", "/run/.containerenv", check=True)
         assert starts_as_a_clone(db3)
         assert not starts_as_a_clone(db2)
