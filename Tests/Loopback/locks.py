@@ -44,9 +44,9 @@ def holders(host):
     return [(claim["name"], claim["host"], claim["pid"]) for claim in status(host).get("locks", [])]
 
 
-def is_released(host):
+def wait_until_released(host):
     """After a stall, electctl leaves the release to electd."""
-    return eventually("the lock is released", lambda: not holders(host))
+    eventually("the lock is released", lambda: not holders(host))
 
 
 def records(host):
@@ -132,7 +132,7 @@ def the_examples_hold_the_lock(host, tmp_path):
     for page in ("README.md", "electd.7"):
         said = subprocess.check_output(["sh", "-c", pages.example(page, "electctl lock ")], env=environment, text=True)
         assert said.startswith("restart web\n") and "on n1 has held deploy for " in said, said
-        assert is_released(host)
+        wait_until_released(host)
 
 
 @pytest.mark.case
@@ -145,7 +145,7 @@ def the_status_is_that_of_the_command(host):
         (["/etc/passwd"], 126),
     ):
         assert finish(host, "lock", "deploy", "--", *command)[0] == expected
-        assert is_released(host)
+        wait_until_released(host)
     assert finish(host, "lock", "deploy", "-q", "--", "echo", "--all", "--") == (0, "--all --\n")
     for words in (["-q", "deploy", "--timeout", "1h"], ["--timeout", "1h", "deploy", "-q"]):
         assert finish(host, "lock", *words, "echo", "-h", "--version", "--") == (0, "-h --version --\n")
@@ -163,7 +163,7 @@ def the_command_keeps_the_callers_selection(host, tmp_path):
         variables = dict(line.split("=", 1) for line in lines)
         del variables["ELECTD_LOCK_TOKEN"], variables["LVM_SUPPRESS_FD_WARNINGS"]
         assert variables == environment
-        assert is_released(host)
+        wait_until_released(host)
 
 
 @pytest.mark.case
@@ -198,7 +198,7 @@ def signals_reach_the_command(host):
     with holding(host) as holder:
         os.killpg(holder.pid, signal.SIGINT)
         assert result(holder)[0] == -signal.SIGINT
-    assert is_released(host)
+    wait_until_released(host)
 
 
 @pytest.mark.case
@@ -214,7 +214,7 @@ def a_signal_during_the_claim_ends_the_caller(hosts):
             leader.send(signal.SIGCONT)
             code, said = result(caller)
         assert code == -signal.SIGTERM and b"ran\n" not in said, said
-        assert is_released(host)
+        wait_until_released(host)
 
 
 @pytest.mark.case
@@ -235,7 +235,7 @@ def the_child_of_a_killed_script_keeps_the_lock(host, name, action, code):
         assert holders(host) == [("deploy", "n1", holder.pid)]
         holder.terminate()
         assert holder.wait(PATIENCE) == code
-    assert is_released(host)
+    wait_until_released(host)
     with started(host, "lock", "deploy", "--", "sh", "-c", "exec 3<&0; cat <&3 &") as holder:
         assert holder.wait(PATIENCE) == 0
 
@@ -255,7 +255,8 @@ def a_resize_or_a_resume_keeps_no_lock(host, name):
             subprocess.run(["stty", "rows", "30"], stdin=terminal, check=True)
         else:
             holder.send_signal(signal.SIGCONT)
-        assert holder.wait(PATIENCE) == 0 and is_released(host)
+        assert holder.wait(PATIENCE) == 0
+        wait_until_released(host)
 
 
 @pytest.mark.case
@@ -509,7 +510,7 @@ def a_hung_daemon_releases_later(host):
         holder.stdin.write(b"\n")
         assert holder.wait(PATIENCE) == 141 and holder.stdout.read() == b""
         host.send(signal.SIGCONT)
-        assert is_released(host)
+        wait_until_released(host)
 
 
 @pytest.mark.case
@@ -538,7 +539,7 @@ def a_time_limit_frees_no_lock_early(host, tmp_path):
         does(host, "lock", "deploy", "--timeout=2s", status=124)
         hears(holder, b"(cat) has ended too")
         assert result(holder) == (124, b"")
-    assert is_released(host)
+    wait_until_released(host)
 
 
 @pytest.mark.case
@@ -553,7 +554,8 @@ def work_that_xargs_abandons_keeps_the_lock(host, tmp_path, failure, code):
         does(host, "lock", "deploy", "--timeout=2s", status=124)
         hears(holder, b"(sleep) has ended too")
         holder.terminate()
-        assert holder.wait(PATIENCE) == code and is_released(host)
+        assert holder.wait(PATIENCE) == code
+        wait_until_released(host)
         holder.stdin.write(b"the daemon lives\n")
         hears(holder, b"the daemon lives")
 
@@ -564,7 +566,8 @@ def other_failures_wait_for_nothing(host):
     """a server that a failing script has left in the background keeps no lock"""
     for code in (1, 123, 126, 255):
         with started(host, "lock", "deploy", "sh", "-c", f"exec 3<&0; cat <&3 & exit {code}") as holder:
-            assert holder.wait(PATIENCE) == code and is_released(host)
+            assert holder.wait(PATIENCE) == code
+            wait_until_released(host)
 
 
 @pytest.mark.case

@@ -68,8 +68,8 @@ def new_hosts_move_a_failing_job():
 
 
 @pytest.mark.case
-def a_passing_observer_comes_and_goes():
-    """a passing observer is down when it stops, is forgotten, and returns; a new cluster has five votes to give"""
+def an_ephemeral_observer_comes_and_goes():
+    """an ephemeral observer is down when it stops, is forgotten, and returns; a new cluster has five votes to give"""
     with new_hosts() as (first, second, _):
         token = set_up(first, "create prod").stdout
         assert "MaxVoters=5" in first.configuration.read_text()

@@ -18,7 +18,7 @@ from harness.hosts import Cluster
 from harness.machine import Network
 from harness.outages import lose
 from harness.paths import PROGRAMS
-from harness.setting_up import has_left, own_paths, reinstall, run, set_up, start
+from harness.setting_up import assert_left, own_paths, reinstall, run, set_up, start
 from harness.waiting import eventually
 
 # electd then writes each line with its priority into the file, because it cannot reach the machine's journal.
@@ -181,7 +181,7 @@ def normal_steps_are_quiet():
                 start(host)
                 does(host, "wait-ready")
         with no_cause_is_named(first):
-            has_left(third, run(third, "leave"))
+            assert_left(third, run(third, "leave"))
         for host in hosts:
             assert "<5>leader elected" in host.journal
         assert [line for host in hosts for line in re.findall("^<[0-4]>.*", host.journal, re.MULTILINE)] == []

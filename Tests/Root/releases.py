@@ -14,7 +14,7 @@ from harness.hosts import Cluster, free_ports
 from harness.lease_page import boottime
 from harness.paths import PROGRAMS
 from harness.releases import RELEASES, old_cluster, unpack
-from harness.setting_up import blank, has_left, run, set_up
+from harness.setting_up import blank, assert_left, run, set_up
 from harness.socket_calls import call, names, status
 from harness.waiting import eventually
 
@@ -280,5 +280,5 @@ def change_members(asker, leader, token, first, second):
         set_up(host, "join --observer", token)
     does(asker, "replace", first.name, "--by", second.name)
     assert first.ended() == 77 and first.name not in names(leader), first.journal
-    has_left(second, run(second, "leave", status=None))
+    assert_left(second, run(second, "leave", status=None))
     assert second.name not in names(leader), names(leader)

@@ -13,7 +13,7 @@ from harness.electctl import does
 from harness.hosts import Cluster
 from harness.machine import Network
 from harness.paths import PROGRAMS
-from harness.setting_up import blank, has_left, run, set_up
+from harness.setting_up import assert_left, blank, run, set_up
 from harness.socket_calls import call, names, status
 from harness.waiting import eventually
 from harness.writes import Recorder
@@ -170,7 +170,7 @@ def leave_after_a_lost_reply():
             rules = "flush chain inet cut cut\nadd rule inet cut cut udp length > 300 drop\n"
             network.run(cluster.hosts.index(host), "nft -f -", given=rules)
             time.sleep(1.5)
-        has_left(host, leave.result())
+        assert_left(host, leave.result())
 
 
 @pytest.mark.case
@@ -190,5 +190,5 @@ def ephemeral_members_leave_together():
         later = [one for one in call(leader, "GetHistory")["parameters"]["entries"] if one["decree"] > decree]
         assert not any("joined" in entry["change"] for entry in later), later
         for host, done in zip(hosts, results, strict=True):
-            has_left(host, done)
+            assert_left(host, done)
         assert len(names(leader)) == 3, names(leader)

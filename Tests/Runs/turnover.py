@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Passing hosts join, stop, crash and return at random, until none of the first hosts is left.
+"""Ephemeral hosts join, stop, crash and return at random, until none of the first hosts is left.
 
   make soak NAME=turnover MINUTES=10 SEED=
 

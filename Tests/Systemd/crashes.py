@@ -8,7 +8,7 @@ import pytest
 from harness.pages import example
 from harness.systemd import effects
 from harness.systemd.fleet import everywhere, fleet, page
-from harness.systemd.services import add, is_on, write
+from harness.systemd.services import add, wait_until_all_on, write
 from harness.waiting import eventually
 
 pytestmark = [pytest.mark.services(lab="crashes"), pytest.mark.timeout(1800)]
@@ -36,7 +36,7 @@ def set_up(move_after):
     return fleet.agreed()
 
 
-def is_gone(watch, name):
+def wait_until_gone(watch, name):
     eventually(f"{name} has ended", lambda: not watch.places[name], within=15)
 
 
@@ -46,22 +46,22 @@ def crashed_services_restart():
     """PostgreSQL, nginx, dhcpd, exim4 and slapd return after SIGKILL, exim4 after an upgrade; a stop by hand lasts"""
     leader = set_up("0")
     with effects.Effects(fleet.machines, PROBES) as watch:
-        is_on(leader, watch)
+        wait_until_all_on(leader, watch)
         watch.overlaps.clear()
         for name in PROBES:
             watch.gaps = {}
             leader.run("pkill", "-KILL", "-x", name, check=True)
-            is_gone(watch, name)
-            is_on(leader, watch)
+            wait_until_gone(watch, name)
+            wait_until_all_on(leader, watch)
             print(f"  {name} was away for {watch.gaps[name]:.1f} s")
         leader.run("sh", "-c", "DEBIAN_FRONTEND=noninteractive dpkg -i /root/packages/exim4*", check=True)
-        is_on(leader, watch)
+        wait_until_all_on(leader, watch)
         leader.run("systemctl", "stop", "nginx", "isc-dhcp-server", "exim4", "slapd", check=True)
         leader.run("su", "postgres", "-c", "pg_ctlcluster $(pg_lsclusters -h | cut -d' ' -f1,2) stop", check=True)
         time.sleep(5)
         assert not any(watch.places.values()), f"started again: {watch.places}{leader.journal('-n', '30')}"
         leader.run("systemctl", "restart", "electd-leader.target", check=True)
-        is_on(leader, watch)
+        wait_until_all_on(leader, watch)
         assert not watch.overlaps, f"on two hosts at once: {watch.overlaps}"
 
 
@@ -76,12 +76,12 @@ def broken_services_move():
     leader = set_up("8s")
     with effects.Effects(fleet.machines, PROBES) as watch:
         for name, file in files.items():
-            is_on(leader, watch)
+            wait_until_all_on(leader, watch)
             epoch, began = page(leader).epoch, time.monotonic()
             leader.run("sh", "-ec", f"echo broken = broken >>$(echo {file}); pkill -KILL -x {name}", check=True)
             eventually("another host leads", lambda host=leader, last=epoch: page(host).epoch > last, within=60)
             leader.run("sh", "-ec", f"sed -i /^broken/d {file}; systemctl restart electd-switch", check=True)
             leader = fleet.agreed(above=epoch)
-            is_on(leader, watch)
+            wait_until_all_on(leader, watch)
             print(f"  {name}: all ran on the next host after {time.monotonic() - began:.1f} s")
         assert not watch.overlaps, f"on two hosts at once: {watch.overlaps}"

@@ -15,14 +15,14 @@ from harness.systemd.units import (
     INSTALL,
     REPORT,
     TICKS,
+    assert_silent,
     doctor_says,
     findings,
     installed,
     instances,
-    is_silent,
-    is_ticking,
     prints,
     transferred,
+    wait_until_ticking,
 )
 from harness.waiting import eventually
 
@@ -42,11 +42,11 @@ def missed_stop_stays():
     files = instances(stopped="KillSignal=SIGKILL", crashed="")
     files["electd-switch.service.d/slow.conf"] = "[Service]\nRestartSec=2s\n"
     with installed(files, switch="MoveAfter=3s") as leader, keeps_leading(leader):
-        is_ticking(leader, "stopped", "crashed")
+        wait_until_ticking(leader, "stopped", "crashed")
         leader.run("sh", "-c", "systemctl kill -s KILL electd-switch db@crashed; systemctl stop db@stopped")
-        is_ticking(leader, "crashed")
+        wait_until_ticking(leader, "crashed")
         doctor_says(leader, "db@stopped.service ended while electd-switch was away")
-        is_silent(leader, "stopped", seconds=5)
+        assert_silent(leader, "stopped", seconds=5)
 
 
 @pytest.mark.case
@@ -88,9 +88,9 @@ def clean_exit_of_a_database_stays():
         "app.service.d/restart.conf": "[Service]\nRestart=no\n",
     }
     with installed(files, switch="MoveAfter=2s") as leader, keeps_leading(leader):
-        is_ticking(leader, "db", "app")
+        wait_until_ticking(leader, "db", "app")
         leader.run("sh", "-c", "systemctl kill db; sleep 1; systemctl kill -s KILL app")
-        is_silent(leader, "db", seconds=5)
+        assert_silent(leader, "db", seconds=5)
 
 
 @pytest.mark.case
@@ -101,7 +101,7 @@ def working_task_moves_nothing():
         "job.service.d/skip.conf": "[Unit]\nConditionPathExists=!/run/skip\n",
     }
     with installed(files, switch="MoveAfter=2s", waits=False) as leader, keeps_leading(leader):
-        is_ticking(leader, "task")
+        wait_until_ticking(leader, "task")
         leader.run("sh", "-c", "touch /run/skip; systemctl restart job; sleep 5; rm /run/skip; systemctl start job")
 
 
@@ -116,13 +116,13 @@ def crash_returns_as_a_stop(other):
         f"{other}.d/bound.conf": "[Unit]\nBindsTo=app.service\n",
     }
     with installed(files) as leader:
-        is_ticking(leader, "app", "helper")
+        wait_until_ticking(leader, "app", "helper")
         crash = "kill -KILL $(systemctl show -P MainPID app); sleep 2"
         leader.run("sh", "-ec", crash, check=True)
         for stop in (f"systemctl stop {other}", f"{crash}; systemctl stop app", f"{crash}; systemctl stop {other}"):
-            is_ticking(leader, "app", "helper")
+            wait_until_ticking(leader, "app", "helper")
             leader.run("sh", "-ec", f"{stop}; sleep 2", check=True)
-            is_silent(leader, "app", seconds=6)
+            assert_silent(leader, "app", seconds=6)
             leader.run("systemctl", "start", "app", other, check=True)
     leader.run("systemctl", "start", "electd-leader.target", check=True)
 
@@ -133,12 +133,12 @@ def withheld_events():
     other = "[Unit]\nStartLimitIntervalSec=0\n[Service]\nType=oneshot\nExecStart=true\n"
     files = instances(main="") | {"other.service": other, "slow.service": other.replace("true", "sleep 3")}
     with installed(files) as leader:
-        is_ticking(leader, "main")
+        wait_until_ticking(leader, "main")
         stall = "systemd-run -u stalled systemctl start slow; sleep 1; systemctl kill -s STOP stalled"
         try:
             leader.run("sh", "-ec", f"{stall}; for i in $(seq 700); do systemctl start other; done", check=True)
             leader.run("sh", "-ec", "kill -KILL $(systemctl show -P MainPID db@main)", check=True)
-            is_ticking(leader, "main")
+            wait_until_ticking(leader, "main")
         finally:
             leader.run("systemctl", "stop", "stalled")
 
@@ -152,9 +152,9 @@ def slow_start_moves_nothing():
         "app.service": ticks.unit("app", WANTED, more="After=db.service"),
     }
     with installed(files, switch="MoveAfter=5s") as leader, keeps_leading(leader):
-        is_ticking(leader, "db", "app")
+        wait_until_ticking(leader, "db", "app")
         leader.run("sh", "-c", "systemctl kill -s KILL db; sleep 0.5; systemctl kill -s KILL app")
-        is_ticking(leader, "db", "app")
+        wait_until_ticking(leader, "db", "app")
         time.sleep(2)
 
 
@@ -244,7 +244,7 @@ def script_loses_its_daemon(guess, death):
             machine.write(f"/etc/init.d/{name}", FORKING_SCRIPT, mode=0o755)
     with installed(files) as leader:
         try:
-            is_ticking(leader, "server", "nameless")
+            wait_until_ticking(leader, "server", "nameless")
             doctor_says(leader, "unit-no-main-process: the main process of nameless.service")
             eventually("the other daemon is known", lambda: "server.service" not in findings(leader), within=15)
             # systemd's own guess does not survive this reload.
@@ -254,7 +254,7 @@ def script_loses_its_daemon(guess, death):
             time.sleep(6)
             assert [run.name for run in ticks.runs([leader], since)].count("server") == 1, "the reload has ended it"
             leader.run("sh", "-ec", f"{death}; sleep 1", check=True)
-            is_ticking(leader, "server")
+            wait_until_ticking(leader, "server")
             processes = leader.run("systemd-cgls", "--unit", "server.service").stdout
             assert processes.count("sleep 999") == 1, f"an orphan is left: {processes}"
         finally:

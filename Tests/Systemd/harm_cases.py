@@ -25,10 +25,10 @@ from harness.systemd.units import (
     doctor_says,
     findings,
     installed,
-    is_promoted,
-    is_ticking,
     prints,
     transferred,
+    wait_until_promoted,
+    wait_until_ticking,
 )
 from harness.waiting import eventually
 
@@ -80,7 +80,7 @@ def failed_start_is_repeated():
         heir = transferred(leader)
         doctor_says(heir, "unit-not-running: late.service is restarting")
         heir.run("mkdir", "/srv/late", check=True)
-        is_ticking(heir, "late")
+        wait_until_ticking(heir, "late")
 
 
 @pytest.mark.case
@@ -89,7 +89,7 @@ def restart_behind_the_gate():
     """systemd restarts no service behind a closed gate, and the service starts when the gate opens again"""
     unit = ticks.unit("again", WANTED, service="Restart=always\nRestartSec=1ms\n")
     with installed({"again.service": unit}) as leader, contextlib.ExitStack() as stack:
-        is_ticking(leader, "again")
+        wait_until_ticking(leader, "again")
         prints(leader, "cat /run/electd-switch/units", "again")
         # A leader with a closed gate hands over if electd-switch is away for four seconds.
         leader.run("electctl", "pause", "--for", "5min", check=True)
@@ -100,7 +100,7 @@ def restart_behind_the_gate():
             prints(leader, "systemctl show -p NRestarts again", "=1")
             time.sleep(0.5)
             assert leader.show("again", "MainPID") == {"MainPID": "0"}, "the service has started again"
-        is_ticking(leader, "again")
+        wait_until_ticking(leader, "again")
 
 
 @pytest.mark.case
@@ -132,7 +132,7 @@ def restarted_promotion_is_killed():
         prints(leader, "cat /run/electd-switch/undo/*", "finished")
         with without_switch(leader):
             leader.run("sh", "-ec", "touch /run/slow; systemctl --no-block restart promote", check=True)
-            is_ticking(leader, "promoting")
+            wait_until_ticking(leader, "promoting")
             leader.run("rm", "/run/slow")
             cut_off(leader)
             assert leader.run("pgrep", "-f", "[t]icks.promoting").returncode == 1, "the promotion outlasts the lease"
@@ -167,11 +167,11 @@ def upheld_and_bound():
     # systemd refuses to start a socket whose service runs.
     files["work.socket"] = f"[Unit]\nConditionPathExists=/absent\n{files['work.socket']}"
     with installed(files, switch="Fence=db.service") as leader:
-        is_ticking(leader, "upheld", "work")
+        wait_until_ticking(leader, "upheld", "work")
         doctor_says(leader, "unit-outside: work.service needs bound.service")
         doctor_says(leader, "unit-trigger: work.socket")
         doctor_says(leader, "unit-bad-fence: Fence= never kills db.service")
-        is_ticking(transferred(leader), "upheld", "work")
+        wait_until_ticking(transferred(leader), "upheld", "work")
 
 
 @pytest.mark.case
@@ -233,13 +233,13 @@ def data_on_a_mount():
         machine.write("/usr/sbin/mount.slow", helper, mode=0o755)
     everywhere("rm -rf /srv/data; mkdir /srv/data")
     with installed(files) as leader:
-        is_ticking(leader, "db")
+        wait_until_ticking(leader, "db")
         assert "unit-mount-order: job.service can" in findings(leader), findings(leader)
         fleet.others(leader)[0].run("touch", "/run/absent", check=True)
         heir = transferred(leader)
         prints(heir, "journalctl -u db", "Dependency failed")
         heir.run("rm", "/run/absent", check=True)
-        is_ticking(heir, "db")
+        wait_until_ticking(heir, "db")
         below = [machine.name for machine in fleet.machines if (machine.root / "srv/data/written").exists()]
         assert not below, f"the service has written below the mount point on {below}"
         leader.write(f"{UNITS}/{order}", "")
@@ -266,7 +266,7 @@ def isolated():
         return [m.run("systemctl", "show", "-P", "MainPID", "work", "follow", address).stdout for m in fleet.machines]
 
     with installed(files) as leader:
-        is_ticking(leader, "work")
+        wait_until_ticking(leader, "work")
         there_alone(leader)
         for machine in fleet.others(leader):
             prints(machine, "systemctl show -p SubState follow", "running")
@@ -279,7 +279,7 @@ def isolated():
             epoch = page(leader).epoch
             leader.run("systemctl", "isolate", "rescue.target", check=True)
             heir = fleet.agreed(fleet.others(leader), above=epoch)
-            is_ticking(heir, "work")
+            wait_until_ticking(heir, "work")
             eventually("the helper has stopped", lambda old=leader: not old.is_active("helper"), within=15)
             assert not leader.is_active("network-online.target"), "later units would not wait for the network"
             leader.run("systemctl", "isolate", "multi-user.target", check=True)
@@ -295,13 +295,13 @@ def reboot_without_switch():
         # Even a guard that is stopped would wait for the end of a short lease.
         leader.run("electctl", "set", "lease=6s", check=True)
         try:
-            is_ticking(leader, "slow")
+            wait_until_ticking(leader, "slow")
             # A shutdown stops each unit that requires a mount.
             leader.run("systemd-mount", "-t", "tmpfs", "tmpfs", "/var/tmp", check=True)
             script = "systemctl mask --runtime electd electd-switch; systemctl kill -s KILL electd-switch electd"
             leader.run("sh", "-c", script)
             leader.reboot()
-            is_ticking(fleet.agreed(), "slow")
+            wait_until_ticking(fleet.agreed(), "slow")
         finally:
             everywhere("systemctl kill -s KILL slow || true")
             fleet.agreed().run("electctl", "set", f"lease={fleet.lease}", check=True)
@@ -354,7 +354,7 @@ def upgrade_removes_the_commands():
         return leader.run("systemctl", "show", "-P", "InvocationID", "promote", "user", "job", "store").stdout
 
     with earlier_release("176cabd3"), installed(files, switch="Fence=store.service") as leader:
-        process = is_promoted(leader)
+        process = wait_until_promoted(leader)
         runs_on(leader, "user.service")
         prints(leader, f"cat {UNITS}/user.service.d/zz-electd.conf", "ExecCondition=+")
         before = processes()
@@ -365,6 +365,6 @@ def upgrade_removes_the_commands():
         assert processes() == before, "a unit was started again"
         heir = transferred(leader)
         assert leader.show("store", "MainPID") == process, "the service was killed after a good demotion"
-        is_promoted(heir)
+        wait_until_promoted(heir)
         heir.write("/usr/local/bin/before-demotion", "exit 1")
-        is_promoted(transferred(heir))
+        wait_until_promoted(transferred(heir))

@@ -11,7 +11,7 @@ from harness.systemd.fleet import everywhere, fleet, page
 from harness.systemd.jobs import WANTED
 from harness.systemd.outcomes import NEIGHBOURS
 from harness.systemd.readiness import afresh, all_ready, says
-from harness.systemd.units import INSTALL, ONESHOT, cut_off, installed, is_ticking, prints
+from harness.systemd.units import INSTALL, ONESHOT, cut_off, installed, prints, wait_until_ticking
 from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(178)
@@ -21,12 +21,12 @@ until electctl job --json | grep -q '"state":"off"'; do sleep 1; done"""
 APP = {"app.service": ticks.unit("app", WANTED)}
 
 
-def is_passed_over(host, leader):
+def assert_transfer_avoids(host, leader):
     """Gives the host the highest priority, and checks that a hand-over still chooses the third one."""
     leader.run("electctl", "set", host.name, "priority=200", check=True)
     try:
         leader.run("electctl", "transfer", check=True)
-        is_ticking(fleet.others(host, leader)[0], "app")
+        wait_until_ticking(fleet.others(host, leader)[0], "app")
     finally:
         leader.run("electctl", "set", host.name, "priority=100")
 
@@ -43,7 +43,7 @@ def follower_shuts_down():
         try:
             host.run("sh", "-ec", "systemctl start slow; systemctl --no-block poweroff", check=True)
             says(host, "shutting down")
-            is_passed_over(host, leader)
+            assert_transfer_avoids(host, leader)
         finally:
             host.cut()
             host.boot()
@@ -65,7 +65,7 @@ def follower_still_boots():
             host.boot(waits=False)
             says(host, "the job waits for online.service")
             fleet.agreed()
-            is_passed_over(host, leader)
+            assert_transfer_avoids(host, leader)
         finally:
             (host.root / "etc/offline").unlink()
         all_ready()
@@ -82,7 +82,7 @@ def old_unit_cannot_end():
             leader = cut_off(old)
             old.plug_in()
             says(old, "promote.service cannot be ended")
-            is_passed_over(old, leader)
+            assert_transfer_avoids(old, leader)
         finally:
             old.run("rm", "/run/hang")
     afresh()
@@ -92,20 +92,20 @@ def old_unit_cannot_end():
 def frozen_job():
     """a frozen job does not count as running, and its host can run it again after a lost lease"""
     with installed(APP) as old:
-        is_ticking(old, "app")
+        wait_until_ticking(old, "app")
         old.run("systemctl", "freeze", "app", check=True)
         prints(old, "electctl job", "frozen")
-        is_ticking(cut_off(old), "app")
+        wait_until_ticking(cut_off(old), "app")
         old.plug_in()
         fleet.transfer(old)
-        is_ticking(old, "app")
+        wait_until_ticking(old, "app")
 
 
 @pytest.mark.case
 def all_hosts_shut_down():
     """with jobs=off first, the job gets its time to stop although all hosts shut down together"""
     with installed({"app.service": ticks.unit("app", WANTED, stop=5)}) as leader:
-        is_ticking(leader, "app")
+        wait_until_ticking(leader, "app")
         fleet.others(leader)[0].run("timeout", "30", "sh", "-ec", SWITCH_OFF, check=True)
         for machine in fleet.machines:
             machine.cut()
@@ -114,14 +114,14 @@ def all_hosts_shut_down():
             machine.boot()
         fleet.agreed().run("electctl", "set", "jobs=on", check=True)
         assert is_orderly, "the job was cut off"
-        is_ticking(fleet.agreed(), "app")
+        wait_until_ticking(fleet.agreed(), "app")
 
 
 @pytest.mark.case
 def reload_during_a_stop():
     """a daemon-reload does not shorten the time for which a stopping electd waits for the job"""
     with installed({"app.service": ticks.unit("app", WANTED, stop=20)}) as leader:
-        is_ticking(leader, "app")
+        wait_until_ticking(leader, "app")
         leader.run("sh", "-ec", "systemctl stop electd & sleep 2; systemctl daemon-reload; wait", check=True)
         assert ended_in_order(leader), "the job was killed"
         everywhere("systemctl --no-block stop app; systemctl kill -s KILL app || :")
@@ -148,7 +148,7 @@ def address_hides_no_missing_service():
             host.run("systemctl", "disable", "app", "job", check=True)
             for machine in fleet.machines:
                 prints(machine, f"electctl doctor | grep app.service | grep {host.name}", "is missing from the job")
-            is_passed_over(host, leader)
+            assert_transfer_avoids(host, leader)
         finally:
             everywhere(f"systemctl disable --now {address}; systemctl enable job")
 
@@ -165,7 +165,7 @@ def group_hides_no_missing_service():
         try:
             host.run("systemctl", "disable", "app", "job", check=True)
             prints(leader, f"electctl doctor | grep app.service | grep {host.name}", "is missing from the job")
-            is_passed_over(host, leader)
+            assert_transfer_avoids(host, leader)
         finally:
             host.run("systemctl", "enable", "job")
 
@@ -181,7 +181,7 @@ def package_reenables_its_unit():
         epoch, since = page(leader).epoch, boottime()
         everywhere("systemctl reenable app; systemctl restart app")
         time.sleep(1)
-        is_ticking(leader, "app")
+        wait_until_ticking(leader, "app")
         assert {run.host for run in ticks.runs(fleet.machines, since)} == {leader.name}, "a follower has run it"
         eventually("no remark", lambda: "app.service is" not in leader.run("electctl", "doctor").stdout, within=15)
         assert page(leader).epoch == epoch, "the job has moved"

@@ -65,7 +65,7 @@ def epoch():
     return page(fleet.machines[2]).epoch
 
 
-def is_back_within(seconds, answers, since, what):
+def assert_back_within(seconds, answers, since, what):
     """Waits until the client gets answers again, and checks its longest wait after that time."""
     now = time.time()
     eventually("the job is back", lambda: answers.times()[-1] > now, within=seconds + 10)
@@ -80,7 +80,7 @@ def roll_back_first(servers, answers):
     install_bad_release(*reversed(servers))
     eventually("the job moves", lambda: epoch() > before, within=TURN)
     repair(servers[0])
-    is_back_within(TURN * (len(servers) - 1), answers, time.time(), "after the rollback")
+    assert_back_within(TURN * (len(servers) - 1), answers, time.time(), "after the rollback")
     assert epoch() == before + len(servers), "a host has had a second turn"
 
 
@@ -110,7 +110,7 @@ def broken_standbys(witness):
         began = time.time()
         leader.reboot()
         become(leader, "db1", "10.0.0.1")
-        is_back_within(TURN, answers, began, "after the reboot")
+        assert_back_within(TURN, answers, began, "after the reboot")
         assert epoch() == before + 2, "another standby was tried"
 
 
@@ -137,7 +137,7 @@ def standby_that_was_down_three_times(witness):
         began = time.time()
         install_bad_release(leader)
         time.sleep(1)
-        is_back_within(10, answers, began, "after the failure")
+        assert_back_within(10, answers, began, "after the failure")
 
 
 @pytest.mark.case
@@ -153,5 +153,5 @@ def beside_the_last_release():
         # A leader of 0.5.0 follows its own rules, and keeps the job as long as the virtual IP is up.
         time.sleep(TURN)
         repair(servers[1])
-        is_back_within(10, answers, time.time(), "after the rollback")
+        assert_back_within(10, answers, time.time(), "after the rollback")
         assert epoch() == before + 1, "the leadership has moved again"

@@ -16,13 +16,13 @@ from harness.systemd.units import (
     ONESHOT,
     REPORT,
     TICKS,
+    assert_silent,
     doctor_says,
     installed,
     instances,
-    is_silent,
-    is_ticking,
     prints,
     transferred,
+    wait_until_ticking,
 )
 from harness.waiting import eventually
 
@@ -53,11 +53,11 @@ def instances_restart():
     """an instance that crashes is started again, unless its Restart= or RestartPreventExitStatus= forbids that"""
     files = instances(plain="", never="Restart=no", prevented="RestartPreventExitStatus=SIGKILL")
     with installed(files) as leader:
-        is_ticking(leader, "plain", "never", "prevented")
+        wait_until_ticking(leader, "plain", "never", "prevented")
         crash(leader, "db@plain", "db@never", "db@prevented")
         prints(leader, REPORT, "missing db@never.service failed signal")
-        is_ticking(leader, "plain")
-        is_silent(leader, "never", "prevented")
+        wait_until_ticking(leader, "plain")
+        assert_silent(leader, "never", "prevented")
         prints(leader, REPORT, "failing db@")
 
 
@@ -65,7 +65,7 @@ def instances_restart():
 def stop_stays():
     """`systemctl stop` moves and restarts nothing, even if the unit fails in it and is older than its gate"""
     with installed(instances(clean="", rough="ExecStop=/bin/false"), switch="MoveAfter=1s") as leader:
-        is_ticking(leader, "clean", "rough")
+        wait_until_ticking(leader, "clean", "rough")
         epoch = page(leader).epoch
         leader.run("rm", "/run/electd-switch/permitted", check=True)
         eventually("the gate is open again", lambda: permitted(leader), within=15)
@@ -74,7 +74,7 @@ def stop_stays():
         for name in ("clean", "rough"):
             prints(leader, REPORT, f"missing db@{name}.service inactive stopped")
         leader.run("systemctl", "restart", "electd-switch", check=True)
-        is_silent(leader, "clean", "rough")
+        assert_silent(leader, "clean", "rough")
         assert page(leader).epoch == epoch, "the job has moved"
         doctor_says(leader, "db@rough.service")
 
@@ -87,13 +87,13 @@ def stop_outlasts_a_call_off():
         "member.service": ticks.unit("member", WANTED),
     }
     with hold_limit("1s"), installed(files) as leader:
-        is_ticking(leader, "cold", "warm", "slow", "member")
+        wait_until_ticking(leader, "cold", "warm", "slow", "member")
         leader.run("systemctl", "stop", "db@cold", "member", check=True)
         prints(leader, REPORT, "missing member.service inactive stopped")
         since = boottime()
         assert leader.run("electctl", "transfer").returncode == 5, "the transfer was not called off"
         prints(leader, REPORT, "running slow.service")
-        is_ticking(leader, "warm", "slow")
+        wait_until_ticking(leader, "warm", "slow")
         prints(leader, "echo $(systemctl is-active db electd-leader.target)", "active active")
         for unit in ("db@cold", "member"):
             prints(leader, REPORT, f"missing {unit}.service inactive stopped")
@@ -116,15 +116,15 @@ def scripts_restart():
     for machine, name in itertools.product(fleet.machines, scripts):
         machine.write(f"/etc/init.d/{name}", scripts[name], mode=0o755)
     with installed(files, switch="MoveAfter=5s") as leader:
-        is_ticking(leader, "daemon")
+        wait_until_ticking(leader, "daemon")
         leader.run("sh", "-ec", "systemctl reload rules; sleep 1; systemctl daemon-reload", check=True)
         crash(leader, "daemon")
-        is_ticking(leader, "daemon")
+        wait_until_ticking(leader, "daemon")
         epoch = page(leader).epoch
         leader.run("touch", "/run/broken", check=True)
         crash(leader, "daemon")
         prints(leader, REPORT, "missing daemon.service active no-process")
-        is_ticking(fleet.agreed(above=epoch), "daemon")
+        wait_until_ticking(fleet.agreed(above=epoch), "daemon")
         assert leader.run("cat", "/run/rules").stdout == "start\n", "the script without a daemon was restarted"
         everywhere("systemctl stop daemon rules; rm -f /run/broken /run/rules /etc/init.d/daemon /etc/init.d/rules")
     afresh()
@@ -206,7 +206,7 @@ def script_without_its_daemon():
         for machine in fleet.machines:
             machine.write("/etc/systemd/system/daemon.service.d/own.conf", lines)
         everywhere("systemctl daemon-reload; systemctl try-restart daemon")
-        is_ticking(fleet.agreed(above=epoch), "daemon")
+        wait_until_ticking(fleet.agreed(above=epoch), "daemon")
         everywhere("systemctl stop daemon; rm /etc/init.d/daemon")
     afresh()
 
@@ -222,13 +222,13 @@ def bound_units_return():
     target = {"electd-leader.target.d/bound.conf": "[Unit]\nBindsTo=db@base.service\n"}
     for more in ({}, target):
         with installed(files | more) as leader:
-            is_ticking(leader, "base", "middle", "top")
+            wait_until_ticking(leader, "base", "middle", "top")
             crash(leader, "db@base")
             time.sleep(4)
-            is_ticking(leader, "base", "middle", "top")
+            wait_until_ticking(leader, "base", "middle", "top")
             leader.run("sh", "-ec", "systemctl stop top db@base; sleep 1; systemctl start db@base", check=True)
-            is_ticking(leader, "middle")
-            is_silent(leader, "top")
+            wait_until_ticking(leader, "middle")
+            assert_silent(leader, "top")
         leader.run("systemctl", "start", "electd-leader.target", check=True)
 
 
@@ -256,7 +256,7 @@ def stop_begins_without_the_switch(stopped):
         leader.run("rm", "/run/slow", check=True)
         prints(leader, "systemctl is-active db", "inactive")
         leader.run("systemctl", "start", "db", check=True)
-        (is_ticking if stopped == "db" else is_silent)(leader, "app")
+        (wait_until_ticking if stopped == "db" else assert_silent)(leader, "app")
         leader.run("systemctl", "start", "electd-leader.target", check=True)
         assert page(leader).epoch == epoch, "the job has moved"
 
@@ -279,14 +279,14 @@ def refused_starts_fail():
     """a start that an assertion refuses is a failure, and so is a restart that a condition skips"""
     files = instances(asserted="[Unit]\nAssertPathExists=/absent", skipped="[Unit]\nConditionPathExists=!/run/broken")
     with installed(files) as leader:
-        is_ticking(leader, "skipped")
+        wait_until_ticking(leader, "skipped")
         prints(leader, REPORT, "running db@skipped.service")
         prints(leader, REPORT, "missing db@asserted.service inactive assertion")
         leader.run("touch", "/run/broken", check=True)
         crash(leader, "db@skipped")
         prints(leader, REPORT, "missing db@skipped.service failed condition")
         leader.run("rm", "/run/broken", check=True)
-        is_ticking(leader, "skipped")
+        wait_until_ticking(leader, "skipped")
 
 
 @pytest.mark.case
@@ -315,7 +315,7 @@ def failed_stop_is_repeated():
         epoch = page(leader).epoch
         leader.run("sh", "-ec", "rmdir /run/route; touch /run/broken", check=True)
         crash(leader, "work")
-        is_ticking(fleet.agreed(above=epoch), "work")
+        wait_until_ticking(fleet.agreed(above=epoch), "work")
         assert "the stop command of route.service failed" in leader.journal("-u", "electd"), "no stop has failed"
         leader.run("rm", "/run/broken")
     afresh()
@@ -363,7 +363,7 @@ def stop_without_switch():
             was_left = leader.run("systemctl", "stop", "primary").returncode == 0
             assert not was_left, leader.journal("-n", "30")
             heir = fleet.agreed(fleet.others(leader), above=epoch)
-            is_ticking(heir, "primary")
+            wait_until_ticking(heir, "primary")
         # The clean-up would interrupt the promotion, and leave its primary to the next case.
         prints(heir, "systemctl show -p ActiveState promote", "=active\n")
 

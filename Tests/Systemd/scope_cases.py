@@ -4,7 +4,16 @@
 import pytest
 
 from harness.systemd.fleet import fleet
-from harness.systemd.units import INSTALL, TICKS, cut_off, doctor_says, installed, is_ticking, prints, transferred
+from harness.systemd.units import (
+    INSTALL,
+    TICKS,
+    cut_off,
+    doctor_says,
+    installed,
+    prints,
+    transferred,
+    wait_until_ticking,
+)
 
 pytestmark = pytest.mark.order(161)
 
@@ -18,12 +27,12 @@ def job(stop):
     return {"app.service": f"[Service]\nEnvironment=STOP={stop}\nExecStart={launcher} sh -c '{WORK}'\n{INSTALL}"}
 
 
-def is_reported(leader):
-    is_ticking(leader, *NAMES)
+def wait_until_reported(leader):
+    wait_until_ticking(leader, *NAMES)
     doctor_says(leader, "processes of app.service leave its control group (its main process has moved to snap.app")
 
 
-def is_known(leader):
+def wait_until_child_known(leader):
     """A child with its own session outlives its parent unrecognised, unless a poll has seen it."""
     child = leader.run("pgrep", "-fx", f"{TICKS} child", check=True).stdout.strip()
     prints(leader, "cat /run/electd-switch/containers", f" {child}")
@@ -33,10 +42,10 @@ def is_known(leader):
 def own_scope_ends_in_a_hand_over():
     """the next leader starts only when the processes in the scope have ended"""
     with installed(job(stop=0)) as leader:
-        is_reported(leader)
-        is_known(leader)
+        wait_until_reported(leader)
+        wait_until_child_known(leader)
         successor = transferred(leader)
-        is_ticking(successor, *NAMES)
+        wait_until_ticking(successor, *NAMES)
         assert not leader.is_active("snap.app.scope"), "the scope has outlived the job"
         successor.run("systemctl", "stop", "--no-block", "app", "snap.app.scope")
 
@@ -46,13 +55,13 @@ def own_scope_ends_in_a_hand_over():
 def own_scope_is_killed_without_its_guest():
     """the guard alone kills the job's processes in time, and spares another process that has joined their scope"""
     with installed(job(stop=10)) as leader:
-        is_reported(leader)
+        wait_until_reported(leader)
         try:
             guest = "echo 0 >/sys/fs/cgroup/system.slice/snap.app.scope/cgroup.procs && exec sleep 777"
             leader.run("systemd-run", "--collect", "sh", "-c", guest, check=True)
             prints(leader, "systemctl status snap.app.scope", "sleep 777")
             leader.run("systemctl", "kill", "--signal=STOP", "electd-switch", check=True)
-            is_ticking(cut_off(leader), *NAMES)
+            wait_until_ticking(cut_off(leader), *NAMES)
             leader.run("pgrep", "-fx", "sleep 777", check=True)
         finally:
             for machine in fleet.machines:

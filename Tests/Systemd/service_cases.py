@@ -61,7 +61,7 @@ def all_services(lease):
         fleet.ready().run("electctl", "set", f"lease={fleet.lease}", check=True)
 
 
-def is_replaced(machine, unit):
+def assert_watchdog_restarts(machine, unit):
     """Stops the processes of a service, and waits until its watchdog has had it restarted."""
     before = main_process(machine, unit)
     machine.run("systemctl", "kill", "-s", "STOP", unit, check=True)
@@ -96,10 +96,10 @@ def stopped_services_restart():
     with all_services(fleet.lease) as (leader, _):
         lines = fleet.job_lines(leader)
         for unit in ("electd-check", "electd-guard", "electd-switch", ADDRESS):
-            is_replaced(leader, unit)
+            assert_watchdog_restarts(leader, unit)
         there_alone(leader)
         fleet.job_went_on(leader, lines)
-        is_replaced(leader, "electd")
+        assert_watchdog_restarts(leader, "electd")
         there_alone(all_ready())
 
 
@@ -109,7 +109,7 @@ def stopped_http_restarts():
     machine = fleet.ready()
     fleet.install(machine, package("electd-http", target="http deb"))
     try:
-        is_replaced(machine, "electd-http")
+        assert_watchdog_restarts(machine, "electd-http")
         machine.write("/etc/default/electd-http", "ELECTD_HTTP_OPTIONS=--listen 10.88.0.222:7378\n")
         assert machine.run("systemctl", "restart", "electd-http").returncode != 0, "the start succeeds"
     finally:
@@ -131,7 +131,7 @@ def released_command_lines():
             time.sleep(4)
             assert [main_process(leader, unit) for unit in units] == before, "a watchdog has expired"
             for unit in units:
-                is_replaced(leader, unit)
+                assert_watchdog_restarts(leader, unit)
     finally:
         everywhere("rm /etc/systemd/system/electd-*.d/old.conf; systemctl daemon-reload")
 

@@ -11,7 +11,7 @@ from harness.pages import example
 from harness.systemd import effects, following
 from harness.systemd.daemon import led_since
 from harness.systemd.fleet import everywhere, fleet, page
-from harness.systemd.services import add, is_on, write
+from harness.systemd.services import add, wait_until_all_on, write
 from harness.systemd.units import INSTALL, cut_off, doctor_says, findings, installed, prints, transferred
 from harness.waiting import eventually
 
@@ -39,13 +39,13 @@ def survive(units, packages, probes, settle=lambda: None):
         everywhere(f"systemctl start {units}")
 
     def cut_cable(leader):
-        is_on(cut_off(leader), watch)
+        wait_until_all_on(cut_off(leader), watch)
         leader.plug_in()
 
     def power_cut(leader):
         epoch = page(leader).epoch
         leader.cut()
-        is_on(fleet.agreed(fleet.others(leader), above=epoch), watch)
+        wait_until_all_on(fleet.agreed(fleet.others(leader), above=epoch), watch)
         leader.boot()
 
     def reboot_of_the_leader(leader):
@@ -68,7 +68,7 @@ def survive(units, packages, probes, settle=lambda: None):
     events = [own_stop_and_start, start_on_every_host, transferred, cut_cable, power_cut]
     events += [reboot_of_the_leader, reboot_of_a_follower, reinstall]
     with effects.Effects(fleet.machines, probes) as watch:
-        is_on(fleet.agreed(), watch)
+        wait_until_all_on(fleet.agreed(), watch)
         # Before the set-up, the packages ran on every host.
         watch.overlaps.clear()
         lease = page(fleet.agreed())
@@ -78,7 +78,7 @@ def survive(units, packages, probes, settle=lambda: None):
             settle()
             watch.gaps, began = {}, time.monotonic()
             event(fleet.agreed())
-            is_on(fleet.agreed(), watch)
+            wait_until_all_on(fleet.agreed(), watch)
             gap, name = max((gap, name) for name, gap in watch.gaps.items())
             by_hand = by_hand or gap
             # The first event bounds the time to stop. A leftover process has another second.
@@ -92,7 +92,7 @@ def survive(units, packages, probes, settle=lambda: None):
         if install_packages(leader, check=False).returncode != 0:
             eventually("dpkg completes", lambda: leader.run("dpkg", "--configure", "-a").returncode == 0, within=60)
         eventually("the job runs", lambda: fleet.agreed().run("electctl", "job").returncode == 0, within=60)
-        is_on(fleet.agreed(), watch)
+        wait_until_all_on(fleet.agreed(), watch)
         assert not watch.overlaps, f"on two hosts at once: {watch.overlaps}"
 
 

@@ -19,10 +19,10 @@ from harness.systemd.units import (
     doctor_says,
     findings,
     installed,
-    is_promoted,
-    is_ticking,
     prints,
     transferred,
+    wait_until_promoted,
+    wait_until_ticking,
 )
 from harness.waiting import eventually
 
@@ -40,13 +40,13 @@ SHELL = {
 def pulled_in():
     """an instance that a member pulls in gets the epoch and runs on no follower, not even at boot"""
     with installed(SHELL) as leader:
-        is_ticking(leader, f"db-lab-{leader.name}-{page(leader).epoch}")
+        wait_until_ticking(leader, f"db-lab-{leader.name}-{page(leader).epoch}")
         heir = transferred(leader)
         leader.reboot()
         fleet.agreed()
         everywhere("systemctl start db db@main")
         heir.run("systemctl", "restart", "electd-leader.target", check=True)
-        is_ticking(heir, f"db-lab-{heir.name}-{page(heir).epoch}")
+        wait_until_ticking(heir, f"db-lab-{heir.name}-{page(heir).epoch}")
         doctor_says(leader, "unit-also-enabled: db.service")
         prints(heir, "electctl metrics", "\nelectd_job_running 1")
         heir.run("systemctl", "stop", "db@main", check=True)
@@ -60,10 +60,10 @@ def left_behind():
     """processes that KillMode=process leaves end before another host leads, also in an escaped control group"""
     unit = f"[Service]\nExecStart=/bin/sh -c 'STOP=60 {TICKS} child & exec sleep 999'\nKillMode=process\n{INSTALL}"
     with installed({"memory.service": unit}) as leader:
-        is_ticking(leader, "child")
+        wait_until_ticking(leader, "child")
         heir = transferred(leader)
-        is_ticking(heir, "child")
-        is_ticking(cut_off(heir), "child")
+        wait_until_ticking(heir, "child")
+        wait_until_ticking(cut_off(heir), "child")
 
 
 @pytest.mark.case
@@ -80,7 +80,7 @@ def queued_start():
         assert "work.service" not in leader.run("systemctl", "list-jobs").stdout, "the start is still queued"
         for machine in (leader, heir):
             machine.run("touch", "/run/go")
-        is_ticking(heir, "work")
+        wait_until_ticking(heir, "work")
         doctor_says(heir, "unit-timer-repeats: work.timer has OnActiveSec=")
 
 
@@ -126,14 +126,14 @@ def mount_and_socket():
         runs_on(leader, "srv-data.mount")
         runs_on(leader, "talk.socket")
         leader.run("bash", "-c", "for i in 1 2 3; do : >/dev/tcp/127.0.0.1/7001; done", check=True)
-        is_ticking(leader, "user", "talk")
+        wait_until_ticking(leader, "user", "talk")
         leader.run("systemd-run", "-u", "busy", "sh", "-c", "cd /srv/data; touch here; sleep 60", check=True)
         prints(leader, "ls /srv/data", "here")
         heir = fleet.others(leader)[0]
         with handing_over(leader, heir, "srv-data.mount"):
             prints(leader, "electctl status", "the hand-over waits for srv-data.mount, which is still mounted")
             leader.run("systemctl", "stop", "busy", check=True)
-        is_ticking(heir, "user")
+        wait_until_ticking(heir, "user")
         epoch = page(heir).epoch
         heir.reboot()
         last = fleet.agreed(above=epoch)
@@ -169,17 +169,17 @@ def gate_in_etc():
 def fenced():
     """Fence= kills the service if its demotion fails or is late, and only then; a late demotion may finish"""
     with installed(STORE, switch="Fence=store.service") as first:
-        process = is_promoted(first)
+        process = wait_until_promoted(first)
         second = transferred(first)
         assert first.show("store", "MainPID") == process, "the service was killed after a good demotion"
-        is_promoted(second)
+        wait_until_promoted(second)
         second.write("/usr/local/bin/before-demotion", "exit 1")
         fleet.transfer(first)
-        is_promoted(first)
+        wait_until_promoted(first)
         first.write("/usr/local/bin/before-demotion", "sleep 4; echo finished >/run/demotion")
         # Only the guard is left to act.
         first.run("systemctl", "kill", "-s", "STOP", "electd-switch", check=True)
-        is_promoted(cut_off(first))
+        wait_until_promoted(cut_off(first))
         prints(first, "cat /run/demotion && rm /run/demotion", "finished")
 
 
@@ -225,7 +225,7 @@ def followers():
     }
 
     def follow(leader):
-        is_ticking(leader, "lead")
+        wait_until_ticking(leader, "lead")
         for machine in fleet.others(leader):
             prints(machine, "cat /run/followed", f"{leader.name} {leader.address} {leader.address}:7377")
 
@@ -256,8 +256,8 @@ def vital_units():
         doctor_says(leader, "(electd-leader.target > work.service > vpn.service)")
         doctor_says(leader, "unit-vital: this host needs srv-boot.mount")
         heir = transferred(leader)
-        is_ticking(heir, "work")
-        is_ticking(cut_off(heir), "work")
+        wait_until_ticking(heir, "work")
+        wait_until_ticking(cut_off(heir), "work")
         everywhere("systemctl is-active vpn; umount /srv/boot")
 
 
@@ -308,7 +308,7 @@ def daemon_that_a_kill_leaves_down():
     rules = ("on-failure", "always")
     units = {f"{rule}.service": ticks.unit(rule, WANTED, service=f"Restart={rule}\n") for rule in rules}
     with installed(units) as leader:
-        is_ticking(leader, "on-failure", "always")
+        wait_until_ticking(leader, "on-failure", "always")
         doctor_says(leader, "unit-no-restart: on-failure.service")
         assert findings(leader).count("unit-no-restart") == 1, findings(leader)
         leader.run("sh", "-c", "kill $(systemctl show -P MainPID on-failure always)", check=True)

@@ -82,7 +82,7 @@ def blank(host, programs=PROGRAMS):
     host.configuration.write_text("[Election]\nLease=5s\nHeartbeat=200ms\n")
 
 
-def has_left(host, done):
+def assert_left(host, done):
     """Checks that `leave` has succeeded, that the daemon has exited, and that the state and the key are set aside."""
     assert done.returncode == 0, f"leave on {host.name} exits with {done.returncode}: {done.stderr}"
     assert host.ended() == 77, host.journal

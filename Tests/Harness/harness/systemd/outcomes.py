@@ -9,7 +9,7 @@ from harness.paths import ROOT
 from harness.systemd import ticks
 from harness.systemd.fleet import fleet, page
 from harness.systemd.readiness import afresh
-from harness.systemd.units import INSTALL, REPORT, TICKS, installed, is_ticking, prints
+from harness.systemd.units import INSTALL, REPORT, TICKS, installed, prints, wait_until_ticking
 from harness.waiting import eventually
 
 MOVE_AFTER = 4
@@ -64,7 +64,7 @@ def check_outcome(case, observer=contextlib.nullcontext):
     wanted = expected(case)
     with installed(NEIGHBOURS | {"app.service": unit}, switch=f"MoveAfter={MOVE_AFTER}s", waits=False) as leader:
         try:
-            is_ticking(leader, "app")
+            wait_until_ticking(leader, "app")
             # Until electd-switch has read the new unit, `job` speaks only of the old ones.
             prints(leader, REPORT, "member app.service")
             eventually("the job runs", lambda: leader.run("electctl", "job").returncode == 0, within=15)

@@ -18,7 +18,7 @@ def add(units):
     everywhere(f"systemctl disable {units}; systemctl add-wants electd-leader.target {units}")
 
 
-def is_on(leader, watch):
+def wait_until_all_on(leader, watch):
     rounds = watch.rounds + 2
 
     def look():

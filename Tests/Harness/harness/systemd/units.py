@@ -53,7 +53,7 @@ def edit(machine, target, text):
     machine.run("systemctl", "daemon-reload", check=True)
 
 
-def is_silent(machine, *names, seconds=3):
+def assert_silent(machine, *names, seconds=3):
     since = boottime()
     time.sleep(seconds)
     ticked = {run.name for run in ticks.runs([machine], since)} & set(names)
@@ -118,7 +118,7 @@ def prints(machine, command, text):
     )
 
 
-def is_ticking(machine, *names):
+def wait_until_ticking(machine, *names):
     since = boottime()
     eventually(
         f"{names} tick on {machine.name}",
@@ -139,7 +139,7 @@ def cut_off(leader):
     return fleet.agreed(fleet.others(leader), above=epoch)
 
 
-def is_promoted(machine):
-    is_ticking(machine, "primary")
+def wait_until_promoted(machine):
+    wait_until_ticking(machine, "primary")
     prints(machine, "cat /run/electd-switch/undo/*", "finished")
     return machine.show("store", "MainPID")
