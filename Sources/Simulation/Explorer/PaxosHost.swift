@@ -3,11 +3,11 @@
 import Paxos
 
 /// The value that a proposer wants for a slot.
-struct Wish: Chained, CustomStringConvertible {
+struct ProposedValue: Chained, CustomStringConvertible {
     let slot: Slot
     let by: Int
 
-    var description: String { "p\(by + 1)'s wish for slot \(slot)" }
+    var description: String { "p\(by + 1)'s value for slot \(slot)" }
 }
 
 /// An acceptor: the real one or, in a test, a broken one.
@@ -15,41 +15,43 @@ protocol Accepting: Hashable, Sendable {
     init()
     var slot: Slot { get }
     var promised: Ballot { get }
-    var accepted: Proposal<Wish>? { get }
-    mutating func receive(_ prepare: Prepare) -> Acceptor<Wish>.PrepareAnswer
-    mutating func receive(_ accept: Accept<Wish>) -> Acceptor<Wish>.AcceptAnswer
+    var accepted: Proposal<ProposedValue>? { get }
+    mutating func receive(_ prepare: Prepare) -> Acceptor<ProposedValue>.PrepareAnswer
+    mutating func receive(_ accept: Accept<ProposedValue>) -> Acceptor<ProposedValue>.AcceptAnswer
     mutating func open(_ slot: Slot)
 }
 
-extension Acceptor<Wish>: Accepting {
+extension Acceptor<ProposedValue>: Accepting {
     init() { self.init(slot: 1) }
 }
 
 protocol Proposing: Hashable, Sendable {
     init(ballot: Ballot)
     var ballot: Ballot { get }
-    var proposed: Accept<Wish>? { get }
-    mutating func receive(_ promise: Promise<Wish>, from node: NodeID)
+    var proposed: Accept<ProposedValue>? { get }
+    mutating func receive(_ promise: Promise<ProposedValue>, from node: NodeID)
     func isPrepared(for slot: Slot, by quorum: Quorum) -> Bool
     func hasPromise(of node: NodeID, for slot: Slot) -> Bool
-    mutating func propose(_ own: Wish, for slot: Slot, quorum: Quorum) -> Accept<Wish>
+    mutating func propose(_ own: ProposedValue, for slot: Slot, quorum: Quorum) -> Accept<
+        ProposedValue
+    >
     mutating func receive(_ accepted: Accepted, from node: NodeID)
-    func chosen(by quorum: Quorum) -> Wish?
+    func chosen(by quorum: Quorum) -> ProposedValue?
 }
 
-extension Proposer<Wish>: Proposing {}
+extension Proposer<ProposedValue>: Proposing {}
 
 /// Messages, and marks of what has happened.
 enum PaxosLetter: Hashable {
     case prepare(Prepare, from: Int, to: Int)
-    case promise(Promise<Wish>, from: Int, to: Int)
-    case accept(Accept<Wish>, from: Int, to: Int)
+    case promise(Promise<ProposedValue>, from: Int, to: Int)
+    case accept(Accept<ProposedValue>, from: Int, to: Int)
     case accepted(Accepted, from: Int, to: Int)
-    case decided(Wish, from: Int, to: Int)
+    case decided(ProposedValue, from: Int, to: Int)
     /// A mark: the acceptor has this on disk.
-    case hasAccepted(Proposal<Wish>, by: Int)
+    case hasAccepted(Proposal<ProposedValue>, by: Int)
     /// A mark: the proposer knows that this is chosen.
-    case hasChosen(Wish, by: Int)
+    case hasChosen(ProposedValue, by: Int)
 }
 
 /// The nodes `p1 p2 a1 a2 a3`.
@@ -148,8 +150,8 @@ struct AcceptorHost<A: Accepting>: Hashable, Sendable {
             let proposal = Proposal(ballot: accept.ballot, value: accept.value)
             let mark = PaxosLetter.hasAccepted(proposal, by: number)
             if !waiting.contains(mark) { waiting.append(mark) }
-        case .decided(let wish, _, _):
-            if wish.slot >= memory.slot { memory.open(wish.slot + 1) }
+        case .decided(let value, _, _):
+            if value.slot >= memory.slot { memory.open(value.slot + 1) }
             if !syncsLater { store(&outcome) }
             return
         default: return
@@ -205,7 +207,7 @@ struct ProposerHost<P: Proposing>: Hashable, Sendable {
     let slots: Slot
     private var round: UInt64 = 0
     private var proposer: P?
-    private var learner = Learner<Wish>()
+    private var learner = Learner<ProposedValue>()
 
     init(number: Int, attempts: Int, slots: Slot) {
         self.number = number
@@ -238,23 +240,23 @@ struct ProposerHost<P: Proposing>: Hashable, Sendable {
         case .accepted(let accepted, let from, _):
             guard let proposed = proposer?.proposed, proposed.slot == open else { return }
             proposer?.receive(accepted, from: PaxosNodes.nodes[from])
-            guard let wish = proposer?.chosen(by: PaxosNodes.quorum), learner.learn(wish) else {
+            guard let value = proposer?.chosen(by: PaxosNodes.quorum), learner.learn(value) else {
                 return
             }
-            outcome.told.append("\(PaxosNodes.name(number)) knows: \(wish) is chosen")
-            outcome.letters.append(.hasChosen(wish, by: number))
-            for index in PaxosNodes.nodes.indices where index != number && wish.slot < slots {
-                outcome.letters.append(.decided(wish, from: number, to: index))
+            outcome.told.append("\(PaxosNodes.name(number)) knows: \(value) is chosen")
+            outcome.letters.append(.hasChosen(value, by: number))
+            for index in PaxosNodes.nodes.indices where index != number && value.slot < slots {
+                outcome.letters.append(.decided(value, from: number, to: index))
             }
             fetchPromises(&outcome)
-        case .decided(let wish, _, _):
-            if learner.contradicts(wish) {
+        case .decided(let value, _, _):
+            if learner.contradicts(value) {
                 outcome.violation = Violation(
                     "oneValueIsChosen",
-                    "\(PaxosNodes.name(number)) has decided otherwise than \(wish)"
+                    "\(PaxosNodes.name(number)) has decided otherwise than \(value)"
                 )
             }
-            guard learner.learn(wish) else { return }
+            guard learner.learn(value) else { return }
             fetchPromises(&outcome)
         default: return
         }
@@ -265,7 +267,7 @@ struct ProposerHost<P: Proposing>: Hashable, Sendable {
         guard var proposer, open <= slots, proposer.proposed?.slot != open,
             proposer.isPrepared(for: open, by: PaxosNodes.quorum)
         else { return }
-        let own = Wish(slot: open, by: number)
+        let own = ProposedValue(slot: open, by: number)
         let accept = proposer.propose(own, for: open, quorum: PaxosNodes.quorum)
         self.proposer = proposer
         outcome.told.append(
@@ -308,11 +310,11 @@ extension PaxosHost {
             return way(from, to) + "accept \(accept.ballot) \(accept.value)"
         case .accepted(let accepted, let from, let to):
             return way(from, to) + "accepted \(accepted.ballot) slot=\(accepted.slot)"
-        case .decided(let wish, let from, let to): return way(from, to) + "decided \(wish)"
+        case .decided(let value, let from, let to): return way(from, to) + "decided \(value)"
         case .hasAccepted(let proposal, let by):
             return "\(PaxosNodes.name(by)) has accepted \(proposal.ballot) \(proposal.value)"
-        case .hasChosen(let wish, let by):
-            return "\(PaxosNodes.name(by)) knows: \(wish) is chosen"
+        case .hasChosen(let value, let by):
+            return "\(PaxosNodes.name(by)) knows: \(value) is chosen"
         }
     }
 

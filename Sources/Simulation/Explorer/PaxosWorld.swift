@@ -18,8 +18,8 @@ struct PaxosWorld: Hashable, Sendable {
     }
 
     func explore<A: Accepting, P: Proposing>(
-        acceptor: A.Type = Acceptor<Wish>.self,
-        proposer: P.Type = Proposer<Wish>.self,
+        acceptor: A.Type = Acceptor<ProposedValue>.self,
+        proposer: P.Type = Proposer<ProposedValue>.self,
         depth: Int? = nil,
         progress: (Int, Int, Int) -> Void = { _, _, _ in }
     ) -> Findings {
@@ -41,15 +41,15 @@ struct PaxosWorld: Hashable, Sendable {
 }
 
 struct PaxosRules {
-    private var acceptances: [(proposal: Proposal<Wish>, by: Int)] = []
-    private var chosen: [Wish] = []
-    private var issued: [Accept<Wish>] = []
+    private var acceptances: [(proposal: Proposal<ProposedValue>, by: Int)] = []
+    private var chosen: [ProposedValue] = []
+    private var issued: [Accept<ProposedValue>] = []
 
     init<A, P>(of stage: ClusterWorld<PaxosHost<A, P>>) {
         stage.forEachMark { letter in
             switch letter {
             case .hasAccepted(let proposal, let by): acceptances.append((proposal, by))
-            case .hasChosen(let wish, _): chosen.append(wish)
+            case .hasChosen(let value, _): chosen.append(value)
             case .accept(let accept, _, _): issued.append(accept)
             default: break
             }
@@ -58,8 +58,8 @@ struct PaxosRules {
 
     var violation: Violation? { oneValueIsChosen ?? whatIsLearntIsChosen ?? p2c }
 
-    private var majorities: [Proposal<Wish>] {
-        var majorities: [Proposal<Wish>] = []
+    private var majorities: [Proposal<ProposedValue>] {
+        var majorities: [Proposal<ProposedValue>] = []
         for (proposal, _) in acceptances where !majorities.contains(proposal) {
             let count = acceptances.count { $0.proposal == proposal }
             if count >= PaxosNodes.quorum.needed { majorities.append(proposal) }
@@ -85,8 +85,8 @@ struct PaxosRules {
     private var whatIsLearntIsChosen: Violation? {
         if chosen.isEmpty { return nil }
         let majorities = majorities
-        for wish in chosen where !majorities.contains(where: { $0.value == wish }) {
-            return Violation("whatIsLearntIsChosen", "\(wish) has no majority")
+        for value in chosen where !majorities.contains(where: { $0.value == value }) {
+            return Violation("whatIsLearntIsChosen", "\(value) has no majority")
         }
         return nil
     }

@@ -157,7 +157,7 @@ struct PaperNode: PaperRole {
     var acceptor = Acceptor<String>()
     var proposer: Proposer<String>?
     /// The value that this node proposes if it may choose.
-    let wish: String
+    let ownValue: String
     /// The value that this node knows to be chosen.
     private(set) var chosen: String?
 
@@ -180,20 +180,20 @@ struct PaperNode: PaperRole {
         }
     }
 
-    /// A stage with these nodes, each with its wish.
-    static func stage(_ names: [String], wishes: [String]) -> PaperStage<PaperNode> {
+    /// A stage with these nodes, each with the value that it proposes.
+    static func stage(_ names: [String], values: [String]) -> PaperStage<PaperNode> {
         let ids = names.enumerated().map { index, name in
             NodeID(name: name, key: PublicKey(words: (UInt64(index + 1), 0, 0, 1)))
         }
         return PaperStage(names) { index in
-            PaperNode(id: ids[index], everybody: ids, wish: wishes[index])
+            PaperNode(id: ids[index], everybody: ids, ownValue: values[index])
         }
     }
 
-    private init(id: NodeID, everybody: [NodeID], wish: String) {
+    private init(id: NodeID, everybody: [NodeID], ownValue: String) {
         self.id = id
         self.everybody = everybody
-        self.wish = wish
+        self.ownValue = ownValue
     }
 
     private var quorum: Quorum { Quorum(of: everybody) }
@@ -218,7 +218,7 @@ struct PaperNode: PaperRole {
             proposer?.receive(promise, from: everybody[sender])
             guard promise.ballot == proposer?.ballot, proposer?.proposed == nil,
                 proposer?.isPrepared(for: 1, by: quorum) ?? false,
-                let accept = proposer?.propose(wish, for: 1, quorum: quorum)
+                let accept = proposer?.propose(ownValue, for: 1, quorum: quorum)
             else { return [] }
             return Post.toAll(.accept(accept), of: everybody.count)
         case .accept(let accept):

@@ -150,14 +150,14 @@ extension Stage {
         throw Unplayable("'\(word)' is not a length of time; write 20ms")
     }
 
-    /// `n1`, `n2:witness`, `n3:observer`, `n4:0` (a priority), `n5:passing` (forgotten after 5 s).
+    /// `n1`, `n2:witness`, `n3:observer`, `n4:0` (a priority), `n5:ephemeral` (forgotten after 5 s).
     private func entry(_ word: String) -> (label: String, member: MemberEntry) {
         let parts = word.split(separator: ":").map(String.init)
         let key = PublicKey(words: (UInt64(parts[0].drop { !$0.isNumber }) ?? 0, 0, 0, 1))
         var member = MemberEntry(id: host(parts[0])?.member.id ?? NodeID(name: parts[0], key: key))
         for part in parts.dropFirst() {
             member.role = VotingRole.allCases.first { "\($0)" == part } ?? member.role
-            if part == "passing" { member.labels = [Label(key: ForgetAfter.label, value: "5s")] }
+            if part == "ephemeral" { member.labels = [Label(key: ForgetAfter.label, value: "5s")] }
             member.priority = UInt16(part) ?? member.priority
         }
         return (parts[0], member)

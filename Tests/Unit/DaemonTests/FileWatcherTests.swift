@@ -8,7 +8,7 @@ import Testing
 @testable import Daemon
 
 @Suite("watching the files of a run")
-struct PlacesTests {
+struct FileWatcherTests {
     private let directory: TemporaryDirectory
     private let file: String
 
@@ -17,29 +17,29 @@ struct PlacesTests {
         file = try directory.replace("lease", with: [1])
     }
 
-    private func places() -> FileWatcher {
+    private func makeWatcher() -> FileWatcher {
         let lease = WatchedFile(file, whenGone: "restart electd", whenReplaced: "put it back")
         let other = WatchedFile("\(directory.path)/never", whenGone: "make it")
         return FileWatcher([lease, other], at: .zero)
     }
 
     /// The warnings of a check at that time; nil if no check is due.
-    private func poll(_ places: inout FileWatcher, at time: Instant) throws -> [String]? {
-        guard let job = places.poll(at: time) else { return nil }
-        let early = places.takeWarnings()
+    private func poll(_ watcher: inout FileWatcher, at time: Instant) throws -> [String]? {
+        guard let job = watcher.poll(at: time) else { return nil }
+        let early = watcher.takeWarnings()
         #expect(early == [], "the worker has not checked yet")
         try job()
-        return places.takeWarnings()
+        return watcher.takeWarnings()
     }
 
     @Test("a missing or replaced file is reported once, with what to do")
     func story() throws {
-        var places = places()
+        var watcher = makeWatcher()
         let kept = "\(directory.path)/kept"
         var time = Instant.zero
         func next() throws -> [String]? {
             time = time + FileWatcher.intervalMax
-            return try poll(&places, at: time)
+            return try poll(&watcher, at: time)
         }
         #expect(try next() == [])
         #expect(unsafe rename(file, kept) == 0)
@@ -69,25 +69,25 @@ struct PlacesTests {
 
     @Test("only one check runs at a time, and not too often")
     func pauses() throws {
-        var places = places()
-        let early = places.poll(at: .zero + FileWatcher.intervalMin - .milliseconds(1))
+        var watcher = makeWatcher()
+        let early = watcher.poll(at: .zero + FileWatcher.intervalMin - .milliseconds(1))
         #expect(early == nil)
-        let first = places.poll(at: .zero + FileWatcher.intervalMin)
+        let first = watcher.poll(at: .zero + FileWatcher.intervalMin)
         let job = try #require(first)
         // The first check hangs, so no other one begins.
-        let second = places.poll(at: .zero + FileWatcher.intervalMin * 9)
+        let second = watcher.poll(at: .zero + FileWatcher.intervalMin * 9)
         #expect(second == nil)
         try job()
-        let third = places.poll(at: .zero + FileWatcher.intervalMin * 9)
+        let third = watcher.poll(at: .zero + FileWatcher.intervalMin * 9)
         #expect(third != nil)
     }
 
     @Test("checks become rarer, down to one a minute")
     func seldom() throws {
-        var places = places()
+        var watcher = makeWatcher()
         var polls: [Int64] = []
         for second in 1...3600 {
-            guard let job = places.poll(at: .zero + .seconds(second)) else { continue }
+            guard let job = watcher.poll(at: .zero + .seconds(second)) else { continue }
             try job()
             polls.append(Int64(second))
         }

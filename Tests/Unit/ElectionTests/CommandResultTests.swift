@@ -160,7 +160,7 @@ import Testing
         arguments: [false, true]
     )
     func leave(restarts: Bool) {
-        stage.run("founded n1 n2 n3 n4:passing", "cut *>n4", "ask n4 remove n4", "advance 10ms")
+        stage.run("founded n1 n2 n3 n4:ephemeral", "cut *>n4", "ask n4 remove n4", "advance 10ms")
         stage.run("ask n1 set n2 priority=7", "advance 1s")
         if restarts { stage.run("restart n4") }
         stage.run("heal", "advance 5s")
@@ -225,7 +225,7 @@ import Testing
 
     @Test("a host that was removed just before it asks to leave succeeds, and stays out")
     func leaveAfterRemoval() {
-        stage.run("founded n1 n2 n3 n4:passing", "cut *>n4 decided", "cut *>n4 accept")
+        stage.run("founded n1 n2 n3 n4:ephemeral", "cut *>n4 decided", "cut *>n4 accept")
         stage.run("ask n1 remove n4", "ask n1 set n2 priority=7", "advance 20ms")
         stage.run("ask n4 remove n4", "advance 1s", "heal", "advance 5s")
         #expect(stage.tells("n4 done") && stage.tells("n4 removed"))

@@ -65,11 +65,15 @@ import Testing
     }
 
     @Test(
-        "a passing observer is replaced at once, and still waits for a vote",
+        "an ephemeral observer is replaced at once, and still waits for a vote",
         arguments: ["yes", "no"]
     )
     func lostDiskOfObserver(autoReplace: String) {
-        stage.run("founded n1 n2 n3", "ask n1 set auto-replace=\(autoReplace)", "spare n4:passing")
+        stage.run(
+            "founded n1 n2 n3",
+            "ask n1 set auto-replace=\(autoReplace)",
+            "spare n4:ephemeral"
+        )
         stage.run("start n4", "advance 2s", "wipe n4", "start n4", "advance 6s")
         let member = stage["n1"].record.decided?.state.member(stage["n4"].member.id)
         #expect(member?.asked == (autoReplace == "yes" ? .voter : nil))

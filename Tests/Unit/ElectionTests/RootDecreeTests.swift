@@ -103,14 +103,14 @@ struct RootDecreeTests {
 
     @Test("only members can be kept, and only a member can recover")
     func refused() {
-        #expect(throws: RecoveryDecreeError.noMember("n9", members: ["n1", "n2", "n3"])) {
+        #expect(throws: RecoveryDecreeError.unknownMember("n9", members: ["n1", "n2", "n3"])) {
             try root(["n9"])
         }
         #expect(
-            "\(RecoveryDecreeError.isNoMember("n4"))"
+            "\(RecoveryDecreeError.survivorIsNotMember("n4"))"
                 == "n4 is not a member by the newest decree that it knows; recover on a host that is one"
         )
-        #expect(throws: RecoveryDecreeError.isNoMember("n4")) {
+        #expect(throws: RecoveryDecreeError.survivorIsNotMember("n4")) {
             try record(ThreeVoters.nodes[3]).root(keeping: [], after: decided, wallClock: 0)
         }
     }

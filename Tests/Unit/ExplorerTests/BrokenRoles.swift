@@ -9,17 +9,17 @@ import Paxos
 
 /// Forgets what it has accepted.
 struct Forgetful: Accepting {
-    private var real = Acceptor<Wish>()
+    private var real = Acceptor<ProposedValue>()
 
     var slot: Slot { real.slot }
     var promised: Ballot { real.promised }
-    var accepted: Proposal<Wish>? { nil }
+    var accepted: Proposal<ProposedValue>? { nil }
 
-    mutating func receive(_ prepare: Prepare) -> Acceptor<Wish>.PrepareAnswer {
+    mutating func receive(_ prepare: Prepare) -> Acceptor<ProposedValue>.PrepareAnswer {
         real.receive(prepare)
     }
 
-    mutating func receive(_ accept: Accept<Wish>) -> Acceptor<Wish>.AcceptAnswer {
+    mutating func receive(_ accept: Accept<ProposedValue>) -> Acceptor<ProposedValue>.AcceptAnswer {
         let answer = real.receive(accept)
         real = Acceptor(slot: real.slot, promised: real.promised)
         return answer
@@ -30,18 +30,18 @@ struct Forgetful: Accepting {
 
 /// Promises and accepts lower ballots as well.
 struct Faithless: Accepting {
-    private var real = Acceptor<Wish>()
+    private var real = Acceptor<ProposedValue>()
 
     var slot: Slot { real.slot }
     var promised: Ballot { real.promised }
-    var accepted: Proposal<Wish>? { real.accepted }
+    var accepted: Proposal<ProposedValue>? { real.accepted }
 
-    mutating func receive(_ prepare: Prepare) -> Acceptor<Wish>.PrepareAnswer {
+    mutating func receive(_ prepare: Prepare) -> Acceptor<ProposedValue>.PrepareAnswer {
         if prepare.ballot < promised { real = Acceptor(slot: slot) }
         return real.receive(prepare)
     }
 
-    mutating func receive(_ accept: Accept<Wish>) -> Acceptor<Wish>.AcceptAnswer {
+    mutating func receive(_ accept: Accept<ProposedValue>) -> Acceptor<ProposedValue>.AcceptAnswer {
         real.receive(accept)
     }
 
@@ -50,15 +50,15 @@ struct Faithless: Accepting {
 
 /// Ignores the values in promises.
 struct Headstrong: Proposing {
-    private var real: Proposer<Wish>
+    private var real: Proposer<ProposedValue>
 
     init(ballot: Ballot) { real = Proposer(ballot: ballot) }
 
     var ballot: Ballot { real.ballot }
-    var proposed: Accept<Wish>? { real.proposed }
+    var proposed: Accept<ProposedValue>? { real.proposed }
 
-    mutating func receive(_ promise: Promise<Wish>, from node: NodeID) {
-        let deaf = Promise<Wish>(ballot: promise.ballot, slot: promise.slot, accepted: nil)
+    mutating func receive(_ promise: Promise<ProposedValue>, from node: NodeID) {
+        let deaf = Promise<ProposedValue>(ballot: promise.ballot, slot: promise.slot, accepted: nil)
         real.receive(deaf, from: node)
     }
 
@@ -68,13 +68,15 @@ struct Headstrong: Proposing {
     func hasPromise(of node: NodeID, for slot: Slot) -> Bool {
         real.hasPromise(of: node, for: slot)
     }
-    mutating func propose(_ own: Wish, for slot: Slot, quorum: Quorum) -> Accept<Wish> {
+    mutating func propose(_ own: ProposedValue, for slot: Slot, quorum: Quorum) -> Accept<
+        ProposedValue
+    > {
         real.propose(own, for: slot, quorum: quorum)
     }
     mutating func receive(_ accepted: Accepted, from node: NodeID) {
         real.receive(accepted, from: node)
     }
-    func chosen(by quorum: Quorum) -> Wish? { real.chosen(by: quorum) }
+    func chosen(by quorum: Quorum) -> ProposedValue? { real.chosen(by: quorum) }
 }
 
 /// A change of what the replica receives or sends.

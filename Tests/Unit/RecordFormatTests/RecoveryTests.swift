@@ -64,7 +64,7 @@ import Testing
         "a copy with a wrong bit is ignored, and the other is used",
         arguments: RecordSide.allCases
     )
-    func rotten(side: RecordSide) throws {
+    func damagedCopy(side: RecordSide) throws {
         let record = voter.numbered(8)
         let whole = Areas(record, record)
         for index in whole.a.indices {

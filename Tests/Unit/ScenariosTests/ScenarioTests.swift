@@ -50,7 +50,7 @@ struct ScenarioTests {
     }
 
     private static func performance(holds: Bool) -> Performance {
-        var stage = PaperNode.stage(["n1", "n2", "n3"], wishes: ["A", "B", "C"])
+        var stage = PaperNode.stage(["n1", "n2", "n3"], values: ["A", "B", "C"])
         stage.act("n1") { $0.stand() }
         stage.deliverAll()
         stage.claim("n1's value is chosen", stage.roles[0].chosen == "A")

@@ -25,116 +25,130 @@ struct FragmentTests {
         arguments: sizes
     )
     func lengths(count: Int) {
-        var town = SessionNetwork.pair()
-        town.hosts[0].events = []
+        var network = SessionNetwork.pair()
+        network.hosts[0].events = []
         let message = Self.message(count)
-        let sealed = town.hosts[1].sessions.seal(message, to: town.hosts[0].key, at: town.now)
+        let sealed = network.hosts[1].sessions.seal(
+            message,
+            to: network.hosts[0].key,
+            at: network.now
+        )
         let isWhole = count <= DatagramSize.plaintextMax
         #expect(sealed.outgoing.count == (isWhole ? 1 : Fragment.count(messageBytes: count)))
         #expect(sealed.outgoing.allSatisfy { $0.datagram.count <= 1_200 })
-        town.post(sealed, by: 1)
-        town.deliver()
-        #expect(messages(in: town.hosts[0]) == [message])
-        #expect(town.hosts[0].sessions.peers[0].reassembly.count == 0)
+        network.post(sealed, by: 1)
+        network.deliver()
+        #expect(messages(in: network.hosts[0]) == [message])
+        #expect(network.hosts[0].sessions.peers[0].reassembly.count == 0)
     }
 
     @Test("the longest datagram has 1,200 bytes, message 3 included")
     func beforeAnAnswer() {
-        var town = SessionNetwork("alpha", "beta")
-        town.hosts[0].saysHello = false
-        town.begin(0, with: 1)
-        town.deliver()
+        var network = SessionNetwork("alpha", "beta")
+        network.hosts[0].saysHello = false
+        network.begin(0, with: 1)
+        network.deliver()
         let message = Self.message(5_000)
-        town.post(town.hosts[0].sessions.seal(message, to: town.hosts[1].key, at: town.now), by: 0)
-        #expect(town.queue.allSatisfy { $0.kind == .message3 })
-        #expect(town.queue.map(\.bytes.count).max() == 1_200)
-        town.deliver()
-        #expect(messages(in: town.hosts[1]) == [message])
+        network.post(
+            network.hosts[0].sessions.seal(message, to: network.hosts[1].key, at: network.now),
+            by: 0
+        )
+        #expect(network.queue.allSatisfy { $0.kind == .message3 })
+        #expect(network.queue.map(\.bytes.count).max() == 1_200)
+        network.deliver()
+        #expect(messages(in: network.hosts[1]) == [message])
     }
 
     @Test("the order of the fragments does not matter", arguments: 1...10)
     func anyOrder(seed: UInt64) {
-        var town = SessionNetwork.pair(seed: seed)
-        town.hosts[1].events = []
+        var network = SessionNetwork.pair(seed: seed)
+        network.hosts[1].events = []
         let message = Self.message(30_000)
-        town.post(town.hosts[0].sessions.seal(message, to: town.hosts[1].key, at: town.now), by: 0)
+        network.post(
+            network.hosts[0].sessions.seal(message, to: network.hosts[1].key, at: network.now),
+            by: 0
+        )
         var chance = SeededRandom(seed: seed)
-        town.queue.shuffle(using: &chance)
-        town.deliver()
-        #expect(messages(in: town.hosts[1]) == [message], "seed \(seed)")
+        network.queue.shuffle(using: &chance)
+        network.deliver()
+        #expect(messages(in: network.hosts[1]) == [message], "seed \(seed)")
     }
 
     @Test("sending a message again with its number replaces a lost fragment")
     func gap() {
-        var town = SessionNetwork.pair()
-        town.hosts[1].events = []
+        var network = SessionNetwork.pair()
+        network.hosts[1].events = []
         let message = Self.message(5_000)
         func seal(_ number: UInt64?) -> Sealed {
-            town.hosts[0].sessions.seal(
+            network.hosts[0].sessions.seal(
                 message,
                 number: number,
-                to: town.hosts[1].key,
-                at: town.now
+                to: network.hosts[1].key,
+                at: network.now
             )
         }
         let first = seal(nil)
-        town.post(first, by: 0)
-        town.queue.remove(at: 2)
-        town.deliver()
-        #expect(messages(in: town.hosts[1]).isEmpty)
+        network.post(first, by: 0)
+        network.queue.remove(at: 2)
+        network.deliver()
+        #expect(messages(in: network.hosts[1]).isEmpty)
         let again = seal(first.number)
         #expect(again.number == first.number)
         // The repetition begins with the second fragment, so the missing one is the next.
-        town.pass(PacedMessage.firstGap)
-        #expect(messages(in: town.hosts[1]) == [message])
+        network.pass(PacedMessage.firstGap)
+        #expect(messages(in: network.hosts[1]) == [message])
     }
 
     @Test("a later session can replace a lost fragment")
     func gapOverSessions() {
-        var town = SessionNetwork.pair()
+        var network = SessionNetwork.pair()
         let message = Self.message(5_000)
-        let first = town.hosts[0].sessions.seal(message, to: town.hosts[1].key, at: town.now)
-        town.post(first, by: 0)
-        town.queue.remove(at: 4)
-        town.deliver()
-        town.begin(0, with: 1)
-        town.deliver()
-        town.hosts[1].events = []
-        _ = town.hosts[0].sessions.seal(message, to: town.hosts[1].key, at: town.now)
-        town.pass(PacedMessage.firstGap * 3)
-        #expect(messages(in: town.hosts[1]) == [message])
+        let first = network.hosts[0].sessions.seal(
+            message,
+            to: network.hosts[1].key,
+            at: network.now
+        )
+        network.post(first, by: 0)
+        network.queue.remove(at: 4)
+        network.deliver()
+        network.begin(0, with: 1)
+        network.deliver()
+        network.hosts[1].events = []
+        _ = network.hosts[0].sessions.seal(message, to: network.hosts[1].key, at: network.now)
+        network.pass(PacedMessage.firstGap * 3)
+        #expect(messages(in: network.hosts[1]) == [message])
     }
 
     @Test("a repeated message is delivered again, because its reply may have been lost")
     func again() {
         for count in [100, 5_000] {
-            var town = SessionNetwork.pair()
-            town.hosts[1].events = []
+            var network = SessionNetwork.pair()
+            network.hosts[1].events = []
             let message = Self.message(count)
             var number: UInt64?
             for _ in 0..<2 {
-                let sealed = town.hosts[0].sessions.seal(
+                let sealed = network.hosts[0].sessions.seal(
                     message,
                     number: number,
-                    to: town.hosts[1].key,
-                    at: town.now
+                    to: network.hosts[1].key,
+                    at: network.now
                 )
                 number = sealed.number
-                town.post(sealed, by: 0)
-                town.pass(.seconds(1))
+                network.post(sealed, by: 0)
+                network.pass(.seconds(1))
             }
-            #expect(messages(in: town.hosts[1]) == [message, message])
+            #expect(messages(in: network.hosts[1]) == [message, message])
         }
     }
 
     @Test("new messages have different numbers")
     func numbers() {
-        var town = SessionNetwork.pair()
-        let alpha = town.hosts[0].key
-        let beta = town.hosts[1].key
-        let first = town.hosts[0].sessions.seal([1], to: beta, at: .zero).number
-        #expect(town.hosts[0].sessions.seal([1], to: beta, at: .zero).number != first)
-        #expect(town.hosts[1].sessions.seal([1], to: alpha, at: .zero).number != first)
+        var network = SessionNetwork.pair()
+        let alpha = network.hosts[0].key
+        let beta = network.hosts[1].key
+        let first = network.hosts[0].sessions.seal([1], to: beta, at: .zero).number
+        #expect(network.hosts[0].sessions.seal([1], to: beta, at: .zero).number != first)
+        #expect(network.hosts[1].sessions.seal([1], to: alpha, at: .zero).number != first)
     }
 
     private func messages(in host: SessionNetwork.Host) -> [[UInt8]] {
@@ -269,7 +283,7 @@ struct ReassemblyTests {
 
     @Test("a peer that never completes a message cannot fill the memory")
     func hostilePeer() {
-        var town = SessionNetwork.pair()
+        var network = SessionNetwork.pair()
         for number in 0..<1_000 {
             let bytes = plaintext(
                 number: UInt64(number),
@@ -277,16 +291,16 @@ struct ReassemblyTests {
                 place: number % 66,
                 chunk: number % 3 == 0 ? 5 : Fragment.chunkBytes
             )
-            let peer = town.hosts[0].sessions.peers[0]
+            let peer = network.hosts[0].sessions.peers[0]
             let session = peer.sessions.count - 1
-            let datagram = town.hosts[0].sessions.peers[0].sessions[session]
+            let datagram = network.hosts[0].sessions.peers[0].sessions[session]
                 .seal(bytes, as: .fragment)
-            let outgoing = OutgoingDatagram(datagram: datagram, endpoint: town.hosts[1].endpoint)
-            town.post(outgoing, by: 0)
+            let outgoing = OutgoingDatagram(datagram: datagram, endpoint: network.hosts[1].endpoint)
+            network.post(outgoing, by: 0)
         }
-        town.deliver()
-        #expect(town.hosts[1].sessions.peers[0].reassembly.count == 2)
-        #expect(town.hosts[1].sessions.drops[.badFragment] == 334)
-        #expect(town.hosts[1].sessions.drops[.incomplete] == 664)
+        network.deliver()
+        #expect(network.hosts[1].sessions.peers[0].reassembly.count == 2)
+        #expect(network.hosts[1].sessions.drops[.badFragment] == 334)
+        #expect(network.hosts[1].sessions.drops[.incomplete] == 664)
     }
 }

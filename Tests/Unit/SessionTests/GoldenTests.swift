@@ -83,10 +83,10 @@ struct GoldenTests {
 
     private static let long = String(repeating: "All decrees. ", count: 90)
 
-    private var town: SessionNetwork {
-        var town = SessionNetwork("alpha", "beta", key: 7, seed: 1)
-        town.introduceAll()
-        return town
+    private var network: SessionNetwork {
+        var network = SessionNetwork("alpha", "beta", key: 7, seed: 1)
+        network.introduceAll()
+        return network
     }
 
     private func golden(
@@ -104,72 +104,72 @@ struct GoldenTests {
 
     @Test("two hosts with given keys send the bytes of the files, and read what the files have")
     func conversation() throws {
-        var town = town
-        let secrets = town.hosts.map { host in
+        var network = network
+        let secrets = network.hosts.map { host in
             "\(host.sessions.introduction.name), static secret \(hex(host.sessions.identity.secretBytes))"
         }
         let keys = ["cluster key \(hex([UInt8](repeating: 7, count: 32)))"] + secrets
 
-        town.begin(0, with: 1)
-        town.queue[0].bytes = try golden(Self.message1, town.queue[0].bytes, inside: keys)
-        town.hand(town.queue.removeFirst())
+        network.begin(0, with: 1)
+        network.queue[0].bytes = try golden(Self.message1, network.queue[0].bytes, inside: keys)
+        network.hand(network.queue.removeFirst())
 
-        town.queue[0].bytes = try golden(Self.message2, town.queue[0].bytes)
-        town.hand(town.queue.removeFirst())
+        network.queue[0].bytes = try golden(Self.message2, network.queue[0].bytes)
+        network.hand(network.queue.removeFirst())
 
         // The Hello of the new session is in the same datagram as message 3.
-        let both = town.queue[0].bytes
+        let both = network.queue[0].bytes
         let third = try golden(Self.message3, Array(both.prefix(DatagramSize.message3)))
         let hello = try golden(
             Self.whole,
             Array(both.dropFirst(DatagramSize.message3)),
             inside: ["the message is 'hello 1'"]
         )
-        town.queue[0].bytes = third + hello
-        town.hand(town.queue.removeFirst())
-        #expect(town.hosts[1].hellos == ["alpha: hello 1"])
-        town.deliver()
-        #expect(town.hosts[0].hellos == ["beta: hello 1"])
+        network.queue[0].bytes = third + hello
+        network.hand(network.queue.removeFirst())
+        #expect(network.hosts[1].hellos == ["alpha: hello 1"])
+        network.deliver()
+        #expect(network.hosts[0].hellos == ["beta: hello 1"])
 
         let number: UInt64 = 0x0102_0304_0506_0708
-        let sealed = town.hosts[0].sessions.seal(
+        let sealed = network.hosts[0].sessions.seal(
             [UInt8](Self.long.utf8),
             number: number,
-            to: town.hosts[1].key,
-            at: town.now
+            to: network.hosts[1].key,
+            at: network.now
         )
-        town.post(sealed, by: 0)
-        #expect(town.queue.count == 2)
+        network.post(sealed, by: 0)
+        #expect(network.queue.count == 2)
         let plain = Fragment.split([UInt8](Self.long.utf8), number: number)[1]
-        town.queue[1].bytes = try golden(
+        network.queue[1].bytes = try golden(
             Self.fragment,
-            town.queue[1].bytes,
+            network.queue[1].bytes,
             inside: [
                 "inside: \(hex(plain.prefix(8))) number, \(hex(plain[8..<12])) length of the message,",
                 "\(hex(plain[12..<14])) place, little-endian all of them, and \(plain.count - 14) bytes",
             ]
         )
-        town.deliver()
-        #expect(town.hosts[1].heard == [Self.long])
-        #expect(town.hosts.allSatisfy { $0.sessions.drops.total == 0 })
+        network.deliver()
+        #expect(network.hosts[1].heard == [Self.long])
+        #expect(network.hosts.allSatisfy { $0.sessions.drops.total == 0 })
     }
 
     @Test("a tracked fragment and its receipt have the bytes of their files")
     func transfer() throws {
-        var town = SessionNetwork.pair()
+        var network = SessionNetwork.pair()
         let text = Self.long + Self.long
-        let beta = town.hosts[1].key
-        let now = town.now
-        let sealed = town.hosts[0].sessions.seal(
+        let beta = network.hosts[1].key
+        let now = network.now
+        let sealed = network.hosts[0].sessions.seal(
             [UInt8](text.utf8),
             number: 7,
             to: beta,
             transfer: .voter,
             at: now
         )
-        town.post(sealed, by: 0)
-        town.deliver()
-        #expect(town.hosts[1].heard == [text])
+        network.post(sealed, by: 0)
+        network.deliver()
+        #expect(network.hosts[1].heard == [text])
         let kinds: [(DatagramKind, String)] = [
             (.trackedFragment, "tracked"), (.receipt, "receipt"),
         ]
@@ -183,7 +183,7 @@ struct GoldenTests {
                     (0, "contents, encrypted"), (16, "tag"),
                 ]
             )
-            _ = try golden(sample, town.recorded.last { $0.kind == kind }?.bytes ?? [])
+            _ = try golden(sample, network.recorded.last { $0.kind == kind }?.bytes ?? [])
         }
     }
 

@@ -11,30 +11,30 @@ import Testing
 struct HandshakeTests {
     @Test("both learn the other's identity and can exchange messages")
     func meet() throws {
-        var town = SessionNetwork.pair()
-        let ours = try #require(town.hosts[0].established.first)
-        let theirs = try #require(town.hosts[1].established.first)
+        var network = SessionNetwork.pair()
+        let ours = try #require(network.hosts[0].established.first)
+        let theirs = try #require(network.hosts[1].established.first)
         #expect(
             ours.peer
                 == PeerIdentity(
-                    key: town.hosts[1].key,
+                    key: network.hosts[1].key,
                     name: "beta",
                     versions: SessionNetwork.versions
                 )
         )
-        #expect(theirs.peer.key == town.hosts[0].key && theirs.peer.name == "alpha")
+        #expect(theirs.peer.key == network.hosts[0].key && theirs.peer.name == "alpha")
         #expect(ours.role == .initiator && theirs.role == .responder)
-        #expect(town.hosts[0].hellos == ["beta: hello 1"])
-        #expect(town.hosts[1].hellos == ["alpha: hello 1"])
-        town.say("good morning", from: 0, to: 1)
-        town.say("good evening", from: 1, to: 0)
-        town.deliver()
-        #expect(town.hosts[1].heard == ["good morning"])
-        #expect(town.hosts[0].heard == ["good evening"])
-        #expect(town.hosts.allSatisfy { $0.sessions.drops.total == 0 })
+        #expect(network.hosts[0].hellos == ["beta: hello 1"])
+        #expect(network.hosts[1].hellos == ["alpha: hello 1"])
+        network.say("good morning", from: 0, to: 1)
+        network.say("good evening", from: 1, to: 0)
+        network.deliver()
+        #expect(network.hosts[1].heard == ["good morning"])
+        #expect(network.hosts[0].heard == ["good evening"])
+        #expect(network.hosts.allSatisfy { $0.sessions.drops.total == 0 })
         #expect(
-            town.hosts[0].sessions.outgoingHandshakes.isEmpty
-                && town.hosts[1].sessions.halfOpen.isEmpty
+            network.hosts[0].sessions.outgoingHandshakes.isEmpty
+                && network.hosts[1].sessions.halfOpen.isEmpty
         )
     }
 
@@ -46,9 +46,9 @@ struct HandshakeTests {
 
     @Test("messages and names are always encrypted")
     func clear() {
-        var town = SessionNetwork.pair()
-        town.say("attack at dawn", from: 0, to: 1)
-        for packet in town.recorded {
+        var network = SessionNetwork.pair()
+        network.say("attack at dawn", from: 0, to: 1)
+        for packet in network.recorded {
             let text = String(decoding: packet.bytes, as: UTF8.self)
             for word in ["attack", "hello", "alpha", "beta"] { #expect(!text.contains(word)) }
         }
@@ -56,26 +56,26 @@ struct HandshakeTests {
 
     @Test("no reply is larger than its request")
     func sizes() {
-        var town = SessionNetwork("alpha", "beta")
-        town.hosts[0].saysHello = false
-        town.begin(0, with: 1)
-        let question = town.queue[0].bytes.count
-        town.hand(town.queue.removeFirst())
-        #expect(town.queue.map(\.bytes.count) == [question])
+        var network = SessionNetwork("alpha", "beta")
+        network.hosts[0].saysHello = false
+        network.begin(0, with: 1)
+        let question = network.queue[0].bytes.count
+        network.hand(network.queue.removeFirst())
+        #expect(network.queue.map(\.bytes.count) == [question])
         #expect(question == DatagramSize.message1)
     }
 
     @Test("a host with another cluster key gets no reply")
     func wrongKey() {
-        var town = SessionNetwork("alpha")
-        town.add("beta", ring: KeyRing(SessionNetwork.clusterKey(8)))
-        town.introduceAll()
-        town.begin(0, with: 1)
-        town.deliver()
-        #expect(town.recorded.count == 1)
-        #expect(town.hosts[1].sessions.drops[.badProof] == 1)
-        #expect(town.hosts[1].sessions.halfOpen.isEmpty)
-        #expect(town.hosts[1].events.isEmpty)
+        var network = SessionNetwork("alpha")
+        network.add("beta", ring: KeyRing(SessionNetwork.clusterKey(8)))
+        network.introduceAll()
+        network.begin(0, with: 1)
+        network.deliver()
+        #expect(network.recorded.count == 1)
+        #expect(network.hosts[1].sessions.drops[.badProof] == 1)
+        #expect(network.hosts[1].sessions.halfOpen.isEmpty)
+        #expect(network.hosts[1].events.isEmpty)
     }
 
     @Test(
@@ -83,36 +83,36 @@ struct HandshakeTests {
         arguments: 0..<3
     )
     func tampered(number: Int) throws {
-        var town = SessionNetwork("alpha", "beta")
-        town.hosts[0].saysHello = number == 2
-        town.begin(0, with: 1)
-        for _ in 0..<number { town.hand(town.queue.removeFirst()) }
-        let genuine = town.queue[0]
+        var network = SessionNetwork("alpha", "beta")
+        network.hosts[0].saysHello = number == 2
+        network.begin(0, with: 1)
+        for _ in 0..<number { network.hand(network.queue.removeFirst()) }
+        let genuine = network.queue[0]
         let receiver = number == 1 ? 0 : 1
         // The Hello after message 3 has its own test.
         let length = number == 2 ? DatagramSize.message3 : genuine.bytes.count
-        let before = town.hosts[receiver].sessions.standing
+        let before = network.hosts[receiver].sessions.standing
         for position in 0..<length {
             var changed = genuine
             changed.bytes[position] ^= 0x10
-            town.hand(changed)
+            network.hand(changed)
         }
-        #expect(town.queue == [genuine])
-        #expect(town.hosts[receiver].sessions.standing == before)
-        let drops = town.hosts[receiver].sessions.drops
+        #expect(network.queue == [genuine])
+        #expect(network.hosts[receiver].sessions.standing == before)
+        let drops = network.hosts[receiver].sessions.drops
         #expect(drops.total == UInt64(length))
         // The HMAC detects all changes except those of version, kind and the receiver's number.
         #expect(drops[.badProof] == UInt64(length - (number == 0 ? 2 : 6)))
-        #expect(town.hosts[receiver].events.isEmpty)
+        #expect(network.hosts[receiver].events.isEmpty)
         // The genuine message still works.
-        town.hosts[0].saysHello = true
-        town.deliver()
-        #expect(town.hosts[1].established.count == 1)
+        network.hosts[0].saysHello = true
+        network.deliver()
+        #expect(network.hosts[1].established.count == 1)
     }
 
     @Test("a public key of low order is rejected without a reply")
     func weakKey() {
-        var town = SessionNetwork("alpha", "beta")
+        var network = SessionNetwork("alpha", "beta")
         let key = HandshakeKey(SessionNetwork.clusterKey(7))
         var noise = SymmetricState(protocolName: HandshakePattern.xxPSK3.protocolName)
         noise.mixHash(handshakePrologue)
@@ -120,82 +120,82 @@ struct HandshakeTests {
         var datagram: [UInt8] =
             [datagramVersion, DatagramKind.message1.rawValue, 1, 2, 3, 4] + weak
         noise.mixHash(weak)
-        noise.mixKey(PublicKey(weak) ?? town.hosts[0].key)
+        noise.mixKey(PublicKey(weak) ?? network.hosts[0].key)
         let padding = [UInt8](repeating: 0, count: DatagramSize.message1Padding)
         datagram += noise.encryptAndHash(padding)
         key.addProof(to: &datagram)
         let packet = SessionNetwork.Packet(
-            from: town.hosts[0].endpoint,
-            to: town.hosts[1].endpoint,
+            from: network.hosts[0].endpoint,
+            to: network.hosts[1].endpoint,
             bytes: datagram
         )
-        town.hand(packet)
-        #expect(town.queue.isEmpty)
-        #expect(town.hosts[1].sessions.drops[.handshake] == 1)
+        network.hand(packet)
+        #expect(network.queue.isEmpty)
+        #expect(network.hosts[1].sessions.drops[.handshake] == 1)
     }
 
     @Test("an unexpected peer gets a session, and the owner is told")
     func unexpected() throws {
-        var town = SessionNetwork("alpha", "beta", "gamma")
-        town.introduceAll()
-        town.isLost = { [beta = town.hosts[1].endpoint] in $0.to == beta }
-        town.begin(0, at: [town.hosts[2].endpoint], expecting: town.hosts[1].key)
-        town.deliver()
-        let session = try #require(town.hosts[0].established.first)
+        var network = SessionNetwork("alpha", "beta", "gamma")
+        network.introduceAll()
+        network.isLost = { [beta = network.hosts[1].endpoint] in $0.to == beta }
+        network.begin(0, at: [network.hosts[2].endpoint], expecting: network.hosts[1].key)
+        network.deliver()
+        let session = try #require(network.hosts[0].established.first)
         #expect(session.peer.name == "gamma")
         #expect(
-            town.hosts[0].events.contains(
+            network.hosts[0].events.contains(
                 .unexpectedPeer(
-                    expected: town.hosts[1].key,
+                    expected: network.hosts[1].key,
                     found: session,
-                    from: town.hosts[2].endpoint
+                    from: network.hosts[2].endpoint
                 )
             )
         )
         // A suspicion would only find the same host again.
-        town.skip(.seconds(6))
-        _ = town.hosts[0].sessions.wake(at: town.now, using: &town.random)
-        #expect(town.hosts[0].sessions.outgoingHandshakes.isEmpty)
-        #expect(town.suspect(1, by: 0).isEmpty)
-        town.skip(.seconds(24))
-        #expect(town.suspect(1, by: 0).count == 1)
+        network.skip(.seconds(6))
+        _ = network.hosts[0].sessions.wake(at: network.now, using: &network.random)
+        #expect(network.hosts[0].sessions.outgoingHandshakes.isEmpty)
+        #expect(network.suspect(1, by: 0).isEmpty)
+        network.skip(.seconds(24))
+        #expect(network.suspect(1, by: 0).count == 1)
     }
 
     @Test("a peer is found at its new address even if another host replies at the old one")
     func movedAway() {
-        var town = SessionNetwork("alpha", "beta", "gamma")
-        town.introduceAll()
-        town.begin(0, at: [town.hosts[2].endpoint], expecting: town.hosts[1].key)
-        town.deliver()
-        #expect(town.hosts[0].established.map(\.peer.name) == ["gamma", "beta"])
-        #expect(town.hosts[0].sessions.outgoingHandshakes.isEmpty)
+        var network = SessionNetwork("alpha", "beta", "gamma")
+        network.introduceAll()
+        network.begin(0, at: [network.hosts[2].endpoint], expecting: network.hosts[1].key)
+        network.deliver()
+        #expect(network.hosts[0].established.map(\.peer.name) == ["gamma", "beta"])
+        #expect(network.hosts[0].sessions.outgoingHandshakes.isEmpty)
     }
 
     @Test("a host that reaches itself reports that and stops")
     func ourselves() {
-        var town = SessionNetwork("alpha")
-        let endpoint = town.hosts[0].endpoint
-        town.begin(0, at: [endpoint], expecting: nil)
-        town.deliver()
-        #expect(town.hosts[0].events == [.reachedOurselves(endpoint)])
-        #expect(town.hosts[0].sessions.drops[.ourselves] == 1)
-        #expect(town.hosts[0].sessions.outgoingHandshakes.isEmpty)
-        #expect(town.hosts[0].established.isEmpty)
+        var network = SessionNetwork("alpha")
+        let endpoint = network.hosts[0].endpoint
+        network.begin(0, at: [endpoint], expecting: nil)
+        network.deliver()
+        #expect(network.hosts[0].events == [.reachedOurselves(endpoint)])
+        #expect(network.hosts[0].sessions.drops[.ourselves] == 1)
+        #expect(network.hosts[0].sessions.outgoingHandshakes.isEmpty)
+        #expect(network.hosts[0].established.isEmpty)
     }
 
     @Test("a handshake tells since when the peer is known to be alive")
     func begun() throws {
-        var town = SessionNetwork("alpha", "beta")
-        let start = town.now
-        town.begin(0, with: 1)
-        town.skip(Span(nanoseconds: 30))
-        town.hand(town.queue.removeFirst())
-        town.skip(Span(nanoseconds: 40))
-        town.hand(town.queue.removeFirst())
-        town.skip(Span(nanoseconds: 50))
-        town.deliver()
-        let ours = try #require(town.hosts[0].established.first)
-        let theirs = try #require(town.hosts[1].established.first)
+        var network = SessionNetwork("alpha", "beta")
+        let start = network.now
+        network.begin(0, with: 1)
+        network.skip(Span(nanoseconds: 30))
+        network.hand(network.queue.removeFirst())
+        network.skip(Span(nanoseconds: 40))
+        network.hand(network.queue.removeFirst())
+        network.skip(Span(nanoseconds: 50))
+        network.deliver()
+        let ours = try #require(network.hosts[0].established.first)
+        let theirs = try #require(network.hosts[1].established.first)
         #expect(ours.begun == start && ours.established == start + Span(nanoseconds: 70))
         #expect(
             theirs.begun == start + Span(nanoseconds: 30)

@@ -12,196 +12,202 @@ import Testing
 struct LifeTests {
     /// Both hosts send message 1 before they receive one.
     private func bothBegin() -> SessionNetwork {
-        var town = SessionNetwork("alpha", "beta")
-        town.introduceAll()
-        town.begin(0, with: 1)
-        town.begin(1, with: 0)
-        town.deliver()
-        return town
+        var network = SessionNetwork("alpha", "beta")
+        network.introduceAll()
+        network.begin(0, with: 1)
+        network.begin(1, with: 0)
+        network.deliver()
+        return network
     }
 
     @Test("if both hosts begin at once there are two sessions, and every message arrives")
     func crossing() {
-        var town = bothBegin()
-        #expect(town.hosts.map(\.established.count) == [2, 2])
-        town.say("from alpha", from: 0, to: 1)
-        town.say("from beta", from: 1, to: 0)
-        town.deliver()
-        #expect(town.hosts[0].heard == ["from beta"])
-        #expect(town.hosts[1].heard == ["from alpha"])
+        var network = bothBegin()
+        #expect(network.hosts.map(\.established.count) == [2, 2])
+        network.say("from alpha", from: 0, to: 1)
+        network.say("from beta", from: 1, to: 0)
+        network.deliver()
+        #expect(network.hosts[0].heard == ["from beta"])
+        #expect(network.hosts[1].heard == ["from alpha"])
     }
 
     @Test(
         "two sessions that began at once still work after half an hour of silence"
     )
     func silence() {
-        var town = bothBegin()
-        town.pass(.seconds(1_800))
-        let before = town.recorded.count
-        town.say("still there?", from: 0, to: 1)
-        town.say("of course", from: 1, to: 0)
-        town.deliver()
-        #expect(town.hosts[1].heard == ["still there?"])
-        #expect(town.hosts[0].heard == ["of course"])
-        #expect(town.recorded.count == before + 2)
-        #expect(town.hosts.map { $0.sessions.drops[.noSession] } == [0, 0])
+        var network = bothBegin()
+        network.pass(.seconds(1_800))
+        let before = network.recorded.count
+        network.say("still there?", from: 0, to: 1)
+        network.say("of course", from: 1, to: 0)
+        network.deliver()
+        #expect(network.hosts[1].heard == ["still there?"])
+        #expect(network.hosts[0].heard == ["of course"])
+        #expect(network.recorded.count == before + 2)
+        #expect(network.hosts.map { $0.sessions.drops[.noSession] } == [0, 0])
     }
 
     @Test("a replaced session is accepted until it was silent for two seconds")
     func replaced() throws {
-        var town = SessionNetwork.pair()
-        town.say("on the old one", from: 1, to: 0)
-        let late = town.queue.removeFirst()
-        town.begin(0, with: 1)
-        town.deliver()
-        #expect(town.hosts[0].established.count == 2)
-        town.pass(.milliseconds(1_900))
-        town.hand(late)
-        #expect(town.hosts[0].heard == ["on the old one"])
-        town.say("on the new one", from: 1, to: 0)
-        town.deliver()
-        town.pass(.milliseconds(1_999))
-        #expect(town.hosts[0].sessions.peers[0].sessions.count == 2)
-        town.pass(.milliseconds(1))
-        #expect(town.hosts[0].sessions.peers[0].sessions.map(\.description.generation) == [2])
-        #expect(town.hosts[0].events.last == .ended(town.hosts[0].established[0]))
+        var network = SessionNetwork.pair()
+        network.say("on the old one", from: 1, to: 0)
+        let late = network.queue.removeFirst()
+        network.begin(0, with: 1)
+        network.deliver()
+        #expect(network.hosts[0].established.count == 2)
+        network.pass(.milliseconds(1_900))
+        network.hand(late)
+        #expect(network.hosts[0].heard == ["on the old one"])
+        network.say("on the new one", from: 1, to: 0)
+        network.deliver()
+        network.pass(.milliseconds(1_999))
+        #expect(network.hosts[0].sessions.peers[0].sessions.count == 2)
+        network.pass(.milliseconds(1))
+        #expect(network.hosts[0].sessions.peers[0].sessions.map(\.description.generation) == [2])
+        #expect(network.hosts[0].events.last == .ended(network.hosts[0].established[0]))
     }
 
     @Test("after an hour the keys change, and no message is lost")
     func rekeyByTime() {
-        var town = SessionNetwork.pair()
+        var network = SessionNetwork.pair()
         var said: [String] = []
         for number in 0..<4_000 {
             said.append("\(number)")
-            town.say("\(number)", from: number % 2, to: 1 - number % 2)
-            town.pass(.seconds(1))
+            network.say("\(number)", from: number % 2, to: 1 - number % 2)
+            network.pass(.seconds(1))
         }
-        #expect(town.hosts[0].heard.count + town.hosts[1].heard.count == said.count)
-        #expect(town.hosts.map(\.established.count) == [2, 2])
-        #expect(town.hosts.map { $0.sessions.peers[0].sessions.count } == [1, 1])
-        #expect(town.hosts.map(\.sessions.drops.total) == [0, 0])
+        #expect(network.hosts[0].heard.count + network.hosts[1].heard.count == said.count)
+        #expect(network.hosts.map(\.established.count) == [2, 2])
+        #expect(network.hosts.map { $0.sessions.peers[0].sessions.count } == [1, 1])
+        #expect(network.hosts.map(\.sessions.drops.total) == [0, 0])
         // The initiator starts the new handshake, because the responder waits longer.
-        #expect(town.hosts[0].established[1].role == .initiator)
+        #expect(network.hosts[0].established[1].role == .initiator)
     }
 
     @Test("after very many datagrams the keys change")
     func rekeyByCount() {
-        var town = SessionNetwork.pair()
-        town.hosts[1].sessions.limits.rekeyDatagrams = 100
-        for number in 1...99 { town.say("\(number)", from: 1, to: 0) }
-        town.pass(.milliseconds(10))
-        #expect(town.hosts[1].established.count == 2)
-        #expect(town.hosts[1].established[1].role == .initiator)
+        var network = SessionNetwork.pair()
+        network.hosts[1].sessions.limits.rekeyDatagrams = 100
+        for number in 1...99 { network.say("\(number)", from: 1, to: 0) }
+        network.pass(.milliseconds(10))
+        #expect(network.hosts[1].established.count == 2)
+        #expect(network.hosts[1].established[1].role == .initiator)
         #expect(SessionLimits().rekeyDatagrams == 4_294_967_296)
     }
 
     @Test("a restarted responder begins a handshake when its peer sends datagrams")
     func restart() {
-        var town = SessionNetwork.pair()
-        town.restart(1)
-        town.hosts[1].sessions.setEndpoints([town.hosts[0].endpoint], of: town.hosts[0].key)
-        town.say("lost", from: 0, to: 1)
-        town.say("lost as well", from: 0, to: 1)
-        town.deliver()
-        #expect(town.hosts[1].heard.isEmpty)
-        #expect(
-            town.hosts[1].events.first
-                == .undecryptable(from: town.hosts[0].endpoint, peer: town.hosts[0].key)
+        var network = SessionNetwork.pair()
+        network.restart(1)
+        network.hosts[1].sessions.setEndpoints(
+            [network.hosts[0].endpoint],
+            of: network.hosts[0].key
         )
-        #expect(town.hosts[1].established.count == 1)
-        #expect(town.hosts[1].sessions.drops[.noSession] == 2)
-        town.say("sent again", from: 0, to: 1)
-        town.deliver()
-        #expect(town.hosts[1].heard == ["sent again"])
+        network.say("lost", from: 0, to: 1)
+        network.say("lost as well", from: 0, to: 1)
+        network.deliver()
+        #expect(network.hosts[1].heard.isEmpty)
+        #expect(
+            network.hosts[1].events.first
+                == .undecryptable(from: network.hosts[0].endpoint, peer: network.hosts[0].key)
+        )
+        #expect(network.hosts[1].established.count == 1)
+        #expect(network.hosts[1].sessions.drops[.noSession] == 2)
+        network.say("sent again", from: 0, to: 1)
+        network.deliver()
+        #expect(network.hosts[1].heard == ["sent again"])
         // Alpha's old session is replaced, and ends.
-        town.pass(.seconds(2))
-        #expect(town.hosts[0].sessions.peers[0].sessions.count == 1)
+        network.pass(.seconds(2))
+        #expect(network.hosts[0].sessions.peers[0].sessions.count == 1)
     }
 
     @Test(
         "forged datagrams start at most one handshake a second, and only from a member's address"
     )
     func forged() {
-        var town = SessionNetwork.pair()
-        town.isLost = { $0.kind == .message1 }
+        var network = SessionNetwork.pair()
+        network.isLost = { $0.kind == .message1 }
         let stranger = SocketAddress(ipv4: (192, 0, 2, 9), port: 9)
         func forge(from source: SocketAddress) {
-            var bytes = town.recorded[2].bytes.suffix(60)
+            var bytes = network.recorded[2].bytes.suffix(60)
             bytes[bytes.startIndex] = datagramVersion
             bytes[bytes.startIndex + 1] = DatagramKind.whole.rawValue
             let packet = SessionNetwork.Packet(
                 from: source,
-                to: town.hosts[1].endpoint,
+                to: network.hosts[1].endpoint,
                 bytes: Array(bytes)
             )
-            town.hand(packet)
+            network.hand(packet)
         }
         func begun() -> Int {
-            town.recorded.count { $0.from == town.hosts[1].endpoint && $0.kind == .message1 }
+            network.recorded.count { $0.from == network.hosts[1].endpoint && $0.kind == .message1 }
         }
         for _ in 0..<100 { forge(from: stranger) }
         #expect(begun() == 0)
-        for _ in 0..<100 { forge(from: town.hosts[0].endpoint) }
+        for _ in 0..<100 { forge(from: network.hosts[0].endpoint) }
         #expect(begun() == 1)
-        #expect(town.hosts[1].sessions.drops.total == 200)
+        #expect(network.hosts[1].sessions.drops.total == 200)
         // Complete the handshake, so that only the time limit prevents the next one.
-        town.hosts[1].sessions.outgoingHandshakes = []
-        town.skip(Span(nanoseconds: 999_999_999))
-        forge(from: town.hosts[0].endpoint)
+        network.hosts[1].sessions.outgoingHandshakes = []
+        network.skip(Span(nanoseconds: 999_999_999))
+        forge(from: network.hosts[0].endpoint)
         #expect(begun() == 1)
-        town.skip(Span(nanoseconds: 1))
-        forge(from: town.hosts[0].endpoint)
+        network.skip(Span(nanoseconds: 1))
+        forge(from: network.hosts[0].endpoint)
         #expect(begun() == 2)
     }
 
     @Test("a suspicion starts at most one handshake a second, and the old session continues")
     func suspicion() {
-        var town = SessionNetwork.pair()
-        #expect(town.suspect(1, by: 0).count == 1)
-        #expect(town.suspect(1, by: 0).isEmpty)
+        var network = SessionNetwork.pair()
+        #expect(network.suspect(1, by: 0).count == 1)
+        #expect(network.suspect(1, by: 0).isEmpty)
         // Complete the handshake, so that only the time limit prevents the next one.
-        town.hosts[0].sessions.outgoingHandshakes = []
-        town.skip(Span(nanoseconds: 999_999_999))
-        #expect(town.suspect(1, by: 0).isEmpty)
-        town.skip(Span(nanoseconds: 1))
-        #expect(town.suspect(1, by: 0).count == 1)
-        town.say("unharmed", from: 0, to: 1)
-        town.deliver()
-        #expect(town.hosts[1].heard == ["unharmed"])
+        network.hosts[0].sessions.outgoingHandshakes = []
+        network.skip(Span(nanoseconds: 999_999_999))
+        #expect(network.suspect(1, by: 0).isEmpty)
+        network.skip(Span(nanoseconds: 1))
+        #expect(network.suspect(1, by: 0).count == 1)
+        network.say("unharmed", from: 0, to: 1)
+        network.deliver()
+        #expect(network.hosts[1].heard == ["unharmed"])
     }
 
     @Test("a peer has at most four sessions, and keeps the one that it uses")
     func fiveSessions() {
-        var town = SessionNetwork.pair()
-        let beta = town.hosts[1].endpoint
+        var network = SessionNetwork.pair()
+        let beta = network.hosts[1].endpoint
         // Message 3 of alpha is lost each time, so beta still sends on the first session.
-        town.isLost = { $0.to == beta && $0.kind == .message3 }
+        network.isLost = { $0.to == beta && $0.kind == .message3 }
         for number in 1...6 {
             // Beta keeps four such half-open handshakes, for five seconds.
-            town.skip(.seconds(5))
-            town.begin(0, with: 1)
-            town.deliver()
-            town.say("\(number)", from: 1, to: 0)
-            town.deliver()
+            network.skip(.seconds(5))
+            network.begin(0, with: 1)
+            network.deliver()
+            network.say("\(number)", from: 1, to: 0)
+            network.deliver()
         }
-        #expect(town.hosts[0].heard == ["1", "2", "3", "4", "5", "6"])
-        let generations = town.hosts[0].sessions.peers[0].sessions.map(\.description.generation)
+        #expect(network.hosts[0].heard == ["1", "2", "3", "4", "5", "6"])
+        let generations = network.hosts[0].sessions.peers[0].sessions.map(\.description.generation)
         #expect(generations == [1, 5, 6, 7])
     }
 
     @Test("a peer that is not a member is forgotten after five silent minutes")
     func departure() {
-        var town = SessionNetwork("alpha", "beta")
-        town.hosts[0].sessions.setEndpoints([town.hosts[1].endpoint], of: town.hosts[1].key)
-        town.begin(0, with: 1)
-        town.deliver()
-        town.pass(.seconds(299))
-        #expect(town.hosts[1].sessions.peers.count == 1)
-        town.pass(.seconds(1))
-        #expect(town.hosts[1].sessions.peers.isEmpty)
-        #expect(town.hosts[1].events.last == .ended(town.hosts[1].established[0]))
-        #expect(town.hosts[0].sessions.peers.count == 1)
-        #expect(town.hosts[1].sessions.deadline == nil)
+        var network = SessionNetwork("alpha", "beta")
+        network.hosts[0].sessions.setEndpoints(
+            [network.hosts[1].endpoint],
+            of: network.hosts[1].key
+        )
+        network.begin(0, with: 1)
+        network.deliver()
+        network.pass(.seconds(299))
+        #expect(network.hosts[1].sessions.peers.count == 1)
+        network.pass(.seconds(1))
+        #expect(network.hosts[1].sessions.peers.isEmpty)
+        #expect(network.hosts[1].events.last == .ended(network.hosts[1].established[0]))
+        #expect(network.hosts[0].sessions.peers.count == 1)
+        #expect(network.hosts[1].sessions.deadline == nil)
     }
 }
 

@@ -14,224 +14,239 @@ struct PathTests {
 
     /// Beta has two addresses; a packet to either of them reaches it.
     private func twoPaths() -> SessionNetwork {
-        var town = SessionNetwork("alpha", "beta")
-        town.introduceAll()
-        let both = [town.hosts[1].endpoint, second]
-        town.hosts[0].sessions.setEndpoints(both, of: town.hosts[1].key)
-        town.begin(0, at: [], expecting: town.hosts[1].key)
-        return town
+        var network = SessionNetwork("alpha", "beta")
+        network.introduceAll()
+        let both = [network.hosts[1].endpoint, second]
+        network.hosts[0].sessions.setEndpoints(both, of: network.hosts[1].key)
+        network.begin(0, at: [], expecting: network.hosts[1].key)
+        return network
     }
 
-    private func deliver(_ town: inout SessionNetwork) {
-        while !town.queue.isEmpty {
-            var packet = town.queue.removeFirst()
-            if packet.to == second { packet.to = town.hosts[1].endpoint }
-            town.hand(packet)
+    private func deliver(_ network: inout SessionNetwork) {
+        while !network.queue.isEmpty {
+            var packet = network.queue.removeFirst()
+            if packet.to == second { packet.to = network.hosts[1].endpoint }
+            network.hand(packet)
         }
     }
 
     @Test("message 1 and every datagram go to all addresses, and count once")
     func all() {
-        var town = twoPaths()
-        #expect(town.queue.map(\.to) == [town.hosts[1].endpoint, second])
-        #expect(town.queue[0].bytes == town.queue[1].bytes)
-        deliver(&town)
-        #expect(town.hosts.map(\.established.count) == [1, 1])
-        town.say("once", from: 0, to: 1)
-        #expect(town.queue.count == 2 && town.queue[0].bytes == town.queue[1].bytes)
-        let before = town.hosts[1].sessions.drops[.replay]
-        deliver(&town)
-        #expect(town.hosts[1].heard == ["once"])
-        #expect(town.hosts[1].sessions.drops[.replay] == before + 1)
+        var network = twoPaths()
+        #expect(network.queue.map(\.to) == [network.hosts[1].endpoint, second])
+        #expect(network.queue[0].bytes == network.queue[1].bytes)
+        deliver(&network)
+        #expect(network.hosts.map(\.established.count) == [1, 1])
+        network.say("once", from: 0, to: 1)
+        #expect(network.queue.count == 2 && network.queue[0].bytes == network.queue[1].bytes)
+        let before = network.hosts[1].sessions.drops[.replay]
+        deliver(&network)
+        #expect(network.hosts[1].heard == ["once"])
+        #expect(network.hosts[1].sessions.drops[.replay] == before + 1)
     }
 
     @Test("one open path is enough")
     func oneOpen() {
-        var town = twoPaths()
-        let first = town.hosts[1].endpoint
-        town.isLost = { $0.to == first }
-        town.queue.removeAll { $0.to == first }
-        deliver(&town)
-        town.say("by the side door", from: 0, to: 1)
-        deliver(&town)
-        #expect(town.hosts[1].heard == ["by the side door"])
+        var network = twoPaths()
+        let first = network.hosts[1].endpoint
+        network.isLost = { $0.to == first }
+        network.queue.removeAll { $0.to == first }
+        deliver(&network)
+        network.say("by the side door", from: 0, to: 1)
+        deliver(&network)
+        #expect(network.hosts[1].heard == ["by the side door"])
     }
 
     @Test("a copy over another path is dropped by its counter, before it is decrypted")
     func beforeDecryption() {
-        var town = SessionNetwork.pair()
-        town.say("once", from: 0, to: 1)
-        let packet = town.queue[0]
-        town.deliver()
+        var network = SessionNetwork.pair()
+        network.say("once", from: 0, to: 1)
+        let packet = network.queue[0]
+        network.deliver()
         var damaged = packet
         damaged.bytes[damaged.bytes.count - 1] ^= 1
-        town.hand(damaged)
-        #expect(town.hosts[1].sessions.drops[.replay] == 1)
-        #expect(town.hosts[1].sessions.drops[.authentication] == 0)
+        network.hand(damaged)
+        #expect(network.hosts[1].sessions.drops[.replay] == 1)
+        #expect(network.hosts[1].sessions.drops[.authentication] == 0)
     }
 
     @Test("datagrams go to a member's latest address and to those in the decree")
     func roaming() {
-        var town = SessionNetwork.pair()
-        let home = town.hosts[1].endpoint
+        var network = SessionNetwork.pair()
+        let home = network.hosts[1].endpoint
         let away = SocketAddress(ipv4: (203, 0, 113, 5), port: 40_000)
-        #expect(town.hosts[0].sessions.endpoints(of: town.hosts[1].key) == [home])
-        town.say("one", from: 1, to: 0)
-        town.say("two", from: 1, to: 0)
-        let late = town.queue.removeFirst()
-        var packet = town.queue.removeFirst()
+        #expect(network.hosts[0].sessions.endpoints(of: network.hosts[1].key) == [home])
+        network.say("one", from: 1, to: 0)
+        network.say("two", from: 1, to: 0)
+        let late = network.queue.removeFirst()
+        var packet = network.queue.removeFirst()
         packet.from = away
-        town.hand(packet)
-        #expect(town.hosts[0].sessions.endpoints(of: town.hosts[1].key) == [home, away])
+        network.hand(packet)
+        #expect(network.hosts[0].sessions.endpoints(of: network.hosts[1].key) == [home, away])
         // The source of an older datagram does not matter.
         packet = late
         packet.from = SocketAddress(ipv4: (203, 0, 113, 66), port: 1)
-        town.hand(packet)
-        #expect(town.hosts[0].heard == ["two", "one"])
-        #expect(town.hosts[0].sessions.endpoints(of: town.hosts[1].key) == [home, away])
+        network.hand(packet)
+        #expect(network.hosts[0].heard == ["two", "one"])
+        #expect(network.hosts[0].sessions.endpoints(of: network.hosts[1].key) == [home, away])
         // When the peer is back, the other address is forgotten.
-        town.say("three", from: 1, to: 0)
-        town.deliver()
-        #expect(town.hosts[0].sessions.endpoints(of: town.hosts[1].key) == [home])
+        network.say("three", from: 1, to: 0)
+        network.deliver()
+        #expect(network.hosts[0].sessions.endpoints(of: network.hosts[1].key) == [home])
     }
 
     @Test("a forged datagram does not change an address")
     func forgedSource() {
-        var town = SessionNetwork.pair()
-        town.say("one", from: 1, to: 0)
-        var packet = town.queue.removeFirst()
+        var network = SessionNetwork.pair()
+        network.say("one", from: 1, to: 0)
+        var packet = network.queue.removeFirst()
         packet.from = SocketAddress(ipv4: (203, 0, 113, 5), port: 1)
         packet.bytes[20] ^= 1
-        town.hand(packet)
-        #expect(town.hosts[0].sessions.endpoints(of: town.hosts[1].key) == [town.hosts[1].endpoint])
-        #expect(town.hosts[0].sessions.drops[.authentication] == 1)
+        network.hand(packet)
+        #expect(
+            network.hosts[0].sessions.endpoints(of: network.hosts[1].key) == [
+                network.hosts[1].endpoint
+            ]
+        )
+        #expect(network.hosts[0].sessions.drops[.authentication] == 1)
     }
 
     @Test("a peer outside the decree gets replies at its source address")
     func stranger() {
-        var town = SessionNetwork("alpha", "beta")
-        town.begin(0, with: 1)
-        town.deliver()
-        #expect(town.hosts[1].sessions.endpoints(of: town.hosts[0].key) == [town.hosts[0].endpoint])
-        #expect(town.hosts[0].hellos == ["beta: hello 1"])
+        var network = SessionNetwork("alpha", "beta")
+        network.begin(0, with: 1)
+        network.deliver()
+        #expect(
+            network.hosts[1].sessions.endpoints(of: network.hosts[0].key) == [
+                network.hosts[0].endpoint
+            ]
+        )
+        #expect(network.hosts[0].hellos == ["beta: hello 1"])
     }
 
     /// Alpha knows an address but not the peer. Beta replies there, moves, and sends a message from
     /// its new address.
-    private func found() -> (town: SessionNetwork, home: SocketAddress) {
-        var town = SessionNetwork("alpha", "beta")
-        let home = town.hosts[1].endpoint
-        town.begin(0, at: [home], expecting: nil)
-        town.deliver()
-        town.say("from elsewhere", from: 1, to: 0)
-        town.queue[0].from = second
-        town.deliver()
-        return (town, home)
+    private func found() -> (network: SessionNetwork, home: SocketAddress) {
+        var network = SessionNetwork("alpha", "beta")
+        let home = network.hosts[1].endpoint
+        network.begin(0, at: [home], expecting: nil)
+        network.deliver()
+        network.say("from elsewhere", from: 1, to: 0)
+        network.queue[0].from = second
+        network.deliver()
+        return (network, home)
     }
 
     @Test("a peer that moved before it was a member is found when it returns")
     func home() {
-        var (town, home) = found()
-        let beta = town.hosts[1].key
-        #expect(town.hosts[0].sessions.endpoints(of: beta) == [second], "the new address is used")
-        town.say("nobody hears this", from: 0, to: 1)
-        town.deliver()
-        #expect(town.hosts[1].heard.isEmpty)
-        town.pass(.seconds(1))
-        #expect(town.suspect(1, by: 0).map(\.endpoint) == [second, home])
-        for outgoing in town.hosts[0].sessions.outgoingHandshakes.flatMap(Sessions.message1) {
-            town.post(outgoing, by: 0)
+        var (network, home) = found()
+        let beta = network.hosts[1].key
+        #expect(
+            network.hosts[0].sessions.endpoints(of: beta) == [second],
+            "the new address is used"
+        )
+        network.say("nobody hears this", from: 0, to: 1)
+        network.deliver()
+        #expect(network.hosts[1].heard.isEmpty)
+        network.pass(.seconds(1))
+        #expect(network.suspect(1, by: 0).map(\.endpoint) == [second, home])
+        for outgoing in network.hosts[0].sessions.outgoingHandshakes.flatMap(Sessions.message1) {
+            network.post(outgoing, by: 0)
         }
-        town.deliver()
-        #expect(town.hosts[0].sessions.endpoints(of: beta) == [home])
-        town.say("you are back", from: 0, to: 1)
-        town.deliver()
-        #expect(town.hosts[1].heard == ["you are back"])
+        network.deliver()
+        #expect(network.hosts[0].sessions.endpoints(of: beta) == [home])
+        network.say("you are back", from: 0, to: 1)
+        network.deliver()
+        #expect(network.hosts[1].heard == ["you are back"])
     }
 
     @Test("a peer counts as found even if it began the handshake")
     func foundBySource() {
-        var town = SessionNetwork("alpha", "beta")
-        town.begin(0, at: [town.hosts[1].endpoint], expecting: nil)
-        town.queue = []
-        town.begin(1, at: [town.hosts[0].endpoint], expecting: nil)
-        town.deliver()
-        #expect(town.hosts[0].sessions.outgoingHandshakes.isEmpty)
-        #expect(town.hosts[0].sessions.peers[0].discoveryAddresses == [town.hosts[1].endpoint])
-        #expect(town.hosts[1].sessions.peers[0].discoveryAddresses == [town.hosts[0].endpoint])
+        var network = SessionNetwork("alpha", "beta")
+        network.begin(0, at: [network.hosts[1].endpoint], expecting: nil)
+        network.queue = []
+        network.begin(1, at: [network.hosts[0].endpoint], expecting: nil)
+        network.deliver()
+        #expect(network.hosts[0].sessions.outgoingHandshakes.isEmpty)
+        #expect(
+            network.hosts[0].sessions.peers[0].discoveryAddresses == [network.hosts[1].endpoint]
+        )
+        #expect(
+            network.hosts[1].sessions.peers[0].discoveryAddresses == [network.hosts[0].endpoint]
+        )
     }
 
     @Test("an abandoned address is not tried again")
     func abandoned() {
-        var (town, home) = found()
-        town.hosts[0].sessions.abandon([second])
+        var (network, home) = found()
+        network.hosts[0].sessions.abandon([second])
         #expect(
-            town.hosts[0].sessions.peers[0].discoveryAddresses == [home],
+            network.hosts[0].sessions.peers[0].discoveryAddresses == [home],
             "no peer was found there"
         )
-        town.hosts[0].sessions.abandon([home])
-        #expect(town.suspect(1, by: 0).map(\.endpoint) == [second])
+        network.hosts[0].sessions.abandon([home])
+        #expect(network.suspect(1, by: 0).map(\.endpoint) == [second])
     }
 
     @Test("a handshake starts again at the address of a peer that was found and then forgotten")
     func forgottenAndFound() {
-        var (town, home) = found()
-        town.isLost = { _ in true }
-        town.pass(.seconds(300))
-        #expect(town.hosts[0].sessions.peers.isEmpty)
-        #expect(town.hosts[0].sessions.outgoingHandshakes.map(\.endpoints) == [[home]])
-        town.isLost = { _ in false }
-        town.pass(.seconds(1))
-        town.say("still here", from: 0, to: 1)
-        town.deliver()
-        #expect(town.hosts[1].heard == ["still here"])
+        var (network, home) = found()
+        network.isLost = { _ in true }
+        network.pass(.seconds(300))
+        #expect(network.hosts[0].sessions.peers.isEmpty)
+        #expect(network.hosts[0].sessions.outgoingHandshakes.map(\.endpoints) == [[home]])
+        network.isLost = { _ in false }
+        network.pass(.seconds(1))
+        network.say("still here", from: 0, to: 1)
+        network.deliver()
+        #expect(network.hosts[1].heard == ["still here"])
     }
 
     @Test("a handshake under way follows the peer's new addresses, and ends with its membership")
     func moved() {
-        var town = SessionNetwork("alpha", "beta")
-        town.isLost = { _ in true }
-        town.introduceAll()
-        town.begin(0, with: 1)
-        let beta = town.hosts[1].key
-        town.hosts[0].sessions.setEndpoints([second], of: beta)
-        town.pass(.milliseconds(9))
-        #expect(town.recorded.map(\.to) == [town.hosts[1].endpoint, second])
-        town.hosts[0].sessions.setEndpoints([], of: beta)
-        town.pass(.seconds(10))
-        #expect(town.recorded.count == 2)
-        #expect(town.hosts[0].sessions.deadline == nil)
+        var network = SessionNetwork("alpha", "beta")
+        network.isLost = { _ in true }
+        network.introduceAll()
+        network.begin(0, with: 1)
+        let beta = network.hosts[1].key
+        network.hosts[0].sessions.setEndpoints([second], of: beta)
+        network.pass(.milliseconds(9))
+        #expect(network.recorded.map(\.to) == [network.hosts[1].endpoint, second])
+        network.hosts[0].sessions.setEndpoints([], of: beta)
+        network.pass(.seconds(10))
+        #expect(network.recorded.count == 2)
+        #expect(network.hosts[0].sessions.deadline == nil)
     }
 
     @Test("at a new address a handshake is tried at once, and soon again, however old it is")
     func movedLate() {
-        var town = SessionNetwork("alpha", "beta")
-        town.isLost = { _ in true }
-        town.introduceAll()
-        town.begin(0, with: 1)
-        town.pass(.seconds(2))
-        let beta = town.hosts[1].key
+        var network = SessionNetwork("alpha", "beta")
+        network.isLost = { _ in true }
+        network.introduceAll()
+        network.begin(0, with: 1)
+        network.pass(.seconds(2))
+        let beta = network.hosts[1].key
         // Beta was expected there, so the handshake is not restarted.
-        town.hosts[0].sessions.setEndpoints([town.hosts[1].endpoint], of: beta)
-        #expect(town.hosts[0].sessions.deadline.map { $0 > town.now } == true)
-        let tries = town.recorded.count
-        town.hosts[0].sessions.setEndpoints([town.hosts[1].endpoint, second], of: beta)
-        town.pass(.milliseconds(40))
-        #expect(town.recorded[tries...].filter { $0.to == second }.count == 3)
+        network.hosts[0].sessions.setEndpoints([network.hosts[1].endpoint], of: beta)
+        #expect(network.hosts[0].sessions.deadline.map { $0 > network.now } == true)
+        let tries = network.recorded.count
+        network.hosts[0].sessions.setEndpoints([network.hosts[1].endpoint, second], of: beta)
+        network.pass(.milliseconds(40))
+        #expect(network.recorded[tries...].filter { $0.to == second }.count == 3)
     }
 
     @Test("a second begin with the same goal starts no second handshake")
     func twice() {
-        var town = SessionNetwork("alpha")
+        var network = SessionNetwork("alpha")
         let seeds = [
             SocketAddress(ipv4: (10, 0, 0, 8), port: 7377),
             SocketAddress(ipv4: (10, 0, 0, 9), port: 7377),
         ]
-        town.begin(0, at: seeds, expecting: nil)
-        town.begin(0, at: seeds, expecting: nil)
-        #expect(town.recorded.map(\.to) == seeds)
-        town.hosts[0].sessions.abandon(seeds)
-        #expect(town.hosts[0].sessions.deadline == nil)
+        network.begin(0, at: seeds, expecting: nil)
+        network.begin(0, at: seeds, expecting: nil)
+        #expect(network.recorded.map(\.to) == seeds)
+        network.hosts[0].sessions.abandon(seeds)
+        #expect(network.hosts[0].sessions.deadline == nil)
     }
 }
 

@@ -25,50 +25,50 @@ struct RotationTests {
         ]
         for (earlier, later) in zip(steps, steps.dropFirst()) {
             for first in 0...1 {
-                var town = SessionNetwork()
-                town.add("alpha", ring: earlier)
-                town.add("beta", ring: later)
-                town.begin(first, with: 1 - first)
-                town.deliver()
-                #expect(town.hosts.map(\.established.count) == [1, 1])
+                var network = SessionNetwork()
+                network.add("alpha", ring: earlier)
+                network.add("beta", ring: later)
+                network.begin(first, with: 1 - first)
+                network.deliver()
+                #expect(network.hosts.map(\.established.count) == [1, 1])
             }
         }
     }
 
     @Test("a host with only the old key and one with only the new key cannot start a session")
     func ends() throws {
-        var town = SessionNetwork()
-        town.add("alpha", ring: try ring(Self.old))
-        town.add("beta", ring: try ring(Self.new))
-        town.begin(0, with: 1)
-        town.deliver()
-        #expect(town.hosts.map(\.established.count) == [0, 0])
+        var network = SessionNetwork()
+        network.add("alpha", ring: try ring(Self.old))
+        network.add("beta", ring: try ring(Self.new))
+        network.begin(0, with: 1)
+        network.deliver()
+        #expect(network.hosts.map(\.established.count) == [0, 0])
     }
 
     /// Four members with the old key and a session with each other.
     private func members(_ names: [String] = ["alpha", "beta", "gamma", "delta"]) throws
         -> SessionNetwork
     {
-        var town = SessionNetwork()
-        for name in names { town.add(name, ring: try ring(Self.old), keepsSeveralKeys: true) }
-        town.introduceAll()
+        var network = SessionNetwork()
+        for name in names { network.add(name, ring: try ring(Self.old), keepsSeveralKeys: true) }
+        network.introduceAll()
         for one in names.indices {
-            for other in 0..<one { town.begin(one, with: other) }
+            for other in 0..<one { network.begin(one, with: other) }
         }
-        town.deliver()
-        return town
+        network.deliver()
+        return network
     }
 
     /// Whether a message from each member reaches all others now.
-    private func allHear(_ town: inout SessionNetwork) -> Bool {
-        for host in town.hosts.indices { town.hosts[host].heard = [] }
-        for one in town.hosts.indices {
-            for other in town.hosts.indices where other != one {
-                town.say("\(one)", from: one, to: other)
+    private func allHear(_ network: inout SessionNetwork) -> Bool {
+        for host in network.hosts.indices { network.hosts[host].heard = [] }
+        for one in network.hosts.indices {
+            for other in network.hosts.indices where other != one {
+                network.say("\(one)", from: one, to: other)
             }
         }
-        town.deliver()
-        return town.hosts.allSatisfy { $0.heard.count == town.hosts.count - 1 }
+        network.deliver()
+        return network.hosts.allSatisfy { $0.heard.count == network.hosts.count - 1 }
     }
 
     @Test(
@@ -77,27 +77,29 @@ struct RotationTests {
     )
     func hoursApart() throws {
         for order in [[0, 1, 2, 3], [2, 0, 3, 1]] {
-            var town = try members()
+            var network = try members()
             for (step, host) in order.enumerated() {
-                town.replaceRing(of: host, by: try ring(Self.new, Self.old))
-                #expect(allHear(&town))
-                town.pass(.seconds(7_200))
-                #expect(allHear(&town))
+                network.replaceRing(of: host, by: try ring(Self.new, Self.old))
+                #expect(allHear(&network))
+                network.pass(.seconds(7_200))
+                #expect(allHear(&network))
                 // One of the last two members to change restarts.
                 let restarted = order[max(0, step - step % 2)]
-                town.restart(restarted)
-                town.introduceAll()
-                for other in town.hosts.indices where other != restarted {
-                    town.begin(restarted, with: other)
+                network.restart(restarted)
+                network.introduceAll()
+                for other in network.hosts.indices where other != restarted {
+                    network.begin(restarted, with: other)
                 }
-                town.pass(.seconds(6))
-                #expect(allHear(&town))
+                network.pass(.seconds(6))
+                #expect(allHear(&network))
                 // Members with the new key know which others have it. The others know that a
                 // newer key exists.
-                for one in town.hosts.indices {
-                    for other in town.hosts.indices where other != one {
+                for one in network.hosts.indices {
+                    for other in network.hosts.indices where other != one {
                         let hasChanged = [one, other].map { order[...step].contains($0) }
-                        let seen = town.hosts[one].sessions.keyStatus(of: town.hosts[other].key)
+                        let seen = network.hosts[one].sessions.keyStatus(
+                            of: network.hosts[other].key
+                        )
                         #expect(seen?.hasNewest == (hasChanged[1] || !hasChanged[0]))
                         #expect(seen?.isAhead == (hasChanged[1] && !hasChanged[0]))
                         #expect(seen?.keepsSeveral == true)
@@ -105,88 +107,88 @@ struct RotationTests {
                 }
             }
             for host in order {
-                town.replaceRing(of: host, by: try ring(Self.new))
-                #expect(allHear(&town))
-                town.pass(.seconds(10))
-                #expect(allHear(&town))
+                network.replaceRing(of: host, by: try ring(Self.new))
+                #expect(allHear(&network))
+                network.pass(.seconds(10))
+                #expect(allHear(&network))
             }
         }
     }
 
     @Test("the members learn that a newer key was taken back")
     func takenBack() throws {
-        var town = try members(["alpha", "beta"])
+        var network = try members(["alpha", "beta"])
         func standing() -> PeerKeyStatus? {
-            town.hosts[1].sessions.keyStatus(of: town.hosts[0].key)
+            network.hosts[1].sessions.keyStatus(of: network.hosts[0].key)
         }
-        town.replaceRing(of: 0, by: try ring(Self.new, Self.old))
-        town.pass(.seconds(6))
+        network.replaceRing(of: 0, by: try ring(Self.new, Self.old))
+        network.pass(.seconds(6))
         #expect(standing()?.isAhead == true)
-        town.replaceRing(of: 0, by: try ring(Self.old))
-        town.pass(.seconds(6))
+        network.replaceRing(of: 0, by: try ring(Self.old))
+        network.pass(.seconds(6))
         #expect(standing() == PeerKeyStatus(hasNewest: true, isAhead: false, keepsSeveral: true))
-        #expect(allHear(&town))
+        #expect(allHear(&network))
 
         // beta has the newer key too, and alpha takes it back in a restart.
-        for host in 0...1 { town.replaceRing(of: host, by: try ring(Self.new, Self.old)) }
-        town.pass(.seconds(6))
+        for host in 0...1 { network.replaceRing(of: host, by: try ring(Self.new, Self.old)) }
+        network.pass(.seconds(6))
         #expect(standing()?.hasNewest == true)
-        town.hosts[0].sessions.ring = try ring(Self.old)
-        town.restart(0)
-        town.introduceAll()
-        town.begin(0, with: 1)
-        town.pass(.seconds(6))
+        network.hosts[0].sessions.ring = try ring(Self.old)
+        network.restart(0)
+        network.introduceAll()
+        network.begin(0, with: 1)
+        network.pass(.seconds(6))
         #expect(standing()?.hasNewest == false)
     }
 
     @Test("members find each other's new key within a minute after their handshakes were lost")
     func lostHandshakes() throws {
-        var town = try members(["alpha", "beta"])
-        town.isLost = { _ in true }
-        for host in 0...1 { town.replaceRing(of: host, by: try ring(Self.new, Self.old)) }
-        town.pass(.seconds(10))
-        #expect(town.hosts[0].sessions.keyStatus(of: town.hosts[1].key)?.hasNewest == false)
-        town.isLost = { _ in false }
-        town.pass(.seconds(60))
+        var network = try members(["alpha", "beta"])
+        network.isLost = { _ in true }
+        for host in 0...1 { network.replaceRing(of: host, by: try ring(Self.new, Self.old)) }
+        network.pass(.seconds(10))
+        #expect(network.hosts[0].sessions.keyStatus(of: network.hosts[1].key)?.hasNewest == false)
+        network.isLost = { _ in false }
+        network.pass(.seconds(60))
         for host in 0...1 {
-            let other = town.hosts[1 - host].key
-            #expect(town.hosts[host].sessions.keyStatus(of: other)?.hasNewest == true)
+            let other = network.hosts[1 - host].key
+            #expect(network.hosts[host].sessions.keyStatus(of: other)?.hasNewest == true)
         }
     }
 
     @Test("a member whose release supports only one key is recognised and stays connected")
     func olderRelease() throws {
-        var town = try members(["alpha", "beta"])
-        town.add("gamma", ring: try ring(Self.old))
-        town.introduceAll()
-        for host in 0...1 { town.begin(host, with: 2) }
-        town.deliver()
-        for host in 0...1 { town.replaceRing(of: host, by: try ring(Self.new, Self.old)) }
-        town.pass(.seconds(7_200))
-        #expect(allHear(&town))
-        let standing = town.hosts[0].sessions.keyStatus(of: town.hosts[2].key)
+        var network = try members(["alpha", "beta"])
+        network.add("gamma", ring: try ring(Self.old))
+        network.introduceAll()
+        for host in 0...1 { network.begin(host, with: 2) }
+        network.deliver()
+        for host in 0...1 { network.replaceRing(of: host, by: try ring(Self.new, Self.old)) }
+        network.pass(.seconds(7_200))
+        #expect(allHear(&network))
+        let standing = network.hosts[0].sessions.keyStatus(of: network.hosts[2].key)
         #expect(standing == PeerKeyStatus(hasNewest: false, isAhead: false, keepsSeveral: false))
     }
 
     @Test("a session with a removed key is replaced and ends")
     func withdrawn() throws {
-        var town = SessionNetwork()
-        for name in ["alpha", "beta"] { town.add(name, ring: try ring(Self.old)) }
-        town.introduceAll()
-        town.begin(0, with: 1)
-        town.deliver()
+        var network = SessionNetwork()
+        for name in ["alpha", "beta"] { network.add(name, ring: try ring(Self.old)) }
+        network.introduceAll()
+        network.begin(0, with: 1)
+        network.deliver()
         for keys in [[Self.old, Self.new], [Self.new, Self.old], [Self.new]] {
             for host in 0...1 {
-                town.replaceRing(of: host, by: try #require(KeyRing(keys)))
-                town.deliver()
+                network.replaceRing(of: host, by: try #require(KeyRing(keys)))
+                network.deliver()
             }
-            town.pass(.seconds(1))
-            town.say("\(keys.count)", from: 0, to: 1)
-            town.deliver()
+            network.pass(.seconds(1))
+            network.say("\(keys.count)", from: 0, to: 1)
+            network.deliver()
         }
-        #expect(town.hosts[1].heard == ["2", "2", "1"])
-        town.pass(.seconds(5))
-        for host in town.hosts {
+        #expect(network.hosts[1].heard == ["2", "2", "1"])
+        network.pass(.seconds(5))
+        for host in network.hosts {
             #expect(host.sessions.peers[0].sessions.allSatisfy { $0.clusterKey == Self.new })
             #expect(host.sessions.peers[0].sessions.count == 1)
         }
@@ -194,15 +196,15 @@ struct RotationTests {
 
     @Test("a peer without the new key is disconnected after five seconds")
     func cutOff() throws {
-        var town = SessionNetwork()
-        for name in ["alpha", "beta"] { town.add(name, ring: try ring(Self.old)) }
-        town.introduceAll()
-        town.begin(0, with: 1)
-        town.deliver()
-        town.replaceRing(of: 0, by: try ring(Self.new))
-        town.pass(.seconds(5))
-        #expect(town.hosts[0].sessions.session(with: town.hosts[1].key) == nil)
-        #expect(town.hosts[1].sessions.drops[.badProof] > 0)
+        var network = SessionNetwork()
+        for name in ["alpha", "beta"] { network.add(name, ring: try ring(Self.old)) }
+        network.introduceAll()
+        network.begin(0, with: 1)
+        network.deliver()
+        network.replaceRing(of: 0, by: try ring(Self.new))
+        network.pass(.seconds(5))
+        #expect(network.hosts[0].sessions.session(with: network.hosts[1].key) == nil)
+        #expect(network.hosts[1].sessions.drops[.badProof] > 0)
     }
 
     @Test("a ring has one to four keys")

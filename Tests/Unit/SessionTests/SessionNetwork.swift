@@ -112,11 +112,11 @@ struct SessionNetwork {
 
     /// Two members with a session.
     static func pair(seed: UInt64 = 1) -> SessionNetwork {
-        var town = SessionNetwork("alpha", "beta", seed: seed)
-        town.introduceAll()
-        town.begin(0, with: 1)
-        town.deliver()
-        return town
+        var network = SessionNetwork("alpha", "beta", seed: seed)
+        network.introduceAll()
+        network.begin(0, with: 1)
+        network.deliver()
+        return network
     }
 
     mutating func say(_ text: String, from one: Int, to other: Int) {

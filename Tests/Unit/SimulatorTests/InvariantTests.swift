@@ -47,7 +47,7 @@ import Wire
     mutating func prepared() {
         let accept = Accept(ballot: ballot(3, 0), slot: 2, value: second)
         #expect(broken { $0.proposalsArePrepared(accept, in: 0) } == "proposalsArePrepared")
-        _ = world.history.gaveWord(node(2), accept.ballot)
+        _ = world.history.recordPromise(node(2), accept.ballot)
         #expect(broken { $0.proposalsArePrepared(accept, in: 0) } == nil)
         let founding = Accept(ballot: accept.ballot, slot: 1, value: first)
         #expect(broken { $0.proposalsArePrepared(founding, in: 0) } == "proposalsArePrepared")

@@ -14,17 +14,17 @@ import Paxos
 
 /// Why `electctl recover` cannot create a new cluster from this host's record.
 public enum RecoveryDecreeError: Error, Hashable, Sendable, CustomStringConvertible {
-    case noMember(String, members: [String])
-    case isNoMember(String)
+    case unknownMember(String, members: [String])
+    case survivorIsNotMember(String)
     /// This host's release does not support the cluster's protocol version, so it could not vote.
     case speaksOther(String, version: UInt8)
     case noEpochLeft
 
     public var description: String {
         switch self {
-        case .noMember(let name, let members):
+        case .unknownMember(let name, let members):
             "there is no member \(name); the members are \(members.joined(separator: ", "))"
-        case .isNoMember(let name):
+        case .survivorIsNotMember(let name):
             "\(name) is not a member by the newest decree that it knows; recover on a host that is one"
         case .speaksOther(let name, let version):
             "the cluster speaks protocol version \(version), and the release of electd on \(name) does "
@@ -56,13 +56,13 @@ extension Record {
         speaking versions: ClosedRange<UInt8> = ProtocolVersion.supported
     ) throws(RecoveryDecreeError) -> ClusterState {
         let old = decided.state
-        guard var survivor = old.member(node) else { throw .isNoMember(node.name) }
+        guard var survivor = old.member(node) else { throw .survivorIsNotMember(node.name) }
         let version = old.settings.protocolVersion
         guard versions.contains(version) else {
             throw .speaksOther(node.name, version: version)
         }
         for name in kept where old.member(named: name) == nil {
-            throw .noMember(name, members: old.members.map(\.id.name))
+            throw .unknownMember(name, members: old.members.map(\.id.name))
         }
         let highest = max(old.epoch, accepted?.value.epoch ?? 0, above)
         guard highest < Ballot.receivedNumberLimit else { throw .noEpochLeft }

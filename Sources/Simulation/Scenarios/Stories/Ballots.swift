@@ -65,7 +65,7 @@ extension Scenario {
     }
 
     private static func electionByBallot() -> Act {
-        var stage = PaperNode.stage(five, wishes: ["A", "-", "-", "-", "B"])
+        var stage = PaperNode.stage(five, values: ["A", "-", "-", "-", "B"])
         stage.act("n1") { $0.stand() }
         stage.act("n5") { $0.stand() }
         stage.lose("n1", to: "n4", "n5")
@@ -129,7 +129,7 @@ extension Scenario {
     ) { [duelWithoutSuccession(), duelWithSuccession()] }
 
     private static func duelWithoutSuccession() -> Act {
-        var stage = PaperNode.stage(["n1", "n2", "n3"], wishes: ["A", "-", "B"])
+        var stage = PaperNode.stage(["n1", "n2", "n3"], values: ["A", "-", "B"])
         var proposer = "n1"
         var rival = "n3"
         let rounds = 4

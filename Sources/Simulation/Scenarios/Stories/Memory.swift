@@ -76,7 +76,7 @@ extension Scenario {
     ) { [forgotten(), wiped()] }
 
     private static func forgotten() -> Act {
-        var stage = PaperNode.stage(["n1", "n2", "n3"], wishes: ["A", "-", "B"])
+        var stage = PaperNode.stage(["n1", "n2", "n3"], values: ["A", "-", "B"])
         stage.act("n1") { $0.stand() }
         stage.deliver("n1", to: "n2")
         stage.deliver("n2", to: "n1")

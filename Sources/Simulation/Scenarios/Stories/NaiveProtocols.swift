@@ -93,7 +93,7 @@ extension Scenario {
 // one may ask and propose as well. With ballots the acceptors would reject the older proposal.
 
 private struct Unnumbered: PaperRole {
-    let wish: String
+    let ownValue: String
     var value = "none"
     var answers: [Int: String] = [:]
     var takers: Set<Int> = []
@@ -107,7 +107,7 @@ private struct Unnumbered: PaperRole {
             answers[sender] = words[1]
             guard answers.count == 2 else { return [] }
             let found = answers.keys.sorted().compactMap { answers[$0] }.first { $0 != "none" }
-            return Post.toAll("take \(found ?? wish)")
+            return Post.toAll("take \(found ?? ownValue)")
         case "take":
             value = words[1]
             return [Post(to: sender, letter: "taken \(value)")]
@@ -126,7 +126,7 @@ extension Scenario {
         source: "L. Lamport, Paxos Made Simple, 2001, section 2.2"
     ) {
         let names = ["n1", "n2", "n3"]
-        var stage = PaperStage(names) { at in Unnumbered(wish: at == 0 ? "A" : "B") }
+        var stage = PaperStage(names) { at in Unnumbered(ownValue: at == 0 ? "A" : "B") }
         stage.act("n1") { _ in Post.toAll("any value?") }
         stage.act("n3") { _ in Post.toAll("any value?") }
         stage.deliver("n1", to: "n2")

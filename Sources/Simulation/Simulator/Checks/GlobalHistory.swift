@@ -172,7 +172,7 @@ struct GlobalHistory {
     }
 
     /// Returns the higher ballot of an earlier promise, acceptance or grant.
-    mutating func gaveWord(_ node: NodeID, _ ballot: Ballot) -> Ballot? {
+    mutating func recordPromise(_ node: NodeID, _ ballot: Ballot) -> Ballot? {
         if let before = word[node], before > ballot { return before }
         word.set(ballot, of: node)
         return nil

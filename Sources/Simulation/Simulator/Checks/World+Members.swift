@@ -20,7 +20,7 @@ extension World {
         checkCommands(old, new)
         if new.state.lastRequest == old.state.lastRequest {
             permanentVotesStay(old, new)
-            passingHostsRaiseNoMajority(old, new)
+            ephemeralMembersRaiseNoMajority(old, new)
         } else if let id = new.state.lastRequest, commands[id]?.ask.force == false {
             majoritiesCanLead(old, new)
         }
@@ -40,13 +40,13 @@ extension World {
         }
     }
 
-    private func passingHostsRaiseNoMajority(_ old: Decree, _ new: Decree) {
+    private func ephemeralMembersRaiseNoMajority(_ old: Decree, _ new: Decree) {
         guard old.quorum.voters.count >= 3, new.quorum.needed > old.quorum.needed else { return }
         for member in new.state.members where member.role.votes && !old.quorum.contains(member.id) {
             guard member.isEphemeral else { continue }
             violate(
                 "votesReachTheLiving",
-                "with the passing \(member.id), slot \(new.slot) needs \(new.quorum.needed) votes"
+                "with the ephemeral \(member.id), slot \(new.slot) needs \(new.quorum.needed) votes"
             )
         }
     }

@@ -83,7 +83,7 @@ extension World {
     }
 
     func lostMemoryHasACause(_ host: Int, _ lost: StateLoss) {
-        if !hosts[host].isRotten, !hosts[host].hasFailed {
+        if !hosts[host].hasDamagedCopy, !hosts[host].hasFailed {
             violate("lostMemoryHasACause", "\(hosts[host].node): \(lost.reason)")
         }
     }
@@ -121,11 +121,11 @@ extension World {
         }
         switch envelope.message.body {
         case .promise(let reply):
-            wordIsKept(node, reply.promise.ballot, memory.record.promised, "promise")
+            checkPromiseIsDurable(node, reply.promise.ballot, memory.record.promised, "promise")
         case .accepted(let reply):
             let ballot = reply.accepted.ballot
             let slot = reply.accepted.slot
-            wordIsKept(node, ballot, memory.record.promised, "accepted")
+            checkPromiseIsDurable(node, ballot, memory.record.promised, "accepted")
             accepted(node, ballot, slot, reply.decree, in: own)
             let isHeld =
                 (memory.record.decided?.slot ?? 0) >= slot
@@ -135,7 +135,7 @@ extension World {
                 violate("durableThenSent", "\(node) says accepted \(ballot) and has not")
             }
         case .ack(let ack) where ack.lease > .zero:
-            wordIsKept(node, ack.ballot, memory.record.promised, "ack")
+            checkPromiseIsDurable(node, ack.ballot, memory.record.promised, "ack")
             if memory.record.maxLease < ack.lease {
                 violate(
                     "durableThenSent",
@@ -159,7 +159,7 @@ extension World {
         announce(envelope.message.slot, in: own)
     }
 
-    private func wordIsKept(
+    private func checkPromiseIsDurable(
         _ node: NodeID,
         _ ballot: Ballot,
         _ remembered: Ballot,
@@ -171,7 +171,7 @@ extension World {
                 "\(node) says \(what) \(ballot), on disk is \(remembered)"
             )
         }
-        if let before = history.gaveWord(node, ballot) {
+        if let before = history.recordPromise(node, ballot) {
             violate("promisesSurvive", "\(node) says \(what) \(ballot) after \(before)")
         }
     }

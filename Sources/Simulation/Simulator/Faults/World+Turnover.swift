@@ -7,7 +7,7 @@ import Paxos
 // The profile `passing`: hosts leave for good, and others come under new names.
 //
 //     n3 ── stops or dies ──✕                  only when a host may fail
-//                              n3-2 ── joins   passing or permanent, with any role
+//                              n3-2 ── joins   ephemeral or permanent, with any role
 //
 // In other worlds every host returns, and a lost majority excuses the cluster. Here the cluster
 // must keep its majority by itself. In half of the worlds its limits are small.

@@ -192,7 +192,7 @@ extension World {
             hosts[host].hasFailed = true
         } else {
             hosts[host].drive.sync()
-            if case .mirror = operation.kind { hosts[host].isRotten = false }
+            if case .mirror = operation.kind { hosts[host].hasDamagedCopy = false }
         }
         switch operation.kind {
         case .mirror where !fails: break
@@ -316,7 +316,7 @@ extension World {
         hosts[host].drive = Drive(record)
         hosts[host].record = record
         hosts[host].stored = record.id
-        hosts[host].isRotten = false
+        hosts[host].hasDamagedCopy = false
         hosts[host].hasFailed = false
         hosts[host].page = Page(boot: hosts[host].boot)
         hosts[host].isRetired = false
@@ -347,7 +347,7 @@ extension World {
         guard let a = hosts[host].drive.number(.a, of: node),
             let b = hosts[host].drive.number(.b, of: node)
         else { return }
-        hosts[host].isRotten = true
+        hosts[host].hasDamagedCopy = true
         if a == b, faultDice.one(in: 6), mayLoseDisk(host) {
             for side in RecordSide.allCases { hosts[host].drive.rot(side, &faultDice) }
             return trace.record(now, host, .rot, 2, "BOTH COPIES ROT")

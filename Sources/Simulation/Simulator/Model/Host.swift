@@ -29,7 +29,7 @@ struct Host {
     /// The newest synced write of this node.
     var stored = RecordID(1)
     /// Whether a copy was damaged since both were written.
-    var isRotten = false
+    var hasDamagedCopy = false
     /// Whether a sync has failed, so that the disk may hold anything.
     var hasFailed = false
     var page = Page()

@@ -196,7 +196,7 @@ extension World {
     mutating func ready(_ host: Int) {
         guard let process = hosts[host].process, let record = process.record else { return }
         process.isStarted = true
-        hosts[host].isRotten = false
+        hosts[host].hasDamagedCopy = false
         hosts[host].hasFailed = false
         process.stored = record.id
         hosts[host].stored = record.id

@@ -29,14 +29,14 @@ extension Stage {
     }
 }
 
-/// A member is down after 2 s, and a passing one is forgotten 5 s later.
-@Suite("hosts that come and go") struct PassingHostTests {
+/// A member is down after 2 s, and an ephemeral one is forgotten 5 s later.
+@Suite("hosts that come and go") struct EphemeralMemberTests {
     private let stage = Stage()
 
-    @Test("passing hosts make three voters and an odd number, and never a larger majority")
+    @Test("ephemeral hosts make three voters and an odd number, and never a larger majority")
     func promotion() {
         stage.run("founded n1")
-        stage.join("n2:passing", "n3:passing", "n4:passing", "n5:passing")
+        stage.join("n2:ephemeral", "n3:ephemeral", "n4:ephemeral", "n5:ephemeral")
         #expect(stage.voters == ["n1", "n2", "n3"])
         stage.join("n6")
         #expect(stage.voters == ["n1", "n2", "n6"], "the permanent host comes first")
@@ -57,7 +57,7 @@ extension Stage {
     @Test("a drained member gets no vote until it is undrained")
     func drainedWaits() {
         stage.run("founded n1 n2 n3", "ask n1 set max-voters=3")
-        stage.join("n4:passing", "n5:passing")
+        stage.join("n4:ephemeral", "n5:ephemeral")
         stage.run("ask n1 drain n4", "advance 100ms", "ask n1 remove n3", "advance 1s")
         #expect(stage.voters == ["n1", "n2", "n5"])
         stage.run("ask n1 remove n5 --force", "advance 2s")
@@ -66,10 +66,10 @@ extension Stage {
         #expect(stage.voters == ["n1", "n2", "n4"])
     }
 
-    @Test("a permanent host takes the vote of a passing one, which then waits")
+    @Test("a permanent host takes the vote of an ephemeral one, which then waits")
     func exchanged() {
         stage.run("founded n1 n2 n3")
-        stage.join("n4:passing")
+        stage.join("n4:ephemeral")
         stage.run("ask n1 remove n3", "advance 1s")
         #expect(stage.voters == ["n1", "n2", "n4"])
         stage.join("n5")
@@ -77,9 +77,9 @@ extension Stage {
         #expect(stage.leader == "n1" && stage.newest?.epoch == 1)
     }
 
-    @Test("a passing voter that is down gives up its vote first, and the leader last")
+    @Test("an ephemeral voter that is down gives up its vote first, and the leader last")
     func exchangeOrder() {
-        stage.run("founded n1:passing n2:passing n3:passing", "ask n1 set max-voters=3")
+        stage.run("founded n1:ephemeral n2:ephemeral n3:ephemeral", "ask n1 set max-voters=3")
         stage.run("crash n2", "advance 3s")
         stage.join("n4")
         #expect(stage.voters == ["n1", "n3", "n4"])
@@ -90,11 +90,11 @@ extension Stage {
     }
 
     @Test(
-        "a passing voter keeps its vote without auto-promote, or if the other host could not lead",
+        "an ephemeral voter keeps its vote without auto-promote, or if the other host could not lead",
         arguments: [("no", "n4"), ("yes", "n4:witness"), ("yes", "n4:0")]
     )
     func notExchanged(autoPromote: String, entry: String) {
-        stage.run("founded n1 n2 n3:passing", "ask n1 set auto-promote=\(autoPromote)")
+        stage.run("founded n1 n2 n3:ephemeral", "ask n1 set auto-promote=\(autoPromote)")
         stage.join(entry)
         #expect(stage.member("n4") != nil && stage.voters == ["n1", "n2", "n3"])
     }
@@ -108,22 +108,22 @@ extension Stage {
         #expect(stage.voters == ["n1", "n2", "n3"])
     }
 
-    @Test("three passing voters are replaced one by one under new names, without a command")
+    @Test("three ephemeral voters are replaced one by one under new names, without a command")
     func turnover() {
-        stage.run("founded n1:passing n2:passing n3:passing")
+        stage.run("founded n1:ephemeral n2:ephemeral n3:ephemeral")
         for (old, new) in [(1, 4), (2, 5), (3, 6)] {
-            stage.join("n\(new):passing")
+            stage.join("n\(new):ephemeral")
             stage.run("crash n\(old)", "advance 9s")
         }
         #expect(stage.newest?.members.map(\.id.name) == ["n4", "n5", "n6"])
         #expect(stage.voters.count == 3 && stage.commonLeader != nil)
     }
 
-    @Test("a permanent voter keeps its vote, and a passing one if only two would be left", .long)
+    @Test("a permanent voter keeps its vote, and an ephemeral one if only two would be left", .long)
     func kept() {
-        stage.run("founded n1 n2 n3 n4:passing n5", "crash n4 n5", "advance 30s")
+        stage.run("founded n1 n2 n3 n4:ephemeral n5", "crash n4 n5", "advance 30s")
         #expect(stage.voters == ["n1", "n2", "n3", "n5"])
-        let small = Stage("founded n1 n2 n3:passing", "crash n3", "advance 30s")
+        let small = Stage("founded n1 n2 n3:ephemeral", "crash n3", "advance 30s")
         #expect(small.voters == ["n1", "n2", "n3"])
     }
 
@@ -137,7 +137,7 @@ extension Stage {
     )
     func atWork(begin: String, end: String) {
         stage.run(
-            "founded n1 n2 n3 n4:observer:passing",
+            "founded n1 n2 n3 n4:observer:ephemeral",
             "ask n1 \(begin)",
             "crash n4",
             "advance 20s"
@@ -149,7 +149,7 @@ extension Stage {
 
     @Test("a new leader continues the count until a member is down, and until it is forgotten")
     func countContinues() {
-        stage.run("founded n1 n2 n3 n4:observer:passing", "crash n4")
+        stage.run("founded n1 n2 n3 n4:observer:ephemeral", "crash n4")
         stage.takeTurns(seconds: 5)
         #expect(stage.member("n4")?.isUp == false)
         stage.takeTurns(seconds: 6)
@@ -158,7 +158,7 @@ extension Stage {
 
     @Test("a host is not forgotten early, and joins again with its key and its promises")
     func returns() {
-        stage.run("founded n1 n2 n3 n4 n5:passing", "crash n5", "advance 6s")
+        stage.run("founded n1 n2 n3 n4 n5:ephemeral", "crash n5", "advance 6s")
         let before = stage["n5"].record
         #expect(stage.member("n5") != nil)
         stage.run("advance 2s")
@@ -170,15 +170,15 @@ extension Stage {
 
     @Test("a host that runs, cut off, is forgotten and returns")
     func cutOff() {
-        stage.run("founded n1 n2 n3 n4:observer:passing", "cut n4>*", "advance 8s")
+        stage.run("founded n1 n2 n3 n4:observer:ephemeral", "cut n4>*", "advance 8s")
         #expect(stage.member("n4") == nil)
         stage.run("heal", "advance 2s")
         #expect(stage.member("n4")?.isUp == true)
     }
 
-    @Test("`remove` is final for a passing host only while it runs")
+    @Test("`remove` is final for an ephemeral host only while it runs")
     func removed() {
-        stage.run("founded n1 n2 n3 n4:observer:passing n5:observer:passing")
+        stage.run("founded n1 n2 n3 n4:observer:ephemeral n5:observer:ephemeral")
         stage.run(
             "ask n1 remove n4",
             "advance 100ms",
@@ -191,9 +191,9 @@ extension Stage {
         #expect(stage.member("n5")?.isUp == true)
     }
 
-    @Test("an observer with the name of a passing voter does not inherit its vote")
+    @Test("an observer with the name of an ephemeral voter does not inherit its vote")
     func reusedName() {
-        stage.run("founded n1 n2 n3 n4 n5:passing", "wipe n5")
+        stage.run("founded n1 n2 n3 n4 n5:ephemeral", "wipe n5")
         stage["n5"].member.role = .observer
         stage.run("start n5", "advance 12s")
         #expect(stage.member("n5")?.id == stage["n5"].member.id && stage.voters.count == 4)
@@ -229,10 +229,10 @@ extension Stage {
     }
 
     @Test(
-        "a rebuilt passing host gets its place at once, with its own labels and the other old ones"
+        "a rebuilt ephemeral host gets its place at once, with its own labels and the other old ones"
     )
     func rebuilt() {
-        stage.run("founded n1 n2 n3", "spare n4:observer:passing")
+        stage.run("founded n1 n2 n3", "spare n4:observer:ephemeral")
         stage["n4"].member.labels += [
             Label(key: "web", value: "old"), Label(key: "rack", value: "7"),
         ]
