@@ -32,12 +32,13 @@ struct OverviewTests {
         #expect(try electctl(arguments).contains("--instance NAME selects one; most commands"))
     }
 
-    @Test("it names each command once, and the everyday ones first")
+    @Test("it names each command once, the queries first and the job last")
     func commands() throws {
         let listed = try commandsInHelp()
         let all = Electctl.configuration.subcommands.compactMap { $0.configuration.commandName }
         #expect(listed.sorted() == all.sorted())
-        #expect(listed.starts(with: ["status", "members", "transfer", "set", "doctor"]))
+        #expect(listed.starts(with: ["wait-leader", "leader", "is-leader", "members", "status"]))
+        #expect(listed.suffix(5) == ["run", "lock", "job", "unlock", "hold-address"])
         #expect(try electctl("help drain").contains("USAGE: electctl drain"))
     }
 }
