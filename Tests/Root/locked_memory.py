@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The processes that end a job must have all their code and data in RAM, without wasting memory on it."""
+"""The processes that end a job must have all their code and data in RAM, and the daemon only what it uses."""
 
 import collections
 import mmap
@@ -61,13 +61,13 @@ def on_disk(process):
 @pytest.mark.case
 @pytest.mark.ci
 def memory_is_locked():
-    """electd and both processes of `electctl run` lock each page; under a limit they run, and the doctor says so"""
+    """both processes of `electctl run` lock each page; under a limit they run, and the doctor says so"""
     need("prlimit", "setpriv", "readelf")
     for inside in ((), LIMITED):
         with alone(inside) as host, started(host, "run", "--", "sh", "-c", "echo on; cat", inside=inside) as run:
             hears(run, b"on")
             (guard,) = children(run.pid)
-            for process in (host.process.pid, run.pid, guard):
+            for process in (run.pid, guard):
                 files = on_disk(process)
                 assert bool(files) == bool(inside), (inside, process, files)
             assert not any(page.is_locked for page in pages(children(guard)[0])), "the command has inherited the lock"
@@ -86,3 +86,14 @@ def locking_wastes_no_memory():
             assert sum(page.is_copy for page in constants) < len(constants) / 10, process
             tables, _ = within(process, *NEVER_READ)
             assert sum(page.is_resident for page in tables) < len(tables) / 10, process
+
+
+@pytest.mark.case
+@pytest.mark.ci
+def daemon_locks_only_what_it_uses():
+    """each page that the daemon uses stays in RAM, but at least a quarter of its program and libraries is not loaded"""
+    need("readelf")
+    with alone() as host:
+        _, needed = within(host.process.pid, *NEVER_READ)
+        assert all(page.is_locked for page in needed)
+        assert sum(page.is_resident for page in needed) < 0.75 * len(needed)

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Locks this process in memory, so that it can end a job while the disk hangs.
+// Locks this process in memory, so that it keeps running while the disk hangs.
 //
 // A plain mlockall(MCL_CURRENT) makes a private copy of every writable page, and Swift's constant
-// data is writable. So pages are locked on fault, and then read, which keeps them shared.
+// data is writable. So pages are locked on fault, which keeps them shared. A process that needs all
+// of its pages then reads them.
 
 #define _GNU_SOURCE
 #include "CLinux.h"
@@ -104,6 +105,26 @@ static int read_pages(struct dl_phdr_info *object, size_t size, void *context) {
     return 0;
 }
 
+// Skips the writable segments, because they hold relocated data that the file does not have.
+static int unmap_read_only(struct dl_phdr_info *object, size_t size, void *context) {
+    for (int i = 0; i < object->dlpi_phnum; i++) {
+        const ElfW(Phdr) *header = &object->dlpi_phdr[i];
+        if (header->p_type != PT_LOAD || header->p_flags & PF_W) continue;
+        struct pages pages = pages_within(object->dlpi_addr + header->p_vaddr, header->p_filesz);
+        if (pages.start >= pages.end) continue;
+        (void)madvise((void *)pages.start, pages.end - pages.start, MADV_DONTNEED);
+    }
+    return 0;
+}
+
+// The code that is still needed returns from the page cache, but without a debugger's breakpoints.
+// A debug build therefore keeps its pages.
+static void release_startup_code(void) {
+#ifndef DEBUG
+    dl_iterate_phdr(unmap_read_only, NULL);
+#endif
+}
+
 // Whether this process may lock any amount. With CAP_IPC_LOCK the limit does not count.
 static int locks_without_limit(rlim_t limit) {
     if (limit == RLIM_INFINITY) return 1;
@@ -129,14 +150,25 @@ static int survives(void (*calls)(void)) {
 
 static void lock_nothing(void) { (void)mlockall(0); }
 
-void clinux_lock_memory(void) {
+// Locks each page from its first use on. Returns whether this process is allowed to.
+static int lock_on_fault(void) {
     struct rlimit limit;
-    if (!survives(lock_nothing) || getrlimit(RLIMIT_MEMLOCK, &limit) < 0) return;
-    if (mlockall(MCL_CURRENT | MCL_ONFAULT) < 0) return;
+    if (!survives(lock_nothing) || getrlimit(RLIMIT_MEMLOCK, &limit) < 0) return 0;
+    if (mlockall(MCL_CURRENT | MCL_ONFAULT) < 0) return 0;
+    // Under a limit, locking later mappings could make an allocation fail.
+    if (locks_without_limit(limit.rlim_cur)) (void)mlockall(MCL_FUTURE | MCL_ONFAULT);
+    return 1;
+}
+
+void clinux_lock_used_memory(void) {
+    if (survives(release_startup_code)) release_startup_code();
+    (void)lock_on_fault();
+}
+
+void clinux_lock_memory(void) {
+    if (!lock_on_fault()) return;
     if (!has_found_unused) has_found_unused = dl_iterate_phdr(find_unused, NULL);
     if (survives(release_unused)) release_unused();
     // The code that kills a job has not run yet, so nothing else would load it in time.
     dl_iterate_phdr(read_pages, NULL);
-    // Under a limit, locking later mappings could make an allocation fail.
-    if (locks_without_limit(limit.rlim_cur)) (void)mlockall(MCL_FUTURE | MCL_ONFAULT);
 }

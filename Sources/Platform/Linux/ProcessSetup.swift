@@ -69,3 +69,7 @@ public func raiseOpenFileLimit(_ count: Int) throws(SystemError) {
 /// does not inherit this. Does nothing if `RLIMIT_MEMLOCK` is too low or a seccomp filter forbids it;
 /// `electctl doctor` reports that.
 public func lockMemory() { clinux_lock_memory() }
+
+/// Like `lockMemory`, but keeps only the pages that the process uses from now on. That takes about
+/// half of the memory, but code that runs for the first time may have to wait for the disk.
+public func lockUsedMemory() { clinux_lock_used_memory() }

@@ -161,6 +161,7 @@ int clinux_thread_start(void *(*body)(void *), void *context, size_t stack_bytes
 int clinux_hold_standard_streams(void);
 int clinux_allow_files(uint64_t count);
 void clinux_lock_memory(void);
+void clinux_lock_used_memory(void);
 // The processors of a thread, one bit each; thread 0 is the caller.
 enum { CLINUX_PROCESSOR_WORDS = 16 };
 int clinux_processors(int thread, uint64_t *words);

@@ -70,11 +70,10 @@ struct Startup {
         ignoreSIGPIPE()
         // Do this before any thread exists, because threads inherit the signal mask.
         let signals = try attempt(SignalSource(Server.signalNumbers))
-        // Look up the group before locking memory. The lookup loads the modules of nsswitch.conf,
-        // and code that is loaded after `lockMemory` stays on disk until its first use.
         let group = try attempt(groupID(named: AdminRights.groupName))
         let rights = AdminRights(ownUser: effectiveUser(), group: group)
-        lockMemory()
+        // A daemon that waits for the disk does no harm, because its answers expire by themselves.
+        lockUsedMemory()
         let state = try OpenedState(
             at: configuration.stateDirectory,
             name: configuration.nodeName,

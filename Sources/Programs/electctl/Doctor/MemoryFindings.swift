@@ -5,8 +5,10 @@ import ElectTypes
 import Linux
 import VirtualIP
 
-/// The processes that must keep working while the root disk hangs.
+/// The processes that lock their memory: the daemon what it uses, and the guards all of theirs.
 struct MemorySnapshot {
+    private static let daemonName = "electd"
+
     /// `status` is the text of /proc/PID/status.
     var processes: [(name: String, process: Int32, status: String)]
 
@@ -17,20 +19,27 @@ struct MemorySnapshot {
             HostProbe.value("VmLck", in: $0.status)?.split(separator: " ").first == "0"
         }
         let findings = unlocked.map {
-            Finding.remark(
+            let risk =
+                $0.name == Self.daemonName
+                ? "a shortage of memory can delay its heartbeats and cause a failover"
+                : "it can freeze if the root disk hangs; the job may then still run when another "
+                    + "host takes over"
+            return Finding.remark(
                 "memory-not-locked",
-                "\($0.name) (process \($0.process)) has not locked its memory, so it can freeze if the "
-                    + "root disk hangs; the job may then still run when another host takes over",
+                "\($0.name) (process \($0.process)) has not locked its memory, so \(risk)",
                 remedy:
                     "start it with LimitMEMLOCK=infinity in its unit, or after 'ulimit -l unlimited'; a container "
                     + "needs that limit too"
             )
         }
-        let subject = processes.count == 1 ? "\(processes[0].name) is" : "electd's processes are"
+        let locked =
+            processes.allSatisfy { $0.name == Self.daemonName }
+            ? "electd keeps the memory that it uses locked in RAM"
+            : "the job's guards are locked in RAM, in case the disk hangs"
         return Examination(
             "memory",
             summary: unlocked.isEmpty
-                ? "\(subject) locked in RAM, in case the disk hangs"
+                ? locked
                 : "not locked in RAM: \(unlocked.map(\.name).joined(separator: ", "))",
             findings
         )
@@ -41,7 +50,7 @@ struct MemorySnapshot {
     /// - Parameter isMainUnit: whether the daemon runs as electd.service. Only then are the guards
     ///   included, because a guard process does not show which daemon it belongs to.
     static func here(daemon: Int32?, isMainUnit: Bool) -> MemorySnapshot {
-        var named = daemon.map { [("electd", $0)] } ?? []
+        var named = daemon.map { [(daemonName, $0)] } ?? []
         if isMainUnit {
             if let process = HostProbe.mainProcess(of: Instance.current.unit(.guard)) {
                 named.append(("electd-guard", process))
