@@ -184,6 +184,17 @@ def bad_patch_stops_at_the_first_host(site, fault):
 
 
 @pytest.mark.case
+def broken_standby_stops_the_patch_of_the_leader(site):
+    db1, db2, db3 = site.members
+    with broken(db2, "web", "exit 1"), broken(db3, "web", "exit 1"):
+        with site.watched("hand over to a standby that cannot run the job", starts=1, limit=10):
+            assert "transferred back to db1" in run(db1, BEFORE, exits=FAILED)
+            run(db1, "electctl job --wait")
+        assert site.server() is db1
+    run(db1, UNLOCK)
+
+
+@pytest.mark.case
 def maintenance_waits_for_a_timer(site):
     db1, db2, _ = site.members
     service = "[Service]\nType=oneshot\nExecStart=sh /root/backup\n"
@@ -563,7 +574,9 @@ def give_the_job_time_to_stop(site):
 @pytest.mark.case
 @default_only
 def no_command_is_forgotten(created):
-    printed = set(re.findall(r"`((?:electctl|systemctl) [^`]*)`", OPERATIONS))
+    # upgrades.py tests that section.
+    text = re.sub(r"(?s)=== Unattended upgrades\n.*?\n=", "", OPERATIONS)
+    printed = set(re.findall(r"`((?:electctl|systemctl) [^`]*)`", text))
     # The text only mentions these, without arguments.
     names = {f"electctl {name}" for name in ("create", "init", "pause", "remove", "run", "set")} | {"systemctl stop"}
     assert printed - names - executed == set()

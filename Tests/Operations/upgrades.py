@@ -3,22 +3,22 @@
 
 import contextlib
 import os
-import re
 import shutil
 import threading
 import time
 
 import pytest
 
+from harness import pages
 from harness.systemd import applications
 from harness.systemd.fleet import next_release, package
-from harness.systemd.following import follow
-from harness.systemd.site_lab import VIRTUAL_IP, Site, shell, status
+from harness.systemd.site_lab import VIRTUAL_IP, Site, roles, shell, status
 from harness.waiting import eventually
 
 pytestmark = pytest.mark.timeout(1800)
 
 SERVICE = "apt-daily-upgrade.service"
+SCRIPT = "/usr/local/sbin/upgrade-in-turn"
 # The timer never elapses by itself. A case fires it by making it believe that it has missed this date.
 TIMER = "[Timer]\nOnCalendar=\nOnCalendar=2020-01-01\nRandomizedDelaySec=0\nAccuracySec=1ms\n"
 FIRE = """systemctl stop apt-daily-upgrade.timer &&
@@ -123,21 +123,17 @@ def upgraded_in_turn(site, version):
     assert holders(site) == []
     for machine in site.machines:
         assert machine.is_active("electd")
-        if machine in site.servers:
-            logs(site, machine, f"{machine.name} leads, and the job has run there")
+        is_voter = roles(machine)[machine.name] == "voter"
+        logs(site, machine, f"{machine.name} {'leads, and the job has run there' if is_voter else 'may not lead'}")
     applications.check(site.machines)
 
 
 def is_finished(site, version):
-    return versions(site) == [version] * 3 and all(state(machine) == "inactive" for machine in site.machines)
+    return set(versions(site)) == {version} and all(state(machine) == "inactive" for machine in site.machines)
 
 
 @pytest.mark.case
-@pytest.mark.example(
-    "electd-recipes.7",
-    "# /etc/systemd/system/apt-daily-upgrade.service.d/",
-    "systemctl daemon-reload\nsystemctl disable --now apt-daily.timer",
-)
+@pytest.mark.example("electd-operations.7", "cd /usr/share/doc/electd/examples")
 def hosts_upgrade_and_reboot_in_turn(site):
     """each host reboots once; a day without upgrades neither moves the job nor starts an electd that was stopped"""
     publish(site, "2", script="touch /run/reboot-required")
@@ -152,6 +148,67 @@ def hosts_upgrade_and_reboot_in_turn(site):
         shell(machine, f"systemctl start {SERVICE}")
     assert site.server() is leader and holders(site) == []
     assert stopped.show("electd", "ActiveState", "Job") == {"ActiveState": "inactive", "Job": ""}
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("site", ["observer"], indirect=True)
+def an_observer_is_upgraded_too(site):
+    """all four hosts have the same files, and the one that electd has made an observer does not hold up the others"""
+    *voters, observer = site.machines
+    assert roles(observer)[observer.name] == "observer"
+    publish(site, "2", script="touch /run/reboot-required")
+    with upgraded_in_turn(site, "2"):
+        fire(observer)
+        site.wait("its turn begins", lambda: has_turn(observer))
+        fire(*voters)
+    assert sorted(site.rebooted) == ["db1", "db2", "db3", "db4"]
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("site", ["witness"], indirect=True)
+@pytest.mark.parametrize("beginner", ["leader", "standby"])
+def a_broken_standby_costs_one_short_outage(site, beginner):
+    """the job returns at once and the turn fails, whichever server begins; after the repair, all hosts are upgraded"""
+    leader, standby, _ = site.machines
+    first = leader if beginner == "leader" else standby
+    others = [machine for machine in site.machines if machine is not first]
+    standby.write("/etc/nginx/conf.d/broken.conf", "include /etc/missing.conf;\n")
+    publish(site, "2", script="touch /run/reboot-required")
+    epoch = status(leader)["epoch"]
+    with upgraded_in_turn(site, "2"):
+        with site.watched("a patch night with a broken standby", limit=10):
+            fire(first)
+            site.wait("its turn begins", lambda: has_turn(first))
+            fire(*others)
+            logs(site, first, f"the job does not work on {standby.name}")
+            site.wait("its turn fails", lambda: state(first) == "failed")
+            for machine in others:
+                logs(site, machine, "waiting for the lock")
+        assert status(leader)["epoch"] == epoch + 2, "the job should have moved away and back once"
+        assert holders(site) == [first.name] and versions(site)[0] == "1"
+        standby.file("/etc/nginx/conf.d/broken.conf").unlink()
+        fire(first)
+
+
+@pytest.mark.case
+@pytest.mark.example("electd-operations.7", "systemctl disable --now apt-daily-upgrade.service")
+@pytest.mark.parametrize("site", ["observer"], indirect=True)
+def a_former_member_is_upgraded_alone(site):
+    """upgrades continue after `remove`, `leave` and a purge, despite the cluster's lock, and also without the recipe"""
+    leader, *_, former = site.machines
+    shell(leader, "electctl lock upgrade")
+    for version, machine, step in (
+        ("2", leader, f"electctl remove {former.name}"),
+        ("3", former, "electctl leave"),
+        ("4", former, "dpkg --purge electd"),
+        ("5", former, pages.example("electd-operations.7", "systemctl disable --now apt-daily-upgrade.service")),
+    ):
+        shell(machine, f"set -e\n{step}")
+        site.wait("electd has ended", lambda: not former.is_active("electd"))
+        publish(site, version)
+        shell(former, f"apt-get update && systemctl start {SERVICE}")
+        assert versions(site) == ["1", "1", "1", version] and not has_turn(former), step
+    assert former.is_active("apt-daily.timer") and holders(site) == [leader.name]
 
 
 @pytest.mark.case
@@ -340,7 +397,7 @@ def a_hanging_installation_ends_the_turn(site):
 def a_patch_that_ends_electd_fails_the_turn(site):
     """the turn fails after the timeout, which this case shortens, instead of waiting in silence"""
     first = standby_first(site)[0]
-    shell(first, f"sed -i 's/--timeout 1h/--timeout 5s/' /etc/systemd/system/{SERVICE}.d/* && systemctl daemon-reload")
+    shell(first, f"sed -i 's/--timeout 1h/--timeout 5s/' {SCRIPT}")
     publish(site, "2", script="systemctl stop electd")
     for attempt in ("the turn of the patch", "the next day's turn"):
         assert first.run("systemctl", "start", SERVICE).returncode == 1, attempt
@@ -384,9 +441,9 @@ def an_interrupted_turn_leaves_electd_running(site, event):
 
 
 class UpgradeSite(Site):
-    def __init__(self, third):
-        super().__init__(3)
-        self.servers = self.machines if third == "voter" else self.machines[:2]
+    def __init__(self, last_role):
+        super().__init__(4 if last_role == "observer" else 3)
+        self.servers = self.machines[:2] if last_role == "witness" else self.machines
         self.suite = os.environ.get("ELECTD_LAB_SUITE", "trixie")
         self.packages = ("busybox", "needrestart", "nginx-light", "unattended-upgrades")
         self.rebooted = []
@@ -433,8 +490,7 @@ def site(request):
             shell(machine, "systemctl add-wants electd-leader.target nginx")
             shell(machine, f"systemctl enable --now electd-address@{VIRTUAL_IP}-24 && systemctl start nginx")
         applications.install(site.machines)
-        follow("Unattended upgrades", site.servers)
-        witnesses = [machine for machine in site.machines if machine not in site.servers]
-        follow("Unattended upgrades", witnesses, lambda text: re.sub(r".*%H\n", "", text))
+        for machine in site.machines:
+            shell(machine, "set -e\n" + pages.example("electd-operations.7", "cd /usr/share/doc/electd/examples"))
         site.server()
         yield site
