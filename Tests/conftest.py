@@ -32,10 +32,11 @@ def pytest_configure():
 
 
 @pytest.hookimpl(tryfirst=True)
-def pytest_pycollect_makeitem(obj):
-    if not inspect.isfunction(obj) or not hasattr(obj, "pytestmark"):
-        return []
-    assert pytest.mark.case.mark in obj.pytestmark, f"{obj.__name__} has markers, but not the marker `case`"
+def pytest_pycollect_makeitem(collector, name, obj):
+    """Adds the functions with the marker `case` to those that pytest finds by their names."""
+    if inspect.isfunction(obj) and hasattr(obj, "pytestmark") and not collector.funcnamefilter(name):
+        assert pytest.mark.case.mark in obj.pytestmark, f"{name} has markers, but not the marker `case`"
+        obj.__test__ = True
 
 
 def place(item):

@@ -24,7 +24,7 @@ EXCEPTIONS = {
 def markers_of_cases(file):
     """A marker on a helper runs nothing, so it does not count."""
     for node in ast.parse(file.read_text()).body:
-        if isinstance(node, ast.FunctionDef) and "pytest.mark.case" in map(ast.unparse, node.decorator_list):
+        if isinstance(node, ast.FunctionDef):
             yield from node.decorator_list
 
 

@@ -35,15 +35,34 @@ def a_failed_suite_leaves_no_process():
         assert done.returncode == status and not pathlib.Path(f"/proc/{int(done.stdout)}").exists(), done
 
 
-def run_cases(directory, under=(), **bodies):
-    """Runs pytest, as this project sets it up, on one case for each body. Its report is `report.xml`."""
+def run_pytest(directory, text, under=()):
+    """Runs pytest, as this project sets it up, on a file with this text. Its report is `report.xml`."""
     for file in ("pytest.ini", "Tests/conftest.py"):
         shutil.copy(ROOT / file, directory)
-    text = "import os, pytest, signal, time\nfrom harness.electctl import alone\n"
-    text += "".join(f"@pytest.mark.case\ndef {name}(request):\n    {body}\n" for name, body in bodies.items())
     (directory / "sample.py").write_text(text)
     command = [*under, sys.executable, "-B", "-m", "pytest", "sample.py", "--capture=no", "--junitxml=report.xml"]
     return subprocess.run(command, cwd=directory, capture_output=True, text=True)
+
+
+def run_cases(directory, under=(), **bodies):
+    """Runs one case for each body."""
+    text = "import os, pytest, signal, time\nfrom harness.electctl import alone\n"
+    text += "".join(f"@pytest.mark.case\ndef {name}(request):\n    {body}\n" for name, body in bodies.items())
+    return run_pytest(directory, text, under)
+
+
+@pytest.mark.case
+def usual_names_need_no_marker(tmp_path):
+    """pytest runs what it would run in any project, and the marked cases, but no helper"""
+    lines = [
+        "import pytest",
+        "def test_plain(): assert False",
+        "@pytest.mark.ci\ndef test_with_a_marker(): assert False",
+        "class TestGroup:\n    def test_method(self): assert False",
+        "@pytest.mark.case\ndef marked(): pass",
+        "def helper(): pass",
+    ]
+    assert "3 failed, 1 passed" in run_pytest(tmp_path, "\n".join(lines)).stdout
 
 
 @pytest.mark.case
