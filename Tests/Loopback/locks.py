@@ -122,17 +122,16 @@ def one_of_simultaneous_callers_wins(hosts):
 
 
 @pytest.mark.case
-@pytest.mark.example("README.md", "electctl lock ")
-@pytest.mark.example("electd.7", "electctl lock ")
-def the_examples_hold_the_lock(host, tmp_path):
-    """the command of each example runs under the lock"""
+@pytest.mark.example("electctl.1", "electctl lock ")
+def the_example_holds_the_lock(host, tmp_path):
+    """the command of the example runs under the lock"""
     (tmp_path / "systemctl").write_text('#!/bin/sh\necho "$@"; electctl status\n')
     (tmp_path / "systemctl").chmod(0o755)
     environment = {"PATH": f"{tmp_path}:{PROGRAMS}:{os.environ['PATH']}", "ELECTD_SOCKET": str(host.socket)}
-    for page in ("README.md", "electd.7"):
-        said = subprocess.check_output(["sh", "-c", pages.example(page, "electctl lock ")], env=environment, text=True)
-        assert said.startswith("restart web\n") and "on n1 has held deploy for " in said, said
-        wait_until_released(host)
+    line = pages.example("electctl.1", "electctl lock ")
+    said = subprocess.check_output(["sh", "-c", line], env=environment, text=True)
+    assert said.startswith("restart web\n") and "on n1 has held deploy for " in said, said
+    wait_until_released(host)
 
 
 @pytest.mark.case
@@ -524,13 +523,13 @@ def a_signal_from_elsewhere_counts(host, end):
 
 @pytest.mark.case
 @pytest.mark.slow
-@pytest.mark.example("electctl.1", "electctl lock deploy -- timeout")
+@pytest.mark.example("locks", "electctl lock deploy -- timeout")
 def a_time_limit_frees_no_lock_early(host, tmp_path):
     """timeout(1) ends the script, whose step keeps the lock until it has ended too"""
     script = tmp_path / "deploy"
     script.write_text("#!/bin/sh\n(trap '' TERM; echo $PPID; exec cat)\necho next step\n")
     script.chmod(0o755)
-    line = pages.example("electctl.1", "electctl lock deploy -- timeout").replace("./deploy", str(script))
+    line = pages.example("locks", "electctl lock deploy -- timeout").replace("./deploy", str(script))
     with started(host, *line.split()[1:]) as holder:
         timeout = int(holder.stdout.readline())
         eventually("timeout waits", lambda: "(sleeping)" in pathlib.Path(f"/proc/{timeout}/status").read_text())

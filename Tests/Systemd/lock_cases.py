@@ -160,12 +160,12 @@ def killed_leader_unit_frees_its_lock() -> None:
 
 
 @pytest.mark.case
-@pytest.mark.example("electd-limits.7", "[Unit]\nAfter=electd.service\n\n[Service]\nReadWritePaths=")
+@pytest.mark.example("locks", "[Unit]\nAfter=electd.service\n\n[Service]\nReadWritePaths=")
 def confined_unit_with_a_lock() -> None:
     """with the manual's lines, an unprivileged unit has a record, and releases its lock before electd stops"""
     leader = fleet.ready()
     host = fleet.others(leader)[0]
-    unit = pages.example("electd-limits.7", "[Unit]\nAfter=electd.service\n\n[Service]\nReadWritePaths=")
+    unit = pages.example("locks", "[Unit]\nAfter=electd.service\n\n[Service]\nReadWritePaths=")
     unit += "User=nobody\nSupplementaryGroups=electd electd-admin\nProtectSystem=strict\nUMask=0077\n"
     unit += "ExecStart=electctl lock backup sh -c 'trap \"sleep 1; exit\" TERM; sleep infinity & wait'\n"
     host.write(f"{UNITS}/locked.service", unit)
