@@ -143,27 +143,27 @@ def keeps_its_epoch(*command):
 
 
 @pytest.mark.case
-@pytest.mark.example("electctl.1", "* * * * *")
+@pytest.mark.example("electd-recipes.7", "* * * * *")
 def runs_by_cron():
     """the line of a crontab runs its command on the leader, and prints nothing on other hosts"""
-    line = text("electctl.1", "* * * * *").split(maxsplit=5)[5]
+    line = text("electd-recipes.7", "* * * * *").split(maxsplit=5)[5]
     world_.program(line.split()[-1], "echo $ELECTD_LEADER")
     assert hosts[0].run(line) == (0, "db1\n"), f"on the leader: {line}"
     assert hosts[1].run(line) == (3, ""), f"on a follower: {line}"
 
 
 @pytest.mark.case
-@pytest.mark.example("electctl.1", "#!/bin/sh\n# One report", "electctl run --no-wait -- flock ")
+@pytest.mark.example("electd-recipes.7", "#!/bin/sh\n# One report", "electctl run --no-wait -- flock ")
 def repeated_and_lost_ticks():
     """the daily job makes up for a failed run and ignores a repeated one, and flock keeps two runs apart"""
     reports = pathlib.Path("/srv/reports")
     reports.mkdir()
-    world_.program("daily", text("electctl.1", "#!/bin/sh\n# One report"))
+    world_.program("daily", text("electd-recipes.7", "#!/bin/sh\n# One report"))
     for script in ("echo half; exit 1", "echo first", "echo second"):
         world_.program("make-the-report", script)
         hosts[0].run("electctl run --no-wait -- daily")
     assert min(reports.iterdir()).read_text() == "first\n", "the report is not that of the first good run"
-    line = text("electctl.1", "electctl run --no-wait -- flock ").strip()
+    line = text("electd-recipes.7", "electctl run --no-wait -- flock ").strip()
     world_.program("make-the-report", f'[ "$INNER" ] || INNER=1 {line} || echo locked')
     assert hosts[0].does(line) == "locked\n", "a second run starts beside the first"
 

@@ -136,7 +136,7 @@ extension UnitReport.Line {
                 "\(unit) has \(detail), so each new leader can repeat its last run",
                 remedy:
                     "make the job safe to repeat; see Timers in electd-switch(8) and SCHEDULED JOBS in "
-                    + "electd-limits(7)"
+                    + "electd-recipes(7)"
             )
         case .dropsRun:
             .remark(
