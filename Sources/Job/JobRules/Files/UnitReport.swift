@@ -109,7 +109,7 @@ package struct UnitReport: Equatable, Sendable {
         /// This timer counts from the last run, but nothing makes the first run on a new leader.
         case neverFires = "never-fires"
 
-        // Known limitations that apply to a unit; see electd-limits(7).
+        // Known limitations that apply to a unit; see electd-switch(8).
         case outside, repeats, unfenced, mount
         /// A change of leader drops the run of this timer that is waiting for its random delay.
         case dropsRun = "drops-run"

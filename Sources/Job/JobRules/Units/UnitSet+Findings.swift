@@ -10,7 +10,7 @@ extension UnitSet {
     ]
 
     /// Finds mistakes in the setup of the units, and the known limitations that apply to them; see
-    /// electd-limits(7).
+    /// electd-switch(8).
     package func setupFindings(runtime: String? = nil) -> [UnitReport.Line] {
         let runtime = runtime ?? instance.runtimeDirectory
         var lines = fenceFaults + conflicts

@@ -5,7 +5,7 @@ import JobRules
 import Paxos
 import JobHost
 
-/// A reason of electd-limits(7) for which the job may stay down. Every host must then say why it is down.
+/// A documented reason for which the job may stay down. Every host must then say why it is down.
 package enum Excuse: String, CaseIterable, Sendable {
     case noLeader = "the hosts that are left can elect no leader"
     case noAbleHost = "each host that may lead is broken, or lacks the job"
