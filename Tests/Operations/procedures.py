@@ -334,6 +334,25 @@ def add_and_remove_hosts(site):
 
 
 @pytest.mark.case
+def replace_a_lost_host(site):
+    db1, db2, _, db4 = site.machines
+    with site.watched("replace a lost host"):
+        db2.cut()
+        join(site, db4)
+        assert roles(db1)["db4"] == "observer"
+        run(db1, "electctl replace db2 --by db4")
+        assert roles(db1) == {"db1": "voter", "db3": site.third, "db4": "voter"}
+    with site.watched("retire one of three voters"):
+        run(db4, "electctl ok-to-stop")
+        run(db4, "electctl --all leave", "--force --yes")
+        assert "db4" not in roles(db1)
+    site.boot(db2)
+    run(db2, "electctl leave --force", "--yes")
+    join(site, db2)
+    eventually("db2 votes again", lambda: roles(db1)["db2"] == "voter", within=120)
+
+
+@pytest.mark.case
 def rename_and_move_a_vote(site):
     db1, db2, _, db4 = site.machines
     with site.watched("rename, move a vote, and join on two networks"):
@@ -434,7 +453,7 @@ def purge_and_reinstall(site):
         assert doctor(db2) == {"cluster-not-admitted"}
         run(db1, "electctl ok-to-stop", exits=NO)
         run(db2, "electctl wait-ready", "--timeout 1s", exits=TIMED_OUT)
-        shell(db1, "electctl replace db2 --by db2")
+        run(db1, "electctl replace db2 --by db2")
         install_job(db2)
 
 
