@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Measures the installation of README's "Use it", with one `Unit=` check; then without a job; then the daemon alone.
+"""Measures a host with a service, a virtual IP and one `Unit=` check; then without a job; then the daemon alone.
 
 It needs root, and `make deb`:
 

@@ -116,4 +116,4 @@ on "$leader" "electctl transfer --to $standby --quiet" ""
 job_says "the job ends on $leader"
 job_says "the job starts on $standby"
 
-explain 'To set up real hosts, see "Use it" in README.md.'
+explain 'To set up real hosts, see "Set up a cluster" in README.md.'

@@ -17,7 +17,7 @@ from harness.interop.servers import SERVERS, running
 from harness.machine import Network
 from harness.waiting import eventually
 
-# The fence of README.md and the write that it protects, in one statement.
+# The fence of electd(7) and the write that it protects, in one statement.
 WRITE = """WITH fenced AS (UPDATE fence SET epoch = {epoch} WHERE epoch <= {epoch} RETURNING epoch)
 INSERT INTO results (epoch, worker, number) SELECT epoch, '{worker}', {number} FROM fenced RETURNING id;"""
 

@@ -69,32 +69,38 @@ def configuration_files():
 
 
 @pytest.mark.case
-@pytest.mark.example("README.md", "electctl run --forever ")
 @pytest.mark.example("electctl.1", "electctl run --forever -- the")
 def begins_a_job():
     """a job starts on the leader and on no other host"""
     world_.program("the-one-job", "echo it runs")
-    script = text("README.md", "electctl run --forever ")
-    assert text("electctl.1", "electctl run --forever -- the") == script, "electctl(1) differs from README.md"
+    script = text("electctl.1", "electctl run --forever -- the")
     assert "it runs" in hosts[0].does(script).splitlines(), "the job does not run"
     status, said = hosts[1].run('timeout 1 sh -c "$1"', script)
     assert status == 124 and "it runs" not in said, f"on a follower it ends with {status}: {said}"
 
 
 @pytest.mark.case
+@pytest.mark.example("README.md", "db1$ kill ")
 def demo_shows_a_failover():
     """the demo, which checks its own results, reaches its last step and fits on about one screen"""
     lines = hosts[0].does(f"ELECTD_BIN='{PROGRAMS}' '{ROOT}/Demo/demo.sh'").splitlines()
     assert {"the job starts on db2", "the job starts on db3"} <= set(lines) and len(lines) <= 50, lines
+    expect_fit(text("README.md", "db1$ kill "), "\n".join(lines))
 
 
 @pytest.mark.case
 @pytest.mark.example("README.md", "import electd")
-@pytest.mark.example("electd-socket.7", "import electd")
+def asks_in_python():
+    """README's program prints the leader's address and the members on a follower"""
+    command = shlex.join(["env", f"PYTHONPATH={ROOT}/Clients/Python", "python3", "-Bc", text("README.md", "import ")])
+    expected = "leader: 10.0.0.1\nup: ['db1', 'db2', 'db3']\n"
+    eventually("it names the leader", lambda: hosts[1].run(command) == (0, expected))
+
+
+@pytest.mark.case
 def one_example_in_python():
-    """electd-socket(7) and the module have the same example as README.md, which Tests/Interop/Clients runs"""
-    example = text("README.md", "import electd")
-    assert text("electd-socket.7", "import electd") == example, "the manual has another example"
+    """the module has the same example of lead as electd-socket(7), which Tests/Interop/Clients runs"""
+    example = text("electd-socket.7", "import electd\n\ndef work")
     assert example in (ROOT / "Clients/Python/README.md").read_text(), "the module has another example"
 
 
@@ -106,23 +112,17 @@ def asks_electd():
     sessions = pages.named("README.md", ("$ ", "db1# printf ")) + pages.named("electctl.1", ("$ ", "# electctl "))
     for step in re.split(r"(?m)^(?:db1)?[$#] ", "".join(pages.take(sessions)))[1:]:
         command, shown = step.split("\n", 1)
-        if "--watch" in command:
-            command += f" | head -n {len(shown.splitlines())}"
-        if command == "electctl status":
-            command = shlex.join(on_terminal(command))
         eventually(f"'{command}' prints its lines", lambda: pages.fits(shown, hosts[0].run(command)[1]))
         hosts[0].does(command)
 
 
 @pytest.mark.case
-@pytest.mark.example("README.md", "{")
 @pytest.mark.example("electd-status.5", "{")
-def samples_of_the_status_file():
-    """the excerpts of status.json have the values of a real leader's file, except for the numbers"""
+def sample_of_the_status_file():
+    """the excerpt of status.json has the values of a real leader's file, except for the numbers"""
     real = json.loads(hosts[0].does("cat /run/electd/status.json"))
-    for page in ("README.md", "electd-status.5"):
-        sample = json.loads(text(page, "{"))
-        expect_fit(json.dumps(sample), json.dumps({key: real[key] for key in sample}))
+    sample = json.loads(text("electd-status.5", "{"))
+    expect_fit(json.dumps(sample), json.dumps({key: real[key] for key in sample}))
 
 
 def keeps_its_epoch(*command):

@@ -56,11 +56,11 @@ def started_as_the_pages_say():
 
 
 @pytest.mark.case
-@pytest.mark.example("README.md", "db1# systemctl show ")
+@pytest.mark.example("electd.8", "db1# systemctl show ")
 def systemd_knows_the_daemon():
-    """systemd shows the readiness, the watchdog and the status line of README.md"""
+    """systemd shows the readiness, the watchdog and the status line of electd(8)"""
     leader = fleet.ready()
-    command, shown = example("README.md", "db1# systemctl show ").removeprefix("db1# ").split("\n", 1)
+    command, shown = example("electd.8", "db1# systemctl show ").removeprefix("db1# ").split("\n", 1)
     shown = shown.replace("db1", leader.name)
     eventually(f"systemd shows {shown}", lambda: pages.fits(shown, leader.run(*command.split()).stdout))
 

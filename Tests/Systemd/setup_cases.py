@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The first installation: "Use it" in README.md, word for word, and what can go wrong on the way."""
+"""The first installation: "Set up a cluster" in README.md, word for word, and what can go wrong on the way."""
 
 import re
 
@@ -19,7 +19,8 @@ KILLER = '#!/bin/sh\n[ "$2" = {verb} ] || exec /bin/systemctl "$@"\n{before}\nki
 
 @pytest.mark.case
 @pytest.mark.ci
-@pytest.mark.example("README.md", "db1# electctl create ", "[Unit]")
+@pytest.mark.example("README.md", "db1# electctl create ")
+@pytest.mark.example("electd.7", "[Unit]")
 def newcomer_follows_the_readme():
     """README's steps lead to a job with an address, which joins do not interrupt and a power cut moves"""
     with fresh_hosts() as (db1, db2, db3):
@@ -39,19 +40,21 @@ def newcomer_follows_the_readme():
 
 
 @pytest.mark.case
-@pytest.mark.example("README.md", "[Service]", "[Ready]")
+@pytest.mark.example("electctl.1", "[Ready]")
 def application_follows_the_readme():
-    """the services have README's users, its group opens the socket, and its [Ready] moves a program that dies"""
+    """the services have README's users, its group opens the socket, and [Ready] moves a program that dies"""
     with fresh_hosts() as machines:
         follow_readme()
         db1 = machines[0]
-        users = re.findall(r"(?m)^\| `(electd\S*)` \| `(\w+)` \|", (ROOT / "README.md").read_text())
+        readme = (ROOT / "README.md").read_text()
+        helpers = re.search(r"`systemctl mask --now (.*?)`", readme)[1].split()
+        users = [("electd", "electd"), *((helper, "root") for helper in helpers)]
         processes = db1.run("ps", "-eo", "unit:40=,user=", check=True).stdout
-        assert sorted(re.findall(r"(?m)^(electd[a-z-]*)\.service +(\w+)", processes)) == sorted(users) != []
+        assert sorted(re.findall(r"(?m)^(electd[a-z-]*)\.service +(\w+)", processes)) == sorted(users)
 
-        unit = pages.example("README.md", "[Service]")
-        unit += "User=nobody\nExecStart=electctl run --forever --as app -- sleep 1d\n"
-        ready = pages.example("README.md", "[Ready]")
+        group = re.search(r"`(SupplementaryGroups=.*?)`", readme)[1]
+        unit = f"[Service]\n{group}\nUser=nobody\nExecStart=electctl run --forever -- sleep 1d\n"
+        ready = pages.example("electctl.1", "[Ready]")
 
         def working():
             return [machine for machine in machines if machine.run("pgrep", "-fx", "sleep 1d").returncode == 0]

@@ -74,7 +74,7 @@ def no_call_outlasts_its_timeout():
 
 
 @pytest.mark.case
-@pytest.mark.example("README.md", "import electd")
+@pytest.mark.example("electd-socket.7", "import electd\n\ndef work")
 @pytest.mark.example("ElectClient.md", "import ElectClient\n\ntry await")
 @pytest.mark.example("Clients/Python", "import asyncio", "import contextlib")
 @pytest.mark.example("Clients/Go", "package main")

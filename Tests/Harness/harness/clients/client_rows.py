@@ -85,7 +85,7 @@ async def main():
 asyncio.run(main())
 """
 PYTHON_WORK = r"^(async )?def work\(.*?\n\n"
-LEAD_EXAMPLE = pages.example("README.md", "import electd")
+LEAD_EXAMPLE = pages.example("electd-socket.7", "import electd\n\ndef work")
 THREAD_WORK = "from job import work_in_a_thread as work\n"
 LEAD = with_work(LEAD_EXAMPLE, PYTHON_WORK, THREAD_WORK)
 
@@ -113,7 +113,8 @@ def in_gunicorn(*options):
 
 
 def under_run(_):
-    return [*pages.example("README.md", "electctl run --forever ").split()[:-1], PYTHON, "-B", TEST_PROGRAMS / "job.py"]
+    line = pages.example("electctl.1", "electctl run --forever -- the")
+    return [*line.split()[:-1], PYTHON, "-B", TEST_PROGRAMS / "job.py"]
 
 
 def in_go(path, main=GO_MAIN):

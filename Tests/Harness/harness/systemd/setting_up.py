@@ -75,7 +75,7 @@ def follow_readme(witness=False, any_release=False):
             machine.run("systemctl", "enable", "--now", *UNITS, check=True)
         elif "witness" not in last:
             machine.write("/etc/systemd/system/one-job.service", SERVICE)
-            edit(machine, "electd-leader.target", pages.example("README.md", "[Unit]"))
+            edit(machine, "electd-leader.target", pages.example("electd.7", "[Unit]"))
         serves(fleet.machines[:1])
     return token
 
