@@ -3,6 +3,29 @@
 # Makes Asciidoctor's manual pages follow man-pages(7). Asciidoctor itself writes `code` in a font that a terminal does
 # not have, and draws a box and an empty line around each cell of a table.
 
+# A link such as "a probe" leads nowhere in a terminal, so this adds the name of its page, unless the sentence has it
+# already. Links that are code, such as a key or a command, stay as they are, because their page is obvious.
+class PageNames < Asciidoctor::Extensions::Preprocessor
+  LINK = /xref:(?<file>[^\s#\[]+)\.adoc[^\[]*\[(?<text>[^\]]*)\]/
+
+  def process(document, reader)
+    lines = reader.source_lines.map do |sentence|
+      sentence.gsub(LINK) do |link|
+        file, text = Regexp.last_match.captures
+        page = name_of(file)
+        text.start_with?('`') || sentence.include?(page) ? link : "#{link} (see xref:#{file}.adoc[#{page}])"
+      end
+    end
+    Asciidoctor::PreprocessorReader.new(document, lines, reader.cursor)
+  end
+
+  private
+
+  def name_of(file) = file.start_with?('../') ? "#{file.delete_prefix('../')}.adoc" : file.sub(/\.(\d)\z/, '(\1)')
+end
+
+Asciidoctor::Extensions.register { preprocessor PageNames }
+
 class ManualPage < Asciidoctor::Converter.for('manpage')
   register_for 'manpage'
 

@@ -121,6 +121,15 @@ done
 done >"$work/said"
 silent "links"
 
+# In a terminal, the reader needs the name of the page instead.
+printf '= a(1)\n\n== NAME\n\na - b\n\n== NOTES\n\nUse xref:electd-recipes.7.adoc#probe[a probe].\n' |
+    asciidoctor -b manpage -r ./Packaging/manual.rb -o - - | man -l - >"$work/shown"
+grep -LF 'Use a probe (see electd-recipes(7)).' "$work/shown" >"$work/said" || true
+silent "a link names its page in a terminal"
+
+PYTHONPATH=Tests/Harness python3 -B Tests/Lint/citations.py >"$work/said" 2>&1 || echo "citations.py fails" >>"$work/said"
+silent "the sections that messages cite"
+
 # --- The socket, the units, the alerts, the rules.
 
 PYTHONPATH=Tests/Harness python3 -B Tests/Lint/socket_page.py >"$work/said" 2>&1 || echo "socket_page.py fails" >>"$work/said"
