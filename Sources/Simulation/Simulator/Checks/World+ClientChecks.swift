@@ -6,6 +6,7 @@ import Paxos
 // What applications may rely on when they read the lease page, watch events, or use a fence.
 
 extension World {
+    /// If all hosts read their page at once, at most one leads.
     func readersNeverBothHold() {
         let all = hosts.indices.filter { leads($0) }
         guard all.count > 1 else { return }
@@ -17,6 +18,7 @@ extension World {
         }
     }
 
+    /// A fenced register has one writer for each epoch, in order.
     func fencedResourceTakesNoStaleWrite(_ request: ClientRequest) {
         let last = histories[request.cluster].lastWrite
         if let last, request.epoch < last.epoch {
@@ -35,6 +37,7 @@ extension World {
         histories[request.cluster].lastWrite = request
     }
 
+    /// A fenced register never refuses the leader.
     func leadersAreNotRefused(_ request: ClientRequest) {
         guard leads(request.host), !hosts[request.host].countsByDrift,
             hosts[request.host].incarnation == request.incarnation,

@@ -96,6 +96,7 @@ extension World {
         return isBack
     }
 
+    /// A host that hears two running copies reports it and tells them.
     /// R23b: the host reports an event, and tells the copy that it hears.
     func copiesAreNoticed(_ host: Int, _ effects: Effects) {
         guard let node = mustNotice else { return }
@@ -117,6 +118,7 @@ extension World {
         }
     }
 
+    /// A host that hears two running copies votes for neither.
     func copiesAreNotCounted(_ host: Int, _ said: Effects) {
         for envelope in said.messages {
             switch envelope.message.body {
@@ -133,6 +135,7 @@ extension World {
         violate("copiesAreNotCounted", "\(hosts[host].node) leads by the grants of copies")
     }
 
+    /// A host that learns of a copy or of later writes stops voting.
     /// R23, also for messages that wait for the disk.
     func toldHostsVoteNoMore(_ host: Int, _ message: Message) {
         guard hosts[host].process?.mustNotVote ?? false else { return }

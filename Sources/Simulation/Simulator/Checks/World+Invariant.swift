@@ -88,6 +88,7 @@ extension World {
 
     // Promises and proposals.
 
+    /// A promise that counts as empty hides no older vote.
     /// R14, who leads. This asks the proposer's own `isClear`, even after the slot is chosen.
     func clearMeansNoVote(
         _ proposer: Proposer<Decree>,
@@ -104,6 +105,7 @@ extension World {
         )
     }
 
+    /// A promise reports the highest vote in its slot.
     /// R9, Prepare.
     func reportsAreHighest(_ promise: Promise<Decree>, of voter: NodeID, in own: Int) {
         let reported = promise.accepted?.ballot ?? .zero
@@ -115,6 +117,7 @@ extension World {
         )
     }
 
+    /// A majority has promised the ballot of each proposal.
     /// R10, founding; R13, proposing.
     func proposalsArePrepared(_ accept: Accept<Decree>, in own: Int) {
         let before = histories[own].chosen(accept.slot - 1)
@@ -150,6 +153,7 @@ extension World {
         return max(history.word(of: node), own ?? .zero)
     }
 
+    /// No host takes a ballot twice.
     /// R3, ballots. The clause `one_value` rests on this.
     func ballotsAreNew(_ ballot: Ballot) {
         if let last = history.taken[ballot.owner], last >= ballot {
@@ -233,6 +237,7 @@ extension World {
         for host in hosts.indices { newestDecreeNamesTheLeader(host) }
     }
 
+    /// Only the leader of the newest known decree leads.
     /// R12, chosen.
     func newestDecreeNamesTheLeader(_ host: Int) {
         guard leads(host), !hosts[host].countsByDrift, let shown = hosts[host].page.decree else {

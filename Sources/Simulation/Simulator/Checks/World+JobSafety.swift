@@ -28,6 +28,7 @@ extension World {
             || (machine.isPrimary && !setup.set.fence.isEmpty)
     }
 
+    /// A job never starts while that of another host runs or is still ending.
     func jobsNeverOverlap(_ host: Int) {
         guard let own = hosts[host].machine.decree else { return }
         for other in hosts.indices where other != host && runsJob(other) {
@@ -42,6 +43,7 @@ extension World {
         }
     }
 
+    /// A leader may release the voters only when its job has ended.
     /// Called while the replica may release the voters.
     func handOverWaitsForJob(_ host: Int) {
         if hasAbandonedAddress(host), leads(host) {
@@ -76,6 +78,7 @@ extension World {
         )
     }
 
+    /// A stop that has given up on units drops its lease at once.
     /// Called after a stop has given up on the units. Each renewal would delay the next leader.
     func stopGivesUpLease(_ host: Int) {
         guard let process = hosts[host].process, !process.isPaused, leads(host) else { return }
@@ -94,6 +97,7 @@ extension World {
         )
     }
 
+    /// Gates, list and markers change in the order that the guard and a hand-over rely on.
     func unitsKeepTheirOrder(before action: Supervisor.Action, on host: Int) {
         let machine = hosts[host].machine
         switch action {
@@ -142,6 +146,7 @@ extension Marker {
 }
 
 extension World {
+    /// electd-switch does not start a service that an administrator has stopped.
     /// Called when electd-switch starts a unit.
     func stopIsRespected(_ host: Int, against unit: UnitName) {
         let machine = hosts[host].machine
@@ -161,6 +166,7 @@ extension World {
         violate("gateOpensWithinLease", "\(hosts[host].node) opens the gate after its lease")
     }
 
+    /// Under a decree with `jobs=off` no job starts, and a running one ends.
     /// Called when a host decides to start the job.
     func jobsStayOff(_ host: Int) {
         guard let decree = hosts[host].page.decree, !decree.state.settings.runsJobs else { return }

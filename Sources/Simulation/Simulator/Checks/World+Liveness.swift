@@ -108,6 +108,7 @@ extension World {
         }
     }
 
+    /// A connected majority has a leader in time.
     func boundedElection() {
         violate(
             "boundedElection",
@@ -134,6 +135,7 @@ extension World {
         return histories.count > 1 && now < settledAt + 1_000_000_000 ? .givingWay : nil
     }
 
+    /// A connected majority keeps its leader.
     /// The leader changes only if `preempt-after` is set and the new one has a higher priority.
     func leadershipIsStable() {
         for (own, since) in slotsAgreed.enumerated() {
@@ -252,6 +254,7 @@ struct Traffic: Hashable {
 }
 
 extension World {
+    /// A ready host leads soon, if one may lead.
     func readyHostLeads() {
         if hosts.indices.contains(where: { hosts[$0].isReady && leads($0) }) { return }
         guard isElectable, let ready = readyCandidates.first(where: readyAtAgreement.contains)

@@ -186,6 +186,7 @@ extension World {
 }
 
 extension World {
+    /// Every voter speaks the version of the decree.
     func votersSpeakTheVersion(in cluster: Int = 0) {
         guard plan.has(.upgrade), let newest = histories[cluster].newest else { return }
         let version = newest.state.settings.protocolVersion

@@ -9,6 +9,7 @@ import Wire
 // The properties of sessions, addresses and narrow links.
 
 extension World {
+    /// A repeated datagram delivers its message once.
     func nothingIsHeardTwice(_ host: Int, _ datagram: Datagram) {
         let isNew =
             hosts[host].process?.sessionLayer?.heard.insert(datagram.serial).inserted ?? true
@@ -17,6 +18,7 @@ extension World {
         }
     }
 
+    /// A datagram delivers only the message that was encrypted.
     func onlyWhatWasSentIsHeard(
         _ host: Int,
         _ bytes: [UInt8],
@@ -27,6 +29,7 @@ extension World {
         }
     }
 
+    /// A decree records the new address of a member.
     func movedHostsAreWrittenDown() {
         if addressesAreWritten { return }
         let moved = hosts.filter { $0.move > 0 }

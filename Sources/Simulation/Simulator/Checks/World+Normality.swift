@@ -32,10 +32,16 @@ extension World {
         return nil
     }
 
+    /// Twelve minutes after the last fault, the lease is as configured, no command waits, and no
+    /// running host has a penalty; if `preempt-after` moves the leadership meanwhile, the lease has
+    /// twelve minutes from that move.
     func clusterReturnsToNormal() {
         if let abnormality { violate("clusterReturnsToNormal", abnormality) }
     }
 
+    /// A leader that stays sick restarts the job at most four times, and a sick follower never
+    /// does; with late packets, the sick leader's restarts in one epoch count as one if they follow
+    /// the first within a round trip.
     func sickHostStopsFewJobs(_ host: Int, restarts: Int, allowed: Int) {
         guard restarts > allowed else { return }
         violate(
@@ -44,11 +50,13 @@ extension World {
         )
     }
 
+    /// If every leader falls sick, each host gets only one turn.
     func sickClusterMovesOneRound(moves: Int) {
         guard moves >= hosts.count else { return }
         violate("sickClusterMovesOneRound", "\(moves) moves among \(hosts.count) sick hosts")
     }
 
+    /// On a healthy network, a planned hand-over just after a decree goes to the highest priority.
     func bestHostTakesOver(_ best: Int, from former: Int) {
         guard !leads(best) else { return }
         violate(
@@ -57,6 +65,7 @@ extension World {
         )
     }
 
+    /// A transfer finishes although the job waits for a change of a label while it stops.
     /// Called when a transfer from this host has had enough time.
     func stoppingJobIsServed(on host: Int) {
         guard leads(host) else { return }

@@ -8,6 +8,7 @@ import RecordFormat
 // A recovery begins a new cluster, which must stay apart from the old one (R25, recovery).
 
 extension World {
+    /// A recovery has a new id, and a higher epoch than the old cluster.
     func recoveriesAreApart(_ root: Decree, from parent: Int) {
         if root.cluster != root.id || histories.contains(where: { $0.newest?.cluster == root.id }) {
             violate("recoveriesAreApart", "\(root.cluster) names two clusters")
@@ -20,6 +21,7 @@ extension World {
         }
     }
 
+    /// The old cluster never reaches the epochs of a recovery.
     func tokensAreNeverShared(_ host: Int) {
         guard histories.count > 1, let decree = hosts[host].page.decree else { return }
         let own = cluster(of: decree)
@@ -34,6 +36,7 @@ extension World {
         }
     }
 
+    /// A host of another cluster gets no vote.
     func otherClustersGetNoWord(_ host: Int, _ said: Effects) {
         guard let node = mustRefuse else { return }
         mustRefuse = nil
@@ -53,6 +56,7 @@ extension World {
         return own != nil && own != theirs
     }
 
+    /// A mistaken recovery stops no host of a cluster with a leader, even after restarts.
     func mistakesStopNoMajority(_ trial: ReturnTrial) {
         guard let host = trial.others.first(where: { hosts[$0].staysDown }) else { return }
         // An election can finish an old change that leaves the survivor as the only candidate.
@@ -74,6 +78,8 @@ extension World {
         trial.others.contains(host) && trial.newest.state.member(hosts[host].node) != nil
     }
 
+    /// Hosts that return or thaw beside a recovered survivor elect no leader, and stop with their
+    /// records; if their clocks stood still, they only have to stop.
     func returningHostsGiveWay(_ trial: ReturnTrial) {
         let isGone = trial.others.filter { mustGiveWay($0, in: trial) }.allSatisfy { host in
             hosts[host].staysDown && (trial.mayElect || hosts[host].record?.decided == trial.newest)

@@ -46,6 +46,7 @@ extension World {
         if new.state.cause == .left { commands.departed.insert(record.asker) }
     }
 
+    /// No two decrees carry out the same command.
     private func commandsTakeEffectOnce(_ record: CommandRecord, in slot: Slot) {
         let what = "slot \(slot) carries out '\(record.ask.command)' of \(record.asker)"
         if let earlier = record.carriedOutIn {
@@ -55,6 +56,7 @@ extension World {
         }
     }
 
+    /// A host that its own command has removed never joins again.
     private func leaversStayOut(_ old: Decree, _ new: Decree) {
         guard new.state.cause == .joined else { return }
         for member in new.state.members where old.state.member(member.id) == nil {
@@ -63,6 +65,8 @@ extension World {
         }
     }
 
+    /// A command that succeeded was carried out or already in force, and one that was refused is
+    /// never carried out.
     func resultsAreTrue(_ id: RequestID, _ outcome: Outcome, on host: Int) {
         guard let record = commands[id] else { return }
         commands[id]?.result = outcome

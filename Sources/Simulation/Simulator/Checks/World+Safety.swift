@@ -46,6 +46,7 @@ extension World {
         checkChange(in: cluster)
     }
 
+    /// A decree that a host takes as decided was chosen, and its slot never holds another one.
     func chosenNeverChanges(_ decree: Decree, _ how: String, by host: Int) {
         guard let chosen = histories[cluster(of: decree)].chosen(decree.slot) else {
             return violate(
@@ -62,6 +63,7 @@ extension World {
         }
     }
 
+    /// No record forgets a ballot that its owner has promised.
     /// R4, sync before reply.
     private func promisesSurvive(_ record: Record) {
         let word = history.word(of: record.node)
@@ -73,6 +75,7 @@ extension World {
         }
     }
 
+    /// A start finds everything that the host relied on.
     func memoryIsKept(_ host: Int, _ record: Record) {
         if record.id < hosts[host].stored {
             violate(
@@ -82,12 +85,14 @@ extension World {
         }
     }
 
+    /// Damage and failed syncs destroy a memory, crashes never do.
     func lostMemoryHasACause(_ host: Int, _ lost: StateLoss) {
         if !hosts[host].hasDamagedCopy, !hosts[host].hasFailed {
             violate("lostMemoryHasACause", "\(hosts[host].node): \(lost.reason)")
         }
     }
 
+    /// A host with a failed disk does not vote.
     /// R4, sync before reply.
     private func failedHostsVoteNoMore(_ host: Int, _ message: Message) {
         guard hosts[host].process?.hasHeardOfFailure ?? false else { return }
@@ -241,6 +246,7 @@ extension World {
         tokensAreNeverShared(host)
     }
 
+    /// Applications of two hosts never believe at the same time that they lead.
     func leasesNeverOverlap(_ host: Int) {
         guard leads(host) else { return }
         let own = cluster(of: hosts[host].page.decree)
@@ -270,6 +276,7 @@ extension World {
             && local(host) < page.validUntil
     }
 
+    /// An epoch never has two leaders.
     func oneLeaderPerEpoch(_ host: Int) {
         guard leads(host), let decree = hosts[host].page.decree else { return }
         guard decree.leader == hosts[host].node else {
@@ -287,6 +294,7 @@ extension World {
         }
     }
 
+    /// The epoch that an identity publishes never goes back.
     func epochsNeverGoBack(_ host: Int) {
         guard let decree = hosts[host].page.decree else { return }
         let node = hosts[host].node
@@ -299,6 +307,7 @@ extension World {
         }
     }
 
+    /// A host never shows a leader of an older epoch, even after a lost disk.
     /// R5d, also after the host has lost its disk.
     func epochsNeverGoBackOnAHost(_ host: Int) {
         let page = hosts[host].page
@@ -318,6 +327,7 @@ extension World {
         hostRecords[host].shownCluster = own
     }
 
+    /// Only votes and grants of voters make a majority.
     /// R14, who leads.
     func observersNeverCount(_ host: Int) {
         guard !restsOnGrants(host), let process = hosts[host].process else { return }
@@ -350,6 +360,7 @@ extension World {
         }
     }
 
+    /// A host publishes only what is on its disk.
     /// R5b, learned decrees.
     ///
     /// After a failed sync of the only whole copy, nothing is on disk. The page may then keep the
@@ -396,6 +407,8 @@ extension World {
         }
     }
 
+    /// Before a change of the voters, a majority of the new ones has reported that it holds the
+    /// newest decree.
     /// Checks when the decree is proposed, not when the proposer's disk lets its messages go. A
     /// recovered value is exempt, because it must not change (R13, proposing).
     func newVotersAnswer(_ host: Int, _ said: Effects) {
