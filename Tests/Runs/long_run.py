@@ -11,7 +11,10 @@
 4. Each change of leader follows a fault or a command that justifies it.
 
 Moreover, the job never runs on two hosts, no lock is held twice, and each failover ends in time.
-Tests/Systemd/README.md has the details, and the parts of the run are in `harness.long_run`.
+Every few minutes one host breaks for good, and is replaced only after several more steps. The others may report a
+problem meanwhile. The run makes only one repair itself: it frees the locks of a lost host, because they never expire.
+
+Tests/Systemd/README.md has the variables, and the parts of the run are in `harness.long_run`.
 """
 
 import collections
