@@ -96,8 +96,7 @@ extension World {
         return isBack
     }
 
-    /// A host that hears two running copies reports it and tells them.
-    /// R23b: the host reports an event, and tells the copy that it hears.
+    /// R23b: a host that hears two running copies reports an event, and tells the copy that it hears.
     func copiesAreNoticed(_ host: Int, _ effects: Effects) {
         guard let node = mustNotice else { return }
         mustNotice = nil

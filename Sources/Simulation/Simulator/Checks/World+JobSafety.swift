@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ElectTypes
-// Two promises about the job in electd(7), and the properties on which they rest. The third one, at
+// Two promises of docs/supervision.adoc, and the properties on which they rest. The third one, at
 // least once, is in World+JobProgress.swift.
 
 import Election

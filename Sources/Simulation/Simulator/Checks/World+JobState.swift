@@ -26,8 +26,7 @@ extension World {
         }
     }
 
-    /// A job that fails on every leader ends up moving only a few times a minute, or once in each
-    /// `MoveAfter=`.
+    /// A job that fails on every leader ends up moving only a few times a minute.
     /// One move in 15 s, unless more hosts than that finish their wait of a minute. A failing service
     /// also moves once in each `MoveAfter=`.
     func fruitlessMovesAreRare(movesInLastMinute moves: UInt64) {
@@ -64,7 +63,7 @@ extension World {
     }
 
     /// Each host that could take over knows the last run of a persistent timer.
-    /// Called at the same time. The next leader would repeat a run that it does not know.
+    /// The next leader would repeat a run that it does not know.
     func votersKnowTimerRuns(of leader: Int) {
         guard let run = hosts[leader].machine.timerRuns.first else { return }
         for host in ableHosts where host.process?.isStarted == true {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// At least once (electd(7)). After the random faults, one host of most worlds stays broken. A job can
+// At least once (docs/supervision.adoc).
+// After the random faults, one host of most worlds stays broken. A job can
 // outlive such a defect, so one last fault ends it:
 //
 //      faults end, ──▶ the job runs ──▶ last fault ──▶ the job runs for `settleTime`
