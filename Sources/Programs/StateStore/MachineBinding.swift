@@ -8,6 +8,8 @@ public import Linux
 /// and loses its identity (R23, copies and old images).
 public enum MachineBinding {
     public static let file = "machine"
+    /// Marks a directory that is to be bound as soon as the machine ID is on the disk.
+    private static let pendingFile: String = "machine.pending"
     private static let source = "/etc/machine-id"
 
     /// Identifies this machine. It is a hash, because machine-id(5) asks programs not to store the
@@ -25,13 +27,26 @@ public enum MachineBinding {
             && !["/run/.containerenv", "/.dockerenv"].contains { FileSystem.exists($0) }
     }
 
-    /// Binds the directory to this machine, unless it is bound already or the machine gets a new ID
-    /// at each boot.
+    /// Binds the directory to this machine, unless it is bound already.
+    ///
+    /// During a first boot the ID is only in memory, and a power cut would replace it. The claim
+    /// then stays pending, as it does forever on a machine that gets a new ID at each boot.
     public static func claim(_ path: String) throws(SystemError) {
-        guard let machineHash, try !File.open(source).isInMemory else { return }
+        guard let machineHash else { return }
         let directory = try Directory.create(path, mode: 0o700)
-        if try directory.contains(file) { return }
-        try directory.replace(file, with: machineHash, mode: 0o600, durable: true)
+        if try directory.contains(file) {
+            try directory.removeIfPresent(pendingFile)
+        } else if try !File.open(source).isInMemory {
+            try directory.replace(file, with: machineHash, mode: 0o600, durable: true)
+            try directory.removeIfPresent(pendingFile)
+        } else if try !directory.contains(pendingFile) {
+            try directory.replace(pendingFile, with: [], mode: 0o600, durable: true)
+        }
+    }
+
+    /// Repeats a pending claim. After an error the claim is still pending, for the next call.
+    public static func retryPendingClaim(_ path: String) {
+        if FileSystem.exists("\(path)/\(pendingFile)") { try? claim(path) }
     }
 
     /// Why electd must not start on this directory; nil if it may.

@@ -12,6 +12,7 @@ internal import Control
 internal import Glibc
 internal import Linux
 internal import Paxos
+internal import StateStore
 
 /// Runs the event loop of the daemon, and dispatches each event to the node or the control socket.
 final class Server {
@@ -91,7 +92,13 @@ final class Server {
     /// timer for this, because heartbeats wake the loop often enough.
     private func checkFiles(at now: Instant) {
         for warning in files.takeWarnings() { node.warn(warning) }
-        if let work = files.poll(at: now) { node.writer.submit(.fileCheck, work) }
+        guard let check = files.poll(at: now) else { return }
+        let stateDirectory: String = node.state.directory.path
+        node.writer.submit(.fileCheck) { () throws(SystemError) in
+            // Nothing tells the daemon when a first boot has stored the machine ID.
+            MachineBinding.retryPendingClaim(stateDirectory)
+            try check()
+        }
     }
 
     var wasAskedToExit: Bool { node.lifetime.isStopping || node.lifetime.isRestarting }

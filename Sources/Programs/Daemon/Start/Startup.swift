@@ -84,6 +84,7 @@ struct Startup {
         if state.record.decided == nil, state.record.origin == .join, MachineBinding.isHostService {
             try attempt(MachineBinding.claim(configuration.stateDirectory))
         }
+        MachineBinding.retryPendingClaim(configuration.stateDirectory)
         configuration.nodeName = state.record.node.name
         logFirstLine(state.record)
         let runtime = try openRuntimeDirectory()
