@@ -87,6 +87,19 @@ struct RecordWriterTests {
         #expect(try outcomes(&writer) == [.stored(RecordID(2))])
     }
 
+    @Test("a failed test of the disk does not count as passed, and is reported only once")
+    func failingTest() throws {
+        let failure = SystemError("sync", "record", .ioError)
+        disk.state.withLock { $0.failure = failure }
+        var writer = try RecordWriter(to: disk)
+        writer.testDisk(at: .now())
+        #expect(try outcomes(&writer) == [.backgroundTaskFailed(.diskTest, failure)])
+        let hasPassed = writer.hasPassedTest(since: .zero)
+        try #require(!hasPassed)
+        writer.testDisk(at: .now())
+        #expect(try outcomes(&writer) == [])
+    }
+
     @Test("a test that hangs does not use up the time of the next record")
     func hangingTest() throws {
         var writer = try RecordWriter(to: disk)

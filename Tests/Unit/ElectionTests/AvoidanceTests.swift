@@ -94,6 +94,20 @@ import Testing
         #expect(delay == "n3 \(cause) 10min")
     }
 
+    @Test("a clean stop does not excuse a failure that is more than two minutes old")
+    func lateStop() {
+        fail()
+        stage.run("advance 80s", "stop n3", "advance 15s", "start n3", "advance 60s")
+        #expect(delay == "n3 unready 10min")
+    }
+
+    @Test("a clean stop does not excuse a crash")
+    func stopAfterCrash() {
+        stage.run("crash n3", "advance 40s", "start n3", "advance 40s")
+        stage.run("stop n3", "advance 15s", "start n3", "advance 60s")
+        #expect(delay == "n3 election 10min")
+    }
+
     @Test("a shutdown counts only if it is the fourth in a row")
     func shutdown() {
         fail(MoveReason.shutdownDetail)

@@ -32,6 +32,7 @@ extension Stage {
 /// A member is down after 2 s, and an ephemeral one is forgotten 5 s later.
 @Suite("hosts that come and go") struct EphemeralMemberTests {
     private let stage = Stage()
+    private let waitUntilOverdue = runsLongTests ? "advance 30s" : "advance 8s"
 
     @Test("ephemeral hosts make three voters and an odd number, and never a larger majority")
     func promotion() {
@@ -89,6 +90,59 @@ extension Stage {
         #expect(stage.voters == ["n4", "n5", "n6"])
     }
 
+    @Test("the leader keeps its vote, even if it is the last ephemeral voter in the list")
+    func leaderKeepsVote() {
+        stage.run("founded n1 n2:ephemeral n3:ephemeral", "ask n1 transfer n3", "advance 200ms")
+        stage.join("n4")
+        #expect(stage.voters == ["n1", "n3", "n4"] && stage.leader == "n3")
+    }
+
+    @Test("a drained ephemeral voter gives up its vote before one that may lead")
+    func drainedGivesVote() {
+        stage.run("founded n1 n2:ephemeral n3:ephemeral", "ask n1 drain n2", "advance 200ms")
+        stage.join("n4")
+        #expect(stage.voters == ["n1", "n3", "n4"])
+    }
+
+    @Test("a vacated vote goes to a permanent member, although an ephemeral one has waited longer")
+    func permanentComesFirst() {
+        stage.run("founded n1 n2 n3")
+        stage.join("n4:ephemeral", "n5")
+        stage.run("ask n1 remove n3", "advance 20ms")
+        #expect(stage.voters == ["n1", "n2", "n5"] && stage.newest?.cause == .removed)
+    }
+
+    /// The checks that n1 would now apply to a change, with its view of the other hosts.
+    private func leaderRules() throws -> ChangeRules {
+        let replica = try #require(stage["n1"].replica)
+        let decided = try #require(replica.learner.decided)
+        return replica.rules(after: decided, at: stage["n1"].clock(stage.now))
+    }
+
+    @Test(
+        "a vote moves only if its new owner and a majority of the new voters are alive",
+        arguments: [("n2 n3", true), ("n2 n3 n4", false), ("n6", false)]
+    )
+    func exchangeNeedsQuorum(crashed: String, isExchanged: Bool) throws {
+        stage.run("founded n1 n2 n3 n4 n5:ephemeral", "ask n1 set auto-promote=no")
+        stage.join("n6")
+        stage.run("crash \(crashed)", "advance 300ms")
+        var state = try #require(stage.newest)
+        state.settings.autoPromote = true
+        let exchanged = try leaderRules().exchanging(state)
+        #expect((exchanged != nil) == isExchanged)
+    }
+
+    @Test("a voter that answers again is not forgotten if the cluster would have none to spare")
+    func forgettingKeepsSpare() throws {
+        stage.run("founded n1 n2 n3 n4 n5:ephemeral", "advance 300ms")
+        let state = try #require(stage.newest)
+        let due = state.members.filter(\.isEphemeral)
+        #expect(try leaderRules().forgetting(oneOf: due, state) != nil)
+        stage.run("crash n4", "advance 1s")
+        #expect(try leaderRules().forgetting(oneOf: due, state) == nil)
+    }
+
     @Test(
         "an ephemeral voter keeps its vote without auto-promote, or if the other host could not lead",
         arguments: [("no", "n4"), ("yes", "n4:witness"), ("yes", "n4:0")]
@@ -119,17 +173,16 @@ extension Stage {
         #expect(stage.voters.count == 3 && stage.commonLeader != nil)
     }
 
-    @Test("a permanent voter keeps its vote, and an ephemeral one if only two would be left", .long)
+    @Test("a permanent voter keeps its vote, and an ephemeral one if only two would be left")
     func kept() {
-        stage.run("founded n1 n2 n3 n4:ephemeral n5", "crash n4 n5", "advance 30s")
+        stage.run("founded n1 n2 n3 n4:ephemeral n5", "crash n4 n5", waitUntilOverdue)
         #expect(stage.voters == ["n1", "n2", "n3", "n5"])
-        let small = Stage("founded n1 n2 n3:ephemeral", "crash n3", "advance 30s")
+        let small = Stage("founded n1 n2 n3:ephemeral", "crash n3", waitUntilOverdue)
         #expect(small.voters == ["n1", "n2", "n3"])
     }
 
     @Test(
         "no member is forgotten in a pause, if it is drained, or if hosts must be approved",
-        .long,
         arguments: [
             ("pause 60s", "resume"), ("drain n4", "undrain n4"),
             ("set admission=approve", "set admission=open"),
@@ -140,7 +193,7 @@ extension Stage {
             "founded n1 n2 n3 n4:observer:ephemeral",
             "ask n1 \(begin)",
             "crash n4",
-            "advance 20s"
+            waitUntilOverdue
         )
         #expect(stage.member("n4")?.isUp == false)
         stage.run("ask n1 \(end)", "advance 1s")
