@@ -288,7 +288,7 @@ func unitTests(_ name: String, dependencies: [Target.Dependency], exclude: [Stri
 {
     .testTarget(
         name: name,
-        dependencies: dependencies + ["LongTests"],
+        dependencies: dependencies + ["ForkIsolation", "LongTests"],
         path: "Tests/Unit/\(name)",
         exclude: exclude,
         swiftSettings: strict + (largeTests.contains(name) ? oneBatch : wholeModule)
@@ -315,6 +315,7 @@ let tests: [Target] = [
     ),
 
     // Helpers for several test modules.
+    .target(name: "ForkIsolation", path: "Tests/Harness/ForkIsolation", swiftSettings: strict),
     .target(name: "LongTests", path: "Tests/Harness/LongTests", swiftSettings: strict),
     .target(
         name: "GoldenFile",
@@ -356,7 +357,7 @@ let tests: [Target] = [
         dependencies: ["ElectTypes", "RecordFormat", "Election", "Paxos", "GoldenFile"],
         exclude: ["testdata"]
     ),
-    unitTests("LinuxTests", dependencies: ["Linux", system]),
+    unitTests("LinuxTests", dependencies: ["FakeElectd", "Linux", system]),
     unitTests("JobRulesTests", dependencies: ["Control", "ElectTypes", "JobRules"]),
     unitTests(
         "ElectdSwitchTests",
@@ -404,7 +405,8 @@ let tests: [Target] = [
     .testTarget(
         name: "ProcessTests",
         dependencies: [
-            "Control", "ElectClient", "FakeElectd", "Linux", "LongTests", "electd", "electctl",
+            "Control", "ElectClient", "FakeElectd", "ForkIsolation", "Linux", "LongTests", "electd",
+            "electctl",
         ],
         path: "Tests/Loopback/ProcessTests",
         swiftSettings: strict + wholeModule

@@ -2,6 +2,7 @@
 
 import Control
 import ElectClient
+import ForkIsolation
 import Glibc
 import Linux
 import Testing
@@ -9,6 +10,7 @@ import Testing
 /// This suite contains all suites with processes, so that one process runs them in turn.
 @Suite(
     "electd, as processes on one machine",
+    .startsProcesses,
     .serialized,
     FailureLogs(),
     FailureLogs.noticingIssues

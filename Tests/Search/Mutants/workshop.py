@@ -19,7 +19,10 @@ from pathlib import Path
 from branches import selector, with_branches
 from mutant import Mutant
 
-CORE = ["ElectTypes", "Paxos", "Placement", "Election", "Wire", "RecordFormat", "Scenarios", "GoldenFile", "LongTests"]
+CORE = [
+    "ElectTypes", "Paxos", "Placement", "Election", "Wire", "RecordFormat", "Scenarios", "GoldenFile", "LongTests",
+    "ForkIsolation",
+]
 SHELL = CORE + [
     "CLinux", "Linux", "CSystemd", "Systemd", "Config", "Control", "StateStore", "Session", "JobRules", "JobHost",
     "Daemon", "ElectClient", "FakeElectd", "electd-switch", "HealthChecks", "VirtualIP", "electd", "electctl",
@@ -30,8 +33,8 @@ SHELL = CORE + [
 
 # The tests of each bench. The second group takes longer, and runs only if the first one finds nothing.
 TESTS = {
-    "core": [["PaxosTests", "ElectionTests"], ["WireTests", "RecordFormatTests"]],
-    "shell": [["DaemonTests", "JobRulesTests", "ElectdSwitchTests"], ["SessionTests"]],
+    "core": [["PaxosTests", "PlacementTests", "ElectionTests"], ["WireTests", "RecordFormatTests"]],
+    "shell": [["DaemonTests", "JobRulesTests", "ElectdSwitchTests"], ["SessionTests", "LinuxTests"]],
     "seeds": [],
 }
 SEEDS = [

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 @testable import Control
+import ForkIsolation
 import Foundation
 import Glibc
 import Testing
@@ -62,7 +63,7 @@ struct MovingTextTests {
     }
 }
 
-@Suite("status.env")
+@Suite("status.env", .startsProcesses)
 struct StatusEnvironmentTests {
     @Test("every key is present, with quotes where they are needed")
     func golden() {

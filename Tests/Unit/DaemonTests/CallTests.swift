@@ -2,6 +2,7 @@
 
 import Control
 import ElectTypes
+import ForkIsolation
 import Linux
 @testable import Daemon
 import Election
@@ -9,7 +10,7 @@ import FakeElectd
 import Testing
 
 /// Commands that change the cluster: the permission, the result and the reply.
-@Suite("changes over the socket")
+@Suite("changes over the socket", .closesDescriptors)
 struct ChangeTests {
     @Test("a transfer is forwarded, and the reply waits for its result")
     func transfer() throws {
@@ -245,7 +246,7 @@ struct ChangeTests {
 }
 
 /// Calls whose reply comes after an event, or after each event.
-@Suite("calls that wait")
+@Suite("calls that wait", .closesDescriptors)
 struct LastingCallTests {
     @Test("a wait ends exactly when the wanted leader is there")
     func waiting() throws {

@@ -4,12 +4,13 @@ import Control
 @testable import Daemon
 import Election
 import FakeElectd
+import ForkIsolation
 import GoldenFile
 @testable import Linux
 import Testing
 
 /// Calls that arrive complete, in pieces or by the hundred, and invalid input.
-@Suite("the control socket")
+@Suite("the control socket", .closesDescriptors)
 struct ControlServerTests {
     @Test("replies come in the order of the calls")
     func order() throws {
@@ -329,7 +330,7 @@ struct ControlServerTests {
 }
 
 /// The limits on connections: of all programs, of one user, and of administrators.
-@Suite("accepting connections")
+@Suite("accepting connections", .closesDescriptors)
 struct DoorTests {
     /// This process has both ends of each connection, and two tests may fill a server at once.
     init() throws { try raiseOpenFileLimit(4 * SocketLimit.openFiles) }

@@ -3,13 +3,14 @@
 import Control
 import Election
 import FakeElectd
+import ForkIsolation
 import JobRules
 import Linux
 import Testing
 
 @testable import Daemon
 
-@Suite("programs that hold the leadership of their host")
+@Suite("programs that hold the leadership of their host", .closesDescriptors)
 struct HoldTests {
     private let server: SocketUnderTest
     private let holder: Caller

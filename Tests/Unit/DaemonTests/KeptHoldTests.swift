@@ -3,13 +3,14 @@
 import Control
 import Election
 import FakeElectd
+import ForkIsolation
 import JobRules
 import Linux
 import Testing
 
 @testable import Daemon
 
-@Suite("programs that call KeepHold")
+@Suite("programs that call KeepHold", .closesDescriptors)
 struct KeptHoldTests {
     private let server: SocketUnderTest
     private let program: Caller

@@ -2,6 +2,7 @@
 
 @testable import Daemon
 @testable import Election
+import ForkIsolation
 import Linux
 import Paxos
 import Session
@@ -25,7 +26,7 @@ final class HangingResolver: Sendable {
     }
 }
 
-@Suite("sending and receiving")
+@Suite("sending and receiving", .closesDescriptors)
 struct NetworkTests {
     private let loopback = SocketAddress(ipv4: (127, 0, 0, 1), port: 0)
 

@@ -3,6 +3,7 @@
 import Control
 import Election
 import FakeElectd
+import ForkIsolation
 import Glibc
 import Linux
 import Paxos
@@ -42,7 +43,7 @@ final class NodeUnderTest {
             let list = InitialList([.init(name: "db1", addresses: ["10.0.0.1:7377"])])
             _ = try prepareToBootstrap(at: path, name: name, list: list)
         }
-        let state = try onceUnlocked { try OpenedState(at: path, name: name) }
+        let state = try OpenedState(at: path, name: name)
         let directory = try Directory.open(temporary.path)
         let identity = LeasePage.Identity(
             bootID: try BootClock.bootID(),
@@ -135,7 +136,7 @@ final class NodeUnderTest {
     }
 }
 
-@Suite("the node")
+@Suite("the node", .closesDescriptors)
 struct NodeTests {
     @Test("while the disk hangs no message leaves that needs the record, and all follow afterwards")
     func hangingDisk() throws {

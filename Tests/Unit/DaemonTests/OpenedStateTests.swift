@@ -3,6 +3,7 @@
 import Control
 import Election
 import FakeElectd
+import ForkIsolation
 import Glibc
 import Linux
 import Paxos
@@ -12,7 +13,7 @@ import Testing
 @testable import Daemon
 @testable import StateStore
 
-@Suite("starting with a state directory")
+@Suite("starting with a state directory", .closesDescriptors)
 struct OpenedStateTests {
     private let temporary: TemporaryDirectory
     private var path: String { "\(temporary.path)/state" }
@@ -21,21 +22,20 @@ struct OpenedStateTests {
     init() throws { temporary = try TemporaryDirectory() }
 
     private func start() throws -> OpenedState {
-        try onceUnlocked { try OpenedState(at: path, name: "db1") }
+        try OpenedState(at: path, name: "db1")
     }
 
     private func found(_ list: InitialList) throws -> BootstrapResult {
-        try onceUnlocked { try prepareToBootstrap(at: path, name: "db1", list: list) }
+        try prepareToBootstrap(at: path, name: "db1", list: list)
     }
 
     /// The error of a start that fails.
-    private func refusal(name: String = "db1", isLocked: Bool = false) throws -> Failure? {
-        func attempt() throws -> OpenedState { try OpenedState(at: path, name: name) }
+    private func refusal(name: String = "db1") -> Failure? {
         do {
-            let state = isLocked ? try attempt() : try onceUnlocked(attempt)
+            let state = try OpenedState(at: path, name: name)
             Issue.record("started on \(state.record)")
             return nil
-        } catch let error as Failure {
+        } catch {
             return error
         }
     }
@@ -67,9 +67,9 @@ struct OpenedStateTests {
             try state.recordFile.write(record)
         }
         do {
-            _ = try onceUnlocked { try OpenedState(at: path, name: "db1", versions: 2...3) }
+            _ = try OpenedState(at: path, name: "db1", versions: 2...3)
             Issue.record("it started")
-        } catch let error as Failure {
+        } catch {
             #expect(
                 error.message == """
                     \(path): its cluster speaks protocol version 1, and this release 2 to 3: nothing \
@@ -128,7 +128,7 @@ struct OpenedStateTests {
         let written = Tombstone(of: "db1", by: Samples.decree(), time: "2026-11-21T01:20:01Z")
         try written.write(in: directory)
         for _ in 0..<2 {
-            let error = try refusal()
+            let error = refusal()
             #expect(error?.status == .removed)
             #expect(
                 error?.message
@@ -140,7 +140,7 @@ struct OpenedStateTests {
         }
         try Tombstone(of: "db1", by: nil, survivor: "db2", time: "noon").write(in: directory)
         #expect(
-            try refusal()?.message
+            refusal()?.message
                 == "db1 learned at noon that the cluster unknown was recovered on db2 without it: "
                 + "it no longer votes; to follow, run 'electctl token' on db2 and 'electctl join' "
                 + "here; if the recovery was a mistake, stop electd on db2, delete \(path)/tombstone, "
@@ -154,7 +154,7 @@ struct OpenedStateTests {
     @Test("a name that differs from the record's is refused with 78, and nothing changes")
     func otherName() throws {
         _ = try start()
-        let error = try refusal(name: "db2")
+        let error = refusal(name: "db2")
         #expect(error?.status == .configuration)
         #expect(
             error?.message.contains("is the state of db1, and Name= in [Node] says db2") == true
@@ -165,7 +165,7 @@ struct OpenedStateTests {
     @Test("a second process on the same directory is refused with a message")
     func locked() throws {
         let first = try start()
-        let error = try refusal(isLocked: true)
+        let error = refusal()
         #expect(error?.status == .failure)
         #expect(error?.message.contains("uses this directory; stop it") == true)
         _ = first.record
@@ -174,7 +174,7 @@ struct OpenedStateTests {
     @Test("a path that is not a directory is refused with a message")
     func noDirectory() throws {
         try temporary.replace("state", with: [1])
-        #expect(try refusal()?.message.contains("the state directory cannot be opened") == true)
+        #expect(refusal()?.message.contains("the state directory cannot be opened") == true)
     }
 
     @Test("init says which file system is missing")

@@ -3,6 +3,7 @@
 import Control
 import Election
 import FakeElectd
+import ForkIsolation
 import Glibc
 import Linux
 import Testing
@@ -11,7 +12,7 @@ import Testing
 
 /// The promises of electd-status(5) about order and freshness. The lease lasts a minute, so a
 /// periodic refresh cannot make up for a missing write.
-@Suite("when the status files change")
+@Suite("when the status files change", .closesDescriptors)
 struct PublishingTests {
     private func leader() throws -> NodeUnderTest {
         let host = try NodeUnderTest()

@@ -2,6 +2,7 @@
 
 import Election
 import FakeElectd
+import ForkIsolation
 import Linux
 import Paxos
 import RecordFormat
@@ -10,7 +11,7 @@ import Testing
 @testable import Daemon
 @testable import StateStore
 
-@Suite("what 'electctl recover' does to a state directory")
+@Suite("what 'electctl recover' does to a state directory", .closesDescriptors)
 struct RecoveringTests {
     private let decided = Samples.decree(slot: 7, epoch: 4, leader: Samples.db2)
 
@@ -23,10 +24,10 @@ struct RecoveringTests {
             #expect(throws: RecoveringError.self) { try recover(at: path, keeping: []) }
             _ = consume state
         }
-        let root = try onceUnlocked { try recover(at: path, keeping: ["db3"]) }
+        let root = try recover(at: path, keeping: ["db3"])
         #expect(try inspect(path).decided == root)
         // No other host has the new cluster, so these files must stay.
-        #expect(throws: RecoveringError.self) { try onceUnlocked { try followRecovery(at: path) } }
+        #expect(throws: RecoveringError.self) { try followRecovery(at: path) }
         #expect(try inspect(path).decided == root)
     }
 
@@ -35,16 +36,16 @@ struct RecoveringTests {
         let temporary = try TemporaryDirectory()
         let path = "\(temporary.path)/state"
         do { _ = try belong(at: path) }
-        #expect(try onceUnlocked { try followRecovery(at: path) } == "lost.1")
-        #expect(try onceUnlocked { try followRecovery(at: path) } == nil)
+        #expect(try followRecovery(at: path) == "lost.1")
+        #expect(try followRecovery(at: path) == nil)
         #expect(throws: RecoveringError.self) { try inspect(path) }
-        let fresh = try onceUnlocked { try OpenedState(at: path, name: "db1") }
+        let fresh = try OpenedState(at: path, name: "db1")
         #expect(fresh.record.origin == .join && fresh.record.decided == nil)
     }
 
     /// Makes the host a voter of a cluster, and returns its open state directory.
     private func belong(at path: String) throws -> OpenedState {
-        let state = try onceUnlocked { try OpenedState(at: path, name: "db1") }
+        let state = try OpenedState(at: path, name: "db1")
         var record = state.record
         record.id = RecordID(record.id.number + 1)
         var cluster = decided.state

@@ -55,25 +55,6 @@ enum Samples {
     static func at(_ milliseconds: Int64) -> Instant { .zero + .milliseconds(milliseconds) }
 }
 
-/// Runs code that locks a state directory, and repeats it while the last lock is not free yet.
-///
-/// Other tests start programs at the same time. Between fork and exec such a child has a copy of
-/// every descriptor of this process, and with it the lock. The daemon starts no programs.
-func onceUnlocked<Result: ~Copyable>(_ body: () throws -> Result) throws -> Result {
-    for _ in 0..<10_000 {
-        do {
-            return try body()
-        } catch let error as Failure where error.message.contains(" uses this directory") {
-            usleep(1_000)
-        } catch BootstrapError.inUse {
-            usleep(1_000)
-        } catch RecoveringError.inUse {
-            usleep(1_000)
-        }
-    }
-    return try body()
-}
-
 /// A disk that a test controls, and that the worker thread uses.
 final class TestDisk: RecordDestination {
     struct State {

@@ -3,12 +3,13 @@
 import ElectTypes
 import Control
 import Election
+import ForkIsolation
 import Linux
 import Testing
 
 @testable import Daemon
 
-@Suite("releases with different protocol versions")
+@Suite("releases with different protocol versions", .closesDescriptors)
 struct VersionTests {
     /// A cluster of one, and a host that wants to join it.
     private func hosts(

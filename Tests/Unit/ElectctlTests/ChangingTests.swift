@@ -2,13 +2,14 @@
 
 import Control
 import FakeElectd
+import ForkIsolation
 import Glibc
 import Testing
 
 @testable import electctl
 
 /// Each command against a fake electd: the request that it sends, and the text that it prints.
-@Suite("electctl commands that change the cluster")
+@Suite("electctl commands that change the cluster", .startsProcesses)
 struct ChangingTests {
     private let directory: TemporaryDirectory
 

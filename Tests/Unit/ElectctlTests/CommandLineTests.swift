@@ -3,6 +3,7 @@
 import ArgumentParser
 import Control
 import FakeElectd
+import ForkIsolation
 import Foundation
 import Testing
 
@@ -17,7 +18,7 @@ func commandsInHelp() throws -> [String] {
     }
 }
 
-@Suite("electctl --help")
+@Suite("electctl --help", .startsProcesses)
 struct OverviewTests {
     @Test("it fits one screen, together with the prompt", arguments: ["--help", "-h", "help"])
     func size(arguments: String) throws {
@@ -43,7 +44,7 @@ struct OverviewTests {
     }
 }
 
-@Suite("what people type")
+@Suite("what people type", .startsProcesses)
 struct ArgumentTests {
     @Test(
         "options may precede the command, and run needs no '--'",
@@ -87,7 +88,7 @@ struct ArgumentTests {
     }
 }
 
-@Suite("electctl completion")
+@Suite("electctl completion", .startsProcesses)
 struct CompletionTests {
     @Test(
         "the completion of each shell contains every command",

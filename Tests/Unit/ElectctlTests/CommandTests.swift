@@ -5,13 +5,14 @@ import Control
 import ElectClient
 import ElectTypes
 import FakeElectd
+import ForkIsolation
 import FoundationEssentials
 import Testing
 
 @testable import electctl
 
 /// The real program against a fake electd. Output and status are compared as a whole.
-@Suite("electctl")
+@Suite("electctl", .startsProcesses)
 struct CommandTests {
     private let directory: TemporaryDirectory
 

@@ -4,6 +4,7 @@ import Control
 import ElectClient
 import ElectTypes
 import FakeElectd
+import ForkIsolation
 import Glibc
 import JobRules
 import StateStore
@@ -13,7 +14,7 @@ import Testing
 @testable import electctl
 
 /// The doctor on this host alone: its clock, disk, process, units and state, and the page.
-@Suite("electctl doctor, on this host")
+@Suite("electctl doctor, on this host", .startsProcesses)
 struct DoctorHereTests {
     private func codes(_ examination: Examination) -> [String] {
         examination.findings.map(\.code)

@@ -2,12 +2,13 @@
 
 import Control
 import FakeElectd
+import ForkIsolation
 import FoundationEssentials
 import LongTests
 import Testing
 
 /// Each status has the same meaning for all commands.
-@Suite("the exit status of every command")
+@Suite("the exit status of every command", .startsProcesses)
 struct ExitCodeTests {
     /// The commands that need electd, with the fewest arguments.
     static let asking = [

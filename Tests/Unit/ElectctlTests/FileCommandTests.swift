@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import FakeElectd
+import ForkIsolation
 import FoundationEssentials
 import Testing
 
 /// The commands that work on files, without electd.
-@Suite("electctl and its files")
+@Suite("electctl and its files", .startsProcesses)
 struct FileCommandTests {
     private let directory: TemporaryDirectory
 

@@ -4,6 +4,7 @@ import Config
 import Control
 import ElectTypes
 import FakeElectd
+import ForkIsolation
 import Testing
 
 @testable import electctl
@@ -28,7 +29,7 @@ extension MaintenanceCheck {
     }
 }
 
-@Suite("whether a host may be stopped, and whether it is back")
+@Suite("whether a host may be stopped, and whether it is back", .startsProcesses)
 struct MaintenanceTests {
     private func survey(_ change: (inout MaintenanceCheck) -> Void) -> MaintenanceCheck {
         var survey = MaintenanceCheck.healthy

@@ -2,12 +2,13 @@
 
 import Control
 import FakeElectd
+import ForkIsolation
 import Testing
 
 @testable import electctl
 
 /// The page of `electctl status`, compared as a whole, because scripts read it too.
-@Suite("the page of electctl status")
+@Suite("the page of electctl status", .startsProcesses)
 struct StatusPageTests {
     private let second: UInt64 = 1_000_000_000
 
@@ -329,7 +330,7 @@ struct StatusPageTests {
 }
 
 /// The pages of `members`, `history` and `timing`, compared as a whole.
-@Suite("the pages of members, history, timing and metrics")
+@Suite("the pages of members, history, timing and metrics", .startsProcesses)
 struct LookingTests {
     private func run(_ arguments: String, _ reply: some JSONWritable) throws -> String {
         let directory = try TemporaryDirectory()

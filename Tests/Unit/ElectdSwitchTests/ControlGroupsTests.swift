@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ElectTypes
+import ForkIsolation
 import Glibc
 import JobRules
 import Testing
 
 @testable import electd_switch
 
-@Suite("killing the processes of units by their control groups")
+@Suite("killing the processes of units by their control groups", .startsProcesses)
 struct ControlGroupsTests {
     /// A tree as the kernel shows it before Linux 5.14: there is no `cgroup.kill`.
     private let root: String

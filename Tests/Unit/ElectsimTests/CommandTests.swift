@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ForkIsolation
 import Foundation
 import Glibc
 import LongTests
@@ -17,7 +18,7 @@ func electsim(_ arguments: String) throws -> [String] {
     return String(decoding: bytes, as: UTF8.self).split(separator: "\n").map(String.init)
 }
 
-@Suite struct CommandTests {
+@Suite(.startsProcesses) struct CommandTests {
     @Test(
         "a wrong command line exits with 2",
         arguments: [

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ForkIsolation
 import Foundation
 import LongTests
 import Testing
@@ -7,7 +8,7 @@ import Testing
 // The examples in docs/simulator.adoc match the output of the program, except for the numbers, which
 // change with each release.
 
-@Suite struct PageTests {
+@Suite(.startsProcesses) struct PageTests {
     @Test("the example of 'run' in the guide matches the output", .long)
     func run() throws {
         let example = try Example.onThePage("run")

@@ -2,6 +2,7 @@
 
 // Reading and writing, and the errors of disks that are full, missing or read-only.
 
+import ForkIsolation
 import Glibc
 import Linux
 import SystemPackage
@@ -102,7 +103,7 @@ struct FileTests {
 
 // Replacing files while they are read, the owner of files that root creates, and the lock.
 
-@Suite("Directories")
+@Suite("Directories", .closesDescriptors)
 struct DirectoryTests {
     private let scratch: Scratch
 
@@ -183,7 +184,7 @@ struct DirectoryTests {
             )
             _ = first.descriptor
         }
-        try onceClosed { try second.lock() }
+        try second.lock()
     }
 
     @Test("if the file system cannot lock directories, the error says so")

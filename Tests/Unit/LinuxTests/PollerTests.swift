@@ -2,12 +2,13 @@
 
 // Events stand for all kinds of descriptors, because a test can signal them.
 
+import ForkIsolation
 import Glibc
 import Linux
 import SystemPackage
 import Testing
 
-@Suite("The poller")
+@Suite("The poller", .closesDescriptors)
 struct PollerTests {
     @Test("a signalled event is reported by its token until it is cleared")
     func levelTriggered() throws {

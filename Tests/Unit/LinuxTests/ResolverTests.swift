@@ -2,13 +2,14 @@
 
 // Name servers that answer, refuse and hang. Only the last test uses a real one.
 
+import ForkIsolation
 import Glibc
 import Linux
 import Synchronization
 import SystemPackage
 import Testing
 
-@Suite("The resolver")
+@Suite("The resolver", .startsProcesses)
 struct ResolverTests {
     private func wait(for count: Int, of resolver: borrowing Resolver) throws -> [ResolverAnswer] {
         var answers: [ResolverAnswer] = []

@@ -33,17 +33,6 @@ func waitUntilReadable(_ descriptor: FileDescriptor) throws {
     try #require(!ready.isEmpty, "nothing came in a minute")
 }
 
-/// Repeats a call that fails until a closed descriptor has given up its lock or address.
-///
-/// Other tests start programs at the same time, and between fork and exec such a child has a copy
-/// of every descriptor of this process.
-func onceClosed<Result: ~Copyable>(_ call: () throws -> Result) throws -> Result {
-    for _ in 0..<10_000 {
-        do { return try call() } catch { usleep(1_000) }
-    }
-    return try call()
-}
-
 /// The message of an error that a call has thrown.
 func sentence(of error: (any Error)?) -> String { error.map { "\($0)" } ?? "no error" }
 

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ForkIsolation
 import Glibc
 import Linux
 import SystemPackage
 import Testing
 
-@Suite("The system calls that programs make through Linux")
+@Suite("The system calls that programs make through Linux", .startsProcesses)
 struct SystemCallTests {
     @Test(
         "the reader of untrusted files follows no link, waits for no pipe, and stops at its limit"

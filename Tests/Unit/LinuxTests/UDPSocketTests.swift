@@ -3,6 +3,7 @@
 // These tests use loopback, and real errors: ports without a process, broadcast without permission,
 // datagrams that are too long.
 
+import ForkIsolation
 import Glibc
 import Linux
 import SystemPackage
@@ -26,19 +27,13 @@ private let hasIPv6: Bool = {
     }
 }()
 
-/// An address at which nothing receives. Its socket is first connected to itself, so that a copy in
-/// the child of another test does not accept datagrams either; see `onceClosed`.
+/// An address at which nothing receives.
 private func closedPort(on loopback: SocketAddress) throws -> SocketAddress {
     let socket = try UDPSocket(bind: loopback)
-    let descriptor = socket.descriptor.rawValue
-    var address = [sockaddr](repeating: sockaddr(), count: 2)
-    var length = socklen_t(MemoryLayout<sockaddr>.stride * address.count)
-    try #require(unsafe getsockname(descriptor, &address, &length) == 0)
-    try #require(unsafe connect(descriptor, address, length) == 0)
     return socket.local
 }
 
-@Suite("UDP")
+@Suite("UDP", .closesDescriptors)
 struct UDPSocketTests {
     @Test("sockets beside another send from its port, which stays taken", arguments: loopbacks)
     func beside(loopback: SocketAddress) throws {

@@ -2,12 +2,13 @@
 
 // Socket files: created, left behind by a killed process, replaced, or left alone.
 
+import ForkIsolation
 import Glibc
 import Linux
 import SystemPackage
 import Testing
 
-@Suite("A Unix socket's file")
+@Suite("A Unix socket's file", .closesDescriptors)
 struct UnixListenerTests {
     @Test("the socket file has its permissions, and is removed with the listener")
     func comesAndGoes() throws {
@@ -34,7 +35,7 @@ struct UnixListenerTests {
             _ = killed.descriptor
         }
         #expect(unsafe rename(scratch.file("kept"), path) == 0)
-        let listener = try onceClosed { try UnixListener(path: path) }
+        let listener = try UnixListener(path: path)
         _ = try UnixStream.connect(path)
         #expect(try listener.accept() != nil)
     }
@@ -134,7 +135,7 @@ struct UnixListenerTests {
 
 // Both ends of a connection are in one process. One end is slow, silent or closed.
 
-@Suite("A Unix stream")
+@Suite("A Unix stream", .closesDescriptors)
 struct UnixStreamTests {
     private let scratch: Scratch
     private let listener: Door
@@ -185,8 +186,6 @@ struct UnixStreamTests {
             _ = try listener.listener.accept()
         }
         var buffer = [UInt8](repeating: 0, count: 8)
-        // A child of another test may still have a copy of the other end; see `onceClosed`.
-        try waitUntilReadable(stream.descriptor)
         #expect(stream.receive(into: &buffer) == .closed)
         #expect(stream.send([1]) == .closed)
         #expect(stream.send([1], until: nil) == .closed)

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ForkIsolation
 import Paxos
 import Testing
 
-@Suite("invariants")
+@Suite("invariants", .startsProcesses)
 struct InvariantTests {
     @Test("if the condition holds, the message is not evaluated")
     func kept() {

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ForkIsolation
 import Paxos
 import Testing
 
 /// Lamport, "Paxos Made Simple", 2001: a test for each sentence that states a rule. This file has
 /// the choice of a value (2.1, 2.2). Requests, and what follows a choice, have their own files. The
 /// tests of 2.5 need disks and are in `StableStorageTests`.
-@Suite("Paxos Made Simple")
+@Suite("Paxos Made Simple", .startsProcesses)
 struct PaxosMadeSimpleTests {
     let majorities = [[n1, n2], [n2, n3], [n1, n3]]
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
+import ForkIsolation
 import GoldenFile
 import Paxos
 @testable import RecordFormat
@@ -195,7 +196,7 @@ import Testing
 }
 
 /// The order in which copies are written. One complete copy of the newest promise is never touched.
-@Suite struct RecordSlotsTests {
+@Suite(.startsProcesses) struct RecordSlotsTests {
     private let voter = RecordSample.voter.record
 
     private func slots(_ a: UInt64, _ b: UInt64) -> RecordSlots<ToyHash> {
