@@ -10,10 +10,12 @@ internal import Systemd
 /// the last message. It does not depend on a quorum; otherwise a host that is cut off would restart
 /// forever. It does not depend on a sync either, because heartbeats do not wait for the disk.
 final class ServiceManager {
-    private let notifier = Notifier()
+    private let notifier: Notifier
     private var timerHasFired = true
     private var wasReloadRefused = false
     private var isStopping = false
+
+    init(_ notifier: Notifier = Notifier()) { self.notifier = notifier }
 
     var timer: Timer { Timer("the watchdog") { self.deadline } }
 
