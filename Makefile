@@ -73,7 +73,10 @@ build: $(DAEMON) release-electsim ## electd, electctl, electd-switch and electsi
 test: test-tools test-programs ## the quick tests, with real daemons; needs no root
 	@BUILD= SKIP= Tests/run.sh
 
-test-long: $(VENV)/ready test-programs ## the same with the long simulations, and every row of the large tables
+test-slow: $(VENV)/ready test-programs ## the slow tests with real programs, which `make test` leaves out
+	@BUILD= SKIP= Tests/run.sh slow
+
+test-long: $(VENV)/ready test-programs ## both of these, the long simulations, and every row of the large tables
 	@BUILD= SKIP= Tests/run.sh long
 
 simulate: release-electsim ## 4,000 simulated worlds of all profiles, and a new one with each commit; QUICK=1 takes a tenth

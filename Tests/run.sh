@@ -5,9 +5,10 @@
 # The suites that compute run first. Those of Loopback and of electctl mostly wait, so more of them run side by side.
 #
 #   Tests/run.sh         the quick suite
-#   Tests/run.sh long    also the long tests, and every row of the large tables
+#   Tests/run.sh slow    only the slow cases of Loopback and of electctl
+#   Tests/run.sh long    both, the long tests, and every row of the large tables
 #
-#   ALL=1       add the slow cases of Loopback and of electctl, as CI does
+#   ALL=1       add the slow cases to the quick suite
 #   BESIDE=N    how many suites of Loopback run at the same time (default: three for each processor)
 #   BUILD=DIR   run only the Swift tests, on the debug build in this directory
 #   SKIP=REGEX  leave out the Swift tests with such names
@@ -19,10 +20,12 @@ ulimit -Sn 1024
 # The programs of the tests use the same Python as pytest.
 PATH=$PWD/.venv/bin:$PATH
 
+markers=()
 case "$*" in
 '') export ELECTD_LONG=0 ;;
+slow) export ELECTD_LONG=1 && markers=(-m slow) ;;
 long) export ELECTD_LONG=1 ;;
-*) echo "usage: Tests/run.sh [long]" >&2 && exit 2 ;;
+*) echo "usage: Tests/run.sh [slow | long]" >&2 && exit 2 ;;
 esac
 reports=${BUILD:-.build}/reports/${1:-test}
 rm -rf "$reports"
@@ -58,9 +61,18 @@ swift_tests() {
 
 swift_suites() { # FOLDER; reads the beginnings of the names of tests, each with its program
     sort -u | while read -r prefix program; do
-        echo "$1/$(basename "${prefix%.}") timeout 20m $program --testing-library swift-testing" \
+        echo "$1/$(basename "${prefix%.}" '[(]') timeout 20m $program --testing-library swift-testing" \
             "--filter ^${prefix//./[.]} ${SKIP:+--skip $SKIP} --xunit-output"
     done
+}
+
+# Prints SUITE/FUNCTION for each Swift test with real programs that the quick suite skips or thins out. This reads
+# the sources, because Swift Testing cannot select tests by a trait.
+slow_functions() {
+    cat Tests/Loopback/ProcessTests/*.swift Tests/Unit/ElectctlTests/*.swift | tr -d '\n' | sed -E 's/@(Suite|Test)/\n&/g' |
+        awk 'function name() { match($0, /(struct|class|func) [A-Za-z0-9]+/); $0 = substr($0, RSTART, RLENGTH); return $2 }
+            /^@Suite/ { suite = name() }
+            /^@Test/ && /[(,] *\.long|\.sampled\(/ { print suite "/" name() }'
 }
 
 python_suites() {
@@ -71,22 +83,30 @@ python_suites() {
         return
     fi
     # A suite without a result counts as failed, so list only the files in which a case is selected.
-    local cases
-    cases=$(Tests/Harness/known-environment.sh .venv/bin/python -m pytest --collect-only --verbosity=-2) ||
+    local cases pytest=(.venv/bin/python -m pytest "${markers[@]}")
+    cases=$(Tests/Harness/known-environment.sh "${pytest[@]}" --collect-only --verbosity=-2) ||
         { echo "$cases" >&2 && exit 1; }
-    grep -oP '^Tests/Loopback/\w+\.py(?=: )' <<<"$cases" | while read -r file; do
-        echo "${file#Tests/} .venv/bin/python -m pytest $file --junitxml"
+    grep -oP '^Tests/Loopback/\S+\.py(?=: )' <<<"$cases" | while read -r file; do
+        echo "${file#Tests/} ${pytest[*]} $file --junitxml"
     done
 }
 
 tests=$(swift_tests | grep -Ev "${SKIP:-^$}")
-modules=$(sed '/^ProcessTests/d; s/\.[^ ]*/./' <<<"$tests")
-sed '/^ElectctlTests/d' <<<"$modules" | swift_suites Unit | side_by_side "$(nproc)"
+if [ "$*" = slow ]; then
+    # Each of these tests is a suite of its own. One that is not found must not drop out of CI silently.
+    parts=$(for name in $(slow_functions); do
+        grep -E "^(Process|Electctl)Tests.*\b$name\(" <<<"$tests" || { echo "cannot find the test $name" >&2 && exit 1; }
+    done | sed 's/([^ ]*/[(]/')
+else
+    # Each module is a suite, except that ProcessTests is split into its own suites.
+    parts=$(sed '/^ProcessTests/s|/[^/ ]* |/ |; t; s/\.[^ ]*/./' <<<"$tests")
+fi
+sed -E '/^(Process|Electctl)Tests/d' <<<"$parts" | swift_suites Unit | side_by_side "$(nproc)"
 [ -z "${ALL:-}" ] || ELECTD_LONG=1
 {
-    sed -n '/^ElectctlTests/p' <<<"$modules" | swift_suites Unit
+    sed -n '/^ElectctlTests/p' <<<"$parts" | swift_suites Unit
     [ -n "${BUILD:-}" ] || python_suites
-    sed -n '/^ProcessTests/s|/[^/ ]* |/ |p' <<<"$tests" | swift_suites Loopback
+    sed -n '/^ProcessTests/p' <<<"$parts" | swift_suites Loopback
 } | side_by_side "${BESIDE:-$((3 * $(nproc)))}"
 
 python3 Tests/Harness/total.py "$reports"/*.xml
