@@ -61,17 +61,11 @@ package struct Placement: HostRanking, Sendable {
 
     // The order of the hosts.
 
-    /// How suitable a host is as the leader, from 0 (best) to 3. Having the job matters more than
-    /// being ready.
-    func rank(_ host: HostReport) -> Int {
-        (lacksJob(host) ? 2 : 0) + (host.isReady ? 0 : 1)
-    }
-
-    /// This host's rank in an election; the lowest goes first. If no possible leader has the job,
-    /// only readiness counts, because there is no better candidate to wait for.
+    /// This host's rank in an election, from 0 (first) to 3. Having the job matters more than being
+    /// ready, unless no possible leader has it, because there is then no better candidate to wait for.
     package var electionRank: Int {
         let isJobOnOffer = hosts.contains { $0.mayLead && $0.hasJob == true && !lacksService($0) }
-        return isJobOnOffer ? rank(self[me]) : self[me].isReady ? 0 : 1
+        return (isJobOnOffer && lacksJob(self[me]) ? 2 : 0) + (self[me].isReady ? 0 : 1)
     }
 
     /// Whether `host` is a better leader than the unready host `other`, because its own failures are
@@ -99,18 +93,22 @@ package struct Placement: HostRanking, Sendable {
     func best(of candidates: [HostReport]) -> HostReport? {
         guard candidates.count > 1 else { return candidates.first }
         let handicap = handicap
-        func order(_ host: HostReport) -> (Int, Int, Int, Int, Int, Int) {
-            // A planned hand-over should not lose a part of the job.
-            let lacksUnit = host.areUnitsKnown && !self[me].units.allSatisfy(host.units.contains)
-            return (
-                rank(host), host.isRecovering ? 0 : 1, lacksUnit ? 1 : 0,
-                isDistrusted(host) ? 1 : 0, host.mayLead ? -host.priority : 0, handicap(host.id)
+        let units = self[me].units
+        func rank(_ host: HostReport) -> SuccessorRank {
+            SuccessorRank(
+                lacksJob: lacksJob(host),
+                isReady: host.isReady,
+                isRecovering: host.isRecovering,
+                lacksLeaderUnit: host.areUnitsKnown && !units.allSatisfy(host.units.contains),
+                isDistrusted: isDistrusted(host),
+                priority: host.mayLead ? host.priority : 0,
+                missingUnits: handicap(host.id)
             )
         }
         let leastBroken = candidates.filter { host in
             host.isRecovering || !candidates.contains { isLessBroken($0, than: host) }
         }
-        return leastBroken.min { order($0) < order($1) }
+        return leastBroken.min { rank($0) < rank($1) }
     }
 
     package func objection(to successor: NodeID, isNamed: Bool, rivals: [NodeID], mayWait: Bool)

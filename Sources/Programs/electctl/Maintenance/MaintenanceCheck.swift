@@ -155,13 +155,19 @@ struct MaintenanceCheck {
         status.job?.kind == .running ? "the job runs on \(leader.name)" : "\(leader.name) leads"
     }
 
-    /// The standbys in the order in which `Placement.best(of:)` chooses among healthy hosts.
+    /// The standbys in the order in which electd would choose them if all were healthy.
+    /// `reasonToSkip` explains those that are not.
     private func successors(of leader: Member) -> [Member] {
-        func rank(_ member: Member) -> (Int, Int, Int, Int) {
-            let lacksUnit = !status.units(of: leader.name, missingOn: member.name).isEmpty
-            let isDistrusted = status.distrusted.contains(member.name)
-            let missing = status.missingUnits.count { $0.hosts.contains(member.name) }
-            return (lacksUnit ? 1 : 0, isDistrusted ? 1 : 0, -Int(member.priority), missing)
+        func rank(_ member: Member) -> SuccessorRank {
+            SuccessorRank(
+                lacksJob: false,
+                isReady: true,
+                isRecovering: false,
+                lacksLeaderUnit: !status.units(of: leader.name, missingOn: member.name).isEmpty,
+                isDistrusted: status.distrusted.contains(member.name),
+                priority: Int(member.priority),
+                missingUnits: status.missingUnits.count { $0.hosts.contains(member.name) }
+            )
         }
         return status.members
             .filter { $0.role == .voter && $0.name != leader.name }
