@@ -45,8 +45,9 @@ extension Placement {
             return Move(successor: host.id, reason: .noJob)
         }
         if let why = leader.job.unreadyReason {
-            return healthierHost(among: heard, leader).map {
-                Move(successor: $0.id, reason: .unready(why))
+            let reason: MoveReason = why == MoveReason.shutdownDetail ? .shutdown : .unready(why)
+            return healthierHost(among: heard, for: reason, leader).map {
+                Move(successor: $0.id, reason: reason)
             }
         }
         if self[me].shouldGiveWay, let host = trustedHost(among: candidates.map { self[$0] }) {
@@ -100,9 +101,15 @@ extension Placement {
         return best(of: hosts.filter { offersJob($0) && isRetryDue($0, leader) })
     }
 
-    private func healthierHost(among hosts: [HostReport], _ leader: LeaderReport) -> HostReport? {
+    private func healthierHost(
+        among hosts: [HostReport],
+        for reason: MoveReason,
+        _ leader: LeaderReport
+    ) -> HostReport? {
         let heldBack = mayRetryFailedHosts(leader) ? hosts.filter(isHeldBack) : []
         let better = healthierHosts(among: hosts, orElse: heldBack)
+        let due = better.filter { isRetryDue($0, leader) }
+        if reason == .shutdown { return best(of: due.filter(\.isUp)) ?? best(of: due) }
         // Some failures show only on a leader. So unless the job is known to work on a host, prefer
         // the one that led longest ago, which gives each host its turn. Two hosts that both fail
         // only after a while must not keep the job between them, so the second one takes turns too.
@@ -118,7 +125,6 @@ extension Placement {
             let standing = isDistrusted(host) ? 0 : isProven ? 2 : hadTurn ? 0 : 1
             return (host.isUp ? 1 : 0, standing, ledAgo)
         }
-        let due = better.filter { isRetryDue($0, leader) }
         return best(of: due.filter { host in !due.contains { merit($0) > merit(host) } })
     }
 

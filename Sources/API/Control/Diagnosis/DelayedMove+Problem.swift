@@ -19,7 +19,7 @@ extension DelayedMove: JSONWritable {
         switch cause {
         case .unready: "\(to) became unready during or soon after the last move there"
         case .election: "\(to) lost its lease soon after the last move there"
-        case .shutdown: "\(to) has gone down during or soon after several moves there"
+        case .shutdown: "\(to) or its program stopped during or soon after several moves there"
         case .silent: "\(to) stopped answering during the last move there"
         case .missedRenewals, .suspect: "\(to) has repeatedly renewed its lease too late"
         case .missingUnit: "\(to) lacks a unit of the job"

@@ -16,6 +16,10 @@ package struct SetReady: Hashable, Sendable {
     /// connection of the hold cannot carry it, because its call is still pending.
     package static let stoppingHold = SetReady(name: "Hold=stopping", isReady: true)
 
+    /// Declares that the program which has reported on this connection was told to stop, so that
+    /// the end of the connection is not a crash.
+    package static let plannedStop = SetReady(name: "Stop=planned", isReady: true)
+
     package var name: String
     package var isReady: Bool
     package var reason: String?

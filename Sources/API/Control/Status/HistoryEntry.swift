@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 import FoundationEssentials
 
 /// A decree in this host's history.
@@ -70,5 +71,7 @@ extension HistoryEntry: JSONWritable {
 }
 
 extension HistoryEntry {
-    package var changeWithReason: String { change + (reason.map { " (\($0))" } ?? "") }
+    package var changeWithReason: String {
+        change + (reason.map { " (\(MoveReason(text: $0).displayText))" } ?? "")
+    }
 }

@@ -10,13 +10,15 @@ public enum MoveReason: Hashable, Sendable {
     case missedRenewals
     /// The leader is not ready, for the given reason.
     case unready(String)
-    /// The leader is not ready because its host will reboot. Its job has not failed.
+    /// A planned stop: the leader's program was told to stop, or its host will reboot. The job has
+    /// not failed.
     case shutdown
     case steppedDown(String)
     /// A reason that only a newer release knows.
     case other(String)
 
-    /// What electd-switch reports as the reason for being unready before a reboot.
+    /// The reason for being unready in a planned stop. Earlier releases recognize this text, so it
+    /// also stands for a program that has stopped while its host stays up.
     package static let shutdownDetail = "this host is shutting down"
 
     package var text: String {
@@ -31,6 +33,9 @@ public enum MoveReason: Hashable, Sendable {
         case .other(let text): text
         }
     }
+
+    /// `text` for people.
+    package var displayText: String { self == .shutdown ? "planned stop" : text }
 
     package init(text: String) {
         let detail = String(text.drop { $0 != ":" }.dropFirst(2))

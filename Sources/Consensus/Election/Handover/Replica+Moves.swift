@@ -47,11 +47,12 @@ extension Replica {
     /// Until when a hand-over waits for a better host to confirm the newest decree.
     var confirmationDeadline: Instant { maintenance.decidedAt + settings.commandTimeout }
 
-    /// An unready leader does not wait, because its service is already down.
+    /// A leader that has failed does not wait, because its service is already down.
     private mutating func awaitsBetterHost(than move: Move, by decided: Decree, at now: Instant)
         -> Bool
     {
-        guard report.isReady, now < confirmationDeadline else { return false }
+        let isPlanned = report.isReady || move.reason == .shutdown
+        guard isPlanned, now < confirmationDeadline else { return false }
         let best = dueMove(by: decided, awaiting: \.isReportFresh, at: now) ?? move
         return best.successor != move.successor
     }

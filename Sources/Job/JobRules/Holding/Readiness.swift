@@ -8,8 +8,8 @@ package import ElectTypes
 ///     ready ── a condition fails ──▶ failing ── all hold ──▶ recovering ── after a wait ──▶ ready
 ///
 /// The wait doubles with each relapse, so a check that flaps cannot make leadership flap. A program
-/// that exits while it has no work to do, as in a deployment, has not failed: the host is unready
-/// until the program is back, but stays in its place in this diagram.
+/// that was told to stop, or that exits while it has no work to do, has not failed: the host is
+/// unready until the program is back, but stays in its place in this diagram.
 ///
 /// A leader's job survives a short network outage, so an equally short stall or loss of carrier
 /// must not cause a failover either. A leader therefore tolerates an overdue report for
@@ -27,6 +27,7 @@ package struct Readiness {
         /// Whether the report has expired, and `until` has been extended because this host
         /// leads.
         var isLate = false
+        var wasToldToStop = false
 
         /// Whether the report says that units failed when this host last led, rather than now.
         var isBackoff: Bool { name == Readiness.unitsName && until != .never }
@@ -50,11 +51,14 @@ package struct Readiness {
     /// The reports of connected programs that no `Program=` names. A program reports only once, so
     /// they are kept for a reload that adds its name.
     private var unlisted: [Report] = []
-    /// The names whose connections have closed since the last update.
-    private var disconnected: [String] = []
+    /// The reports whose connections have closed since the last update.
+    private var disconnected: [Report] = []
     private var failing: [ReadySettings.Condition] = []
-    /// The programs that have exited while they had no work to do, and are not ready again yet.
+    /// The programs that have exited without failing, and are not ready again yet.
     private var restarting: [ReadySettings.Condition] = []
+    package var plannedStops = PlannedStops()
+    /// Whether one of `restarting` has left this leader in a planned stop.
+    private var isInPlannedStop = false
     /// Since when at least one program of `Program=` has made no report.
     private var programSilentSince: Instant?
     private(set) var crashes = ProgramCrashes()
@@ -203,8 +207,15 @@ package struct Readiness {
         if hasRoom, report.isOfConnectedProgram { unlisted.append(report) }
     }
 
+    /// Records that the programs on this connection were told to stop. They stay ready until it closes.
+    package mutating func announceStop(on connection: UInt64) {
+        for index in reports.indices where reports[index].connection == connection {
+            reports[index].wasToldToStop = true
+        }
+    }
+
     mutating func close(_ connection: UInt64) {
-        disconnected += reports.filter { $0.connection == connection }.map(\.name)
+        disconnected += reports.filter { $0.connection == connection }
         reports.removeAll { $0.connection == connection }
         unlisted.removeAll { $0.connection == connection }
         switchLiveness.close(connection)
@@ -217,10 +228,14 @@ package struct Readiness {
     mutating func update(_ facts: JobControl.Facts, staysLeader: Bool, at now: Instant) {
         expire(tolerance: staysLeader ? facts.survivableOutage : nil, at: now)
         let hasWork = staysLeader && !isBlocked && !facts.election.isOff
-        updateFailing(hasWork: hasWork)
+        let isPlanned = hasWork && haveProgramsStoppedOnRequest && plannedStops.admit(at: now)
+        let isExitFailure = hasWork && !isPlanned
+        updateFailing(isExitFailure: isExitFailure)
+        if isPlanned { isInPlannedStop = true }
+        if restarting.isEmpty || facts.leadership == .elsewhere { isInPlannedStop = false }
         let silent = silentPrograms
         programSilentSince = silent.isEmpty ? nil : programSilentSince ?? now
-        let exited = hasWork ? silent.filter(disconnected.contains) : []
+        let exited = isExitFailure ? silent.filter(hasDisconnected) : []
         crashes.update(exited: exited, isWorking: hasWork && silent.isEmpty, at: now)
         disconnected = []
         reasons = failing.compactMap(failure)
@@ -231,6 +246,7 @@ package struct Readiness {
         failures = recent.adding(to: describe(failing), hasBackoff: backoff != nil)
         cause = reasons.dropFirst(failing.count).first ?? reasons.first ?? cause
         guard counted.isEmpty, fault == nil else { return fail(at: now) }
+        if isInPlannedStop { cause = MoveReason.shutdownDetail }
         if phase == .failing { phase = .recovering(until: now + wait) }
         if case .recovering(let until) = phase, until <= now || staysLeader { phase = .ready }
         guard reasons.isEmpty else { return }
@@ -239,6 +255,18 @@ package struct Readiness {
         } else {
             reasons = [UnreadyReason.recovering(seconds: Int(wait.wholeSeconds)).text]
         }
+    }
+
+    private func hasDisconnected(_ name: String) -> Bool {
+        disconnected.contains { $0.name == name }
+    }
+
+    /// Whether conditions have just lost their last process, and each was ready and told to stop.
+    private var haveProgramsStoppedOnRequest: Bool {
+        let gone = disconnected.filter { report in
+            settings.conditions.contains { $0.name == report.name && failure(of: $0) != nil }
+        }
+        return !gone.isEmpty && gone.allSatisfy { $0.wasToldToStop && $0.failure == nil }
     }
 
     /// Updates `fault` and `backoff`, and returns their reasons.
@@ -269,12 +297,12 @@ package struct Readiness {
     /// Updates `failing` and `restarting`. Whether a failure is a harmless restart is decided once,
     /// when it begins. A crash on the leader therefore still counts after the hand-over, and a
     /// restarted program may report that it is not ready while it warms up.
-    private mutating func updateFailing(hasWork: Bool) {
+    private mutating func updateFailing(isExitFailure: Bool) {
         let before = failing
         failing = settings.conditions.filter { failure(of: $0) != nil }
         restarting = failing.filter { condition in
             if before.contains(condition) { return restarting.contains(condition) }
-            return !hasWork && condition.kind == .program && disconnected.contains(condition.name)
+            return !isExitFailure && condition.kind == .program && hasDisconnected(condition.name)
         }
     }
 

@@ -8,7 +8,7 @@ internal import Paxos
 
 /// The recent decrees for `electctl history`, in memory and in the file `history`, one line each.
 ///
-/// The worker thread appends the lines after its other writes, without a sync, because nothing
+/// The worker thread appends the lines after its other writes, without a sync, because no vote
 /// depends on them. After a power cut the next start drops an incomplete line, and adds the newest
 /// decree if it is missing.
 struct History: ~Copyable {
@@ -25,6 +25,8 @@ struct History: ~Copyable {
     private var entries: [Line] = []
     var lines: [[UInt8]] { entries.map(\.json) }
     let warning: String?
+    /// The leaders that handed over in a planned stop before this process started, with Unix times.
+    let plannedStops: [(host: String, time: Int)]
     /// The entry for the most recent change of epoch; nil if the history shows no such change.
     private(set) var leaderChange: HistoryEntry?
     /// The first entry of the newest epoch, with its boot clock time if this process has added it.
@@ -49,7 +51,10 @@ struct History: ~Copyable {
         self.file = file
         self.warning = warning
         newest = found.last
-        leaderChange = zip(found, found.dropFirst()).filter { $0.epoch != $1.epoch }.last?.1
+        let leaderChanges = zip(found, found.dropFirst()).filter { $0.epoch != $1.epoch }
+        leaderChange = leaderChanges.last?.1
+        plannedStops = leaderChanges.filter { $1.reason == MoveReason.shutdown.text }
+            .map { (host: $0.leader, time: unixSeconds(timestamp: $1.time) ?? 0) }
         let older = found.lastIndex { $0.epoch != found.last?.epoch } ?? -1
         epochStart = found[(older + 1)...].first.map { ($0, nil) }
         // Encode the entries again, which drops any keys that this release does not know.

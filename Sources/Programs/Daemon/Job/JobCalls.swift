@@ -49,6 +49,7 @@ extension ControlServer {
         }
         if let run = call.run { host.jobControl.markOneOff(connection.token, as: run) }
         if call == .stoppingHold { host.jobControl.markStopping(connection.token) }
+        if call == .plannedStop { host.jobControl.readiness.announceStop(on: connection.token) }
         let reason = (call.reason ?? "not ready").utf8.prefix(Self.reasonLimit)
         host.jobControl.readiness.record(
             call.name,

@@ -203,7 +203,9 @@ extension HistoryEntry {
 extension Cause {
     /// The cause with its explanation, as in `expired (the lease of the previous leader expired)`.
     fileprivate func explained(askedBy: String, reason: String?) -> String {
-        if let reason { return self == .transfer ? "\(self) (\(reason))" : reason }
+        if let reason {
+            return self == .transfer ? "\(self) (\(MoveReason(text: reason).displayText))" : reason
+        }
         guard !askedBy.isEmpty else { return "\(self) (\(explanation))" }
         return switch self {
         case .transfer: "\(self) (an operator on \(askedBy) moved the leader)"

@@ -34,7 +34,7 @@ extension HistoryEntry {
         case .lostUnit: "the previous leader lacked a part of the job"
         case .missedRenewals: "the previous leader kept renewing its lease too late"
         case .unready(let detail): "the previous leader was not ready" + Self.clause(detail)
-        case .shutdown: "the previous leader was shutting down"
+        case .shutdown: "the job was told to stop on the previous leader"
         case .steppedDown(let detail): "the previous leader stepped down" + Self.clause(detail)
         case .other: "the previous leader handed over: \(reason)"
         }

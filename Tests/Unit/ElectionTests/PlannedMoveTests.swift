@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Testing
+
+@testable import Election
+@testable import Scenarios
+
+/// n1 has the highest priority and leads, n2 comes next, and n3 is the last resort.
+@Suite("the successor after a planned stop") struct PlannedMoveTests {
+    private let stage = Stage("founded n1:200 n2:150 n3:1")
+
+    private func stopProgram(on host: String, reason: String = MoveReason.shutdownDetail) {
+        #expect(stage.leader == host)
+        stage.updateJob(stage[host]) { $0.unreadyReason = reason }
+        stage.run("advance 500ms", "ready \(host)", "advance 500ms")
+    }
+
+    @Test(
+        "the priorities choose after a planned stop, whereas hosts take turns after a crash",
+        arguments: [(MoveReason.shutdownDetail, "n1"), ("crashed", "n3")]
+    )
+    func rollingRestart(reason: String, successor: String) {
+        for host in ["n1", "n2"] { stopProgram(on: host, reason: reason) }
+        #expect(stage.leader == successor)
+    }
+
+    @Test(
+        "a planned stop waits for the best host to confirm the last decree",
+        arguments: Array(stride(from: 10, through: 150, by: 20))
+    )
+    func justAfterDecree(milliseconds: Int) {
+        stage.run("far n2 20ms", "advance 300ms")
+        stage.run("ask n1 set n1 label=a", "advance \(milliseconds)ms")
+        stopProgram(on: "n1")
+        #expect(stage.leader == "n2")
+    }
+}

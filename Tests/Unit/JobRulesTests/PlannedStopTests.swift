@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Testing
+
+@testable import JobRules
+
+@Suite("a program that was told to stop") struct PlannedStopTests {
+    private let host = JobUnderTest(leads: true)
+
+    private var isPlanned: Bool { host.jobs.local.unreadyReason == MoveReason.shutdownDetail }
+
+    init() {
+        var ready = ReadySettings()
+        ready.conditions = ["app", "mail"].map { .init(kind: .program, value: $0) }
+        host.facts.files.hasJob = false
+        host.jobs.configure(ready, leads: true, at: host.now)
+        host.state("app", from: 1)
+        host.state("mail", from: 2)
+    }
+
+    private func stop() {
+        host.change { $0.jobs.readiness.announceStop(on: 1) }
+        host.change { $0.jobs.close(1) }
+    }
+
+    /// Returns whether the stop has counted as planned.
+    private func restart(after seconds: Int = 0) -> Bool {
+        host.pass(seconds * 1000)
+        stop()
+        defer { host.state("app") }
+        return isPlanned
+    }
+
+    @Test("the host is ready until the program has gone, and again as soon as it is back")
+    func hasNotFailed() {
+        host.change { $0.jobs.readiness.announceStop(on: 1) }
+        #expect(host.isReady)
+        host.change { $0.jobs.close(1) }
+        #expect(isPlanned)
+        #expect(host.jobs.readiness.reasons == ["Program=app: no such program has reported"])
+        host.change { $0.facts.leadership = .elsewhere }
+        #expect(!isPlanned)
+        host.state("app")
+        #expect(host.isReady)
+    }
+
+    @Test("only two stops in ten minutes are planned, and a loop earns no more")
+    func limit() {
+        let delays = [0, 1, 598, 1, 300, 300]
+        #expect(delays.map { restart(after: $0) } == [true, true, false, false, false, true])
+    }
+
+    @Test("the stops beyond the limit are a crash loop")
+    func crashLoop() {
+        for count in 1...4 {
+            _ = restart(after: 1)
+            #expect(host.jobs.readiness.crashes.looping(at: host.now) == (count < 4 ? [] : ["app"]))
+        }
+    }
+
+    @Test(
+        "stops from before a reboot count, unless they are old or the clock is wrong",
+        arguments: [(599, false), (600, true), (-5, true)]
+    )
+    func inherited(age: Int, isSecondPlanned: Bool) {
+        host.jobs.readiness.plannedStops.record(age: .seconds(age), at: host.now)
+        #expect([restart(), restart()] == [true, isSecondPlanned])
+    }
+
+    @Test("restarts on a standby use up no planned stop")
+    func standby() {
+        let leadership = host.facts.leadership
+        host.change { $0.facts.leadership = .elsewhere }
+        for _ in 1...3 { _ = restart() }
+        host.change { $0.facts.leadership = leadership }
+        #expect(restart())
+    }
+
+    @Test("a planned stop does not excuse the next crash")
+    func laterCrash() {
+        #expect(restart())
+        host.change { $0.jobs.close(1) }
+        #expect(!host.isReady && !isPlanned)
+    }
+
+    @Test("a planned stop hides no other failure", arguments: ["app", "mail", "electd:switch"])
+    func otherFailure(name: String) {
+        host.state(name, "broken", from: name == "app" ? 1 : 2)
+        stop()
+        #expect(!host.isReady && !isPlanned)
+    }
+}
