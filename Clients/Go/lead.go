@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"sync/atomic"
 	"time"
 )
 
@@ -41,6 +42,8 @@ type supervisor struct {
 	log            logger
 	hasStartedWork bool
 	hasLoggedWait  bool
+	// The latest connection on which the program has reported that it is ready.
+	readiness atomic.Pointer[connection]
 }
 
 // Lead runs work each time that this host becomes the leader, and cancels its context before the
@@ -61,12 +64,24 @@ func (s *supervisor) lead(ctx context.Context) error {
 	}
 	presence := s.reportReadiness()
 	defer presence.close()
-	for ctx.Err() == nil {
-		if isFinal, err := s.leadOnce(ctx); isFinal {
-			return err
-		}
+	var isFinal bool
+	var err error
+	for ctx.Err() == nil && !isFinal {
+		isFinal, err = s.leadOnce(ctx)
 	}
-	return nil
+	if ctx.Err() != nil && err == nil {
+		s.announceStop()
+	}
+	return err
+}
+
+// announceStop tells electd that the program was told to stop, so that the end of its readiness is
+// not a crash. If the connection has ended, there is no readiness left to explain.
+func (s *supervisor) announceStop() {
+	if c := s.readiness.Load(); c != nil {
+		report := map[string]any{"name": "Stop=planned", "ready": true}
+		_ = c.send(map[string]any{"method": "io.electd.SetReady", "parameters": report, "oneway": true})
+	}
 }
 
 // reportReadiness keeps the program ready until the link is closed.
@@ -79,6 +94,7 @@ func (s *supervisor) reportReadiness() *link {
 		if err != nil {
 			return err
 		}
+		s.readiness.Store(c)
 		isWaiting = false
 		if !reply.Counts && !hasWarned {
 			hasWarned = true
@@ -126,10 +142,13 @@ func (s *supervisor) leadOnce(ctx context.Context) (isFinal bool, err error) {
 				return false, nil
 			case g.state == "held" && time.Since(g.sent) < g.workFor:
 				result := s.supervise(ctx, hold, g, grants)
-				if !result.hasObeyed && result.err == nil {
+				if result.hasObeyed {
+					return false, nil
+				}
+				if result.err == nil {
 					s.log.printf("the work of '%s' %s", s.program, returned)
 				}
-				return !result.hasObeyed, result.err
+				return true, result.err
 			}
 		}
 	}

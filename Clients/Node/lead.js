@@ -121,6 +121,8 @@ class Supervisor {
           hold.close();
         }
       }
+      // The program was told to stop, so the end of its readiness is not a crash.
+      presence.notify({ name: "Stop=planned", ready: true });
       return undefined;
     } finally {
       presence.close();

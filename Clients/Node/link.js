@@ -29,7 +29,8 @@ class Link extends EventEmitter {
   constructor(path, method, parameters = {}, flags = {}) {
     super();
     this.path = path;
-    this.message = JSON.stringify({ method: `io.electd.${method}`, parameters, ...flags }) + "\0";
+    this.method = `io.electd.${method}`;
+    this.message = JSON.stringify({ method: this.method, parameters, ...flags }) + "\0";
     this.sent = 0;
     this.isClosed = false;
     /** @type {NodeJS.Timeout | undefined} */
@@ -40,6 +41,15 @@ class Link extends EventEmitter {
   call() {
     this.sent = performance.now();
     this.socket.write(this.message);
+  }
+
+  /**
+   * Calls the method once with other parameters, and asks for no reply.
+   * @param {object} parameters
+   */
+  notify(parameters) {
+    if (this.socket.readyState !== "open") return;
+    this.socket.write(JSON.stringify({ method: this.method, parameters, oneway: true }) + "\0");
   }
 
   close() {

@@ -231,6 +231,13 @@ class Presence:
             if error.name not in ("Unreachable", "Busy"):
                 raise
 
+    def announce_stop(self) -> None:
+        """Tells electd that the program was told to stop, so that the end of the connection is not a crash."""
+        report = {"method": "io.electd.SetReady", "parameters": {"name": "Stop=planned", "ready": True}, "oneway": True}
+        if self._call:
+            with contextlib.suppress(OSError):
+                self._call.socket.sendall(json.dumps(report).encode() + b"\0", socket.MSG_NOSIGNAL)
+
     def end(self) -> None:
         call = self._call
         self._call = None

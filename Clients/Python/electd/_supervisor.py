@@ -173,7 +173,10 @@ class Supervisor(Generic[T]):
                 elif not (was_asked and _has_obeyed(work)):
                     result = work.outcome.result()
                     self._log.write(WARNING, f"the work of '{self._program}' {_RETURNED}")
+                    if self._is_leaving:
+                        self._presence.announce_stop()
                     return result
+            self._presence.announce_stop()
             return None
         finally:
             self._presence.end()

@@ -3,8 +3,8 @@
 package import Control
 package import Linux
 
-/// Reports readiness to electd, and repeats the reports in case it restarts. It never waits,
-/// so a loop that must end a job in time can use it.
+/// Reports readiness to electd, and repeats the reports in case it restarts. Only
+/// `endAsPlanned` waits, so a loop that must end a job in time can use it.
 package final class ReadyReporter {
     private var channel: ReportChannel
     private var lastReports: [SetReady] = []
@@ -35,6 +35,20 @@ package final class ReadyReporter {
         // within a second gets the warning.
         if warnIfUnlisted != nil { readReplies() }
         state(lastReports)
+    }
+
+    /// Ends the reports of a program that was told to stop. Call this after its work has ended.
+    package func endAsPlanned() {
+        guard !lastReports.isEmpty else { return }
+        warnIfUnlisted = nil
+        state(lastReports + [.plannedStop])
+        // electd drops the calls that remain on a connection once a reply cannot be delivered. So wait
+        // for the last reply, which is the only one that does not count if the program is listed.
+        let deadline = Instant.now() + .milliseconds(500)
+        while let reply = channel.nextReply(by: deadline) {
+            guard (try? Reply<SetReadyReply>(reply).content)?.counts == true else { break }
+        }
+        state([])
     }
 
     /// Reports a failure in one of electd's own components. The host is then unready, even without

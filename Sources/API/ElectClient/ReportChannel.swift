@@ -2,7 +2,7 @@
 
 import Linux
 
-/// A connection for reports that are repeated until electd has them. It never waits, because the
+/// A connection for reports that are repeated until electd has them. Sending never waits, because the
 /// daemon may hang, and it connects again after the daemon has restarted.
 struct ReportChannel: ~Copyable {
     private let socket: String
@@ -20,6 +20,11 @@ struct ReportChannel: ~Copyable {
             close()
         }
         return replies
+    }
+
+    /// Waits for the next reply; nil at the deadline, or if the connection has ended.
+    mutating func nextReply(by deadline: Instant) -> [UInt8]? {
+        try? connection?.next(deadline: deadline)
     }
 
     mutating func send(_ bytes: [UInt8]) throws(ClientError) {

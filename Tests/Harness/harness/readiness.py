@@ -11,6 +11,8 @@ from harness.socket_calls import status
 from harness.waiting import eventually
 
 CHECK = "Command=. {directory}/check\nInterval=1s\nFailures=2"
+# The reason in a decree after the leader's program was told to stop.
+PLANNED_STOP = "unready: this host is shutting down"
 
 
 class Checked(Cluster):

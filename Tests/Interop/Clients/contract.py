@@ -84,6 +84,12 @@ def every_client_keeps_the_contract():
     run_tables(rows.CURRENT, rows.ENDINGS)
 
 
+@pytest.mark.long
+def test_rolling_restart_with_each_library():
+    """the priorities choose the successor of a program that was told to stop"""
+    run_tables(rows.DEPLOYMENTS)
+
+
 @pytest.mark.case
 @pytest.mark.example("Clients/Python", "from apscheduler")
 @pytest.mark.example("Clients/Go", "func work", "func main")

@@ -63,7 +63,6 @@ extension Electd {
                             return try supervisor.supervise()
                         }
                         // The supervisor has closed its connections by now.
-                        if case .success = result { options.reportReturn(unlessCancelled: wakeup) }
                         options.log.flush()
                         caller.resume(with: result)
                     }

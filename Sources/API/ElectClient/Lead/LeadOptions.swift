@@ -14,13 +14,16 @@ struct LeadOptions: Sendable {
     /// long before the call is cancelled.
     private static let shutdownGrace = Span.milliseconds(100)
 
-    /// Warns that the work has returned by itself, unless the program turns out to be shutting down.
-    func reportReturn(unlessCancelled wakeup: Wakeup) {
+    func awaitCancellation(by wakeup: Wakeup) {
         let end = Instant.now() + Self.shutdownGrace
         while !wakeup.isCancelled, .now() < end {
             wakeup.wait(until: end)
             wakeup.event.clear()
         }
+    }
+
+    /// Warns that the work has returned by itself, unless the program turns out to be shutting down.
+    func reportReturn(unlessCancelled wakeup: Wakeup) {
         if wakeup.isCancelled { return }
         log.write(
             "the work of '\(program)' has returned without being asked to stop, so this host gives "

@@ -48,8 +48,17 @@ struct LeadSupervisor<Success: Sendable>: ~Copyable {
             // The hold ends first, or the job would seem to run again for a moment.
             hold.close()
             stopping.state([])
-            if case .finished(let result) = outcome { return try result.get() }
+            if case .finished(let result) = outcome { return try finish(with: result) }
         }
+    }
+
+    /// Ends the call after the work has failed, or has ended without being asked to.
+    private mutating func finish(with result: Result<Success, any Error>) throws -> Success {
+        if case .failure(let error) = result, !error.isCancellation { throw error }
+        options.awaitCancellation(by: wakeup)
+        if wakeup.isCancelled { readiness.endAsPlanned() }
+        if case .success = result { options.reportReturn(unlessCancelled: wakeup) }
+        return try result.get()
     }
 
     /// Waits until electd has granted a hold that the lease page confirms.
@@ -75,6 +84,7 @@ struct LeadSupervisor<Success: Sendable>: ~Copyable {
             }
             wait(until: hold.descriptor == nil ? .now() + Self.pollInterval : readiness.due)
         }
+        readiness.endAsPlanned()
         throw CancellationError()
     }
 

@@ -33,6 +33,7 @@ struct CommandSupervisor: ~Copyable {
     var scheduledRun: ScheduledRun?
     /// Signals that are not only forwarded, but also end electctl once the command has ended.
     var exitSignals: [Int32] = []
+    private var wasToldToStop = false
     /// When to claim leadership again after electd refused it.
     private var claimAt = Instant.zero
     private let signals: SignalForwarder
@@ -101,6 +102,7 @@ struct CommandSupervisor: ~Copyable {
             addresses.close()
             signals.stopWatchingGroup()
             while try nextSignal() != nil {}
+            if wasToldToStop { readiness?.endAsPlanned() }
             if record.exitSignal != 0 { die(of: record.exitSignal) }
             if let failure { return failure }
         } catch {
@@ -283,13 +285,16 @@ struct CommandSupervisor: ~Copyable {
         }
     }
 
-    private func nextSignal() throws(SystemError) -> SignalForwarder.Signal? {
-        let next = try signals.next()
-        if let signal = next?.signal, exitSignals.contains(signal) { record.exitSignal = signal }
+    private mutating func nextSignal() throws(SystemError) -> SignalForwarder.Signal? {
+        guard let next = try signals.next() else { return nil }
+        if exitSignals.contains(next.signal) { record.exitSignal = next.signal }
+        if [SIGINT, SIGTERM].contains(next.signal), signals.interrupts(next.signal) {
+            wasToldToStop = true
+        }
         return next
     }
 
-    private func passSignals() throws(SystemError) {
+    private mutating func passSignals() throws(SystemError) {
         if hasTerminal { signals.watchGroup() }
         while let signal = try nextSignal() {
             let process = record.process

@@ -209,6 +209,11 @@ ENDINGS = [
     ending("Go", in_go, situations.WITH_BLOCKED_LOG),
     ending("Node", in_node, situations.WITH_BLOCKED_LOG, overrun_statuses=situations.NODE_OVERRUN),
 ]
+DEPLOYMENTS = [
+    dataclasses.replace(row, situations=situations.DEPLOYMENT)
+    for row in ENDINGS
+    if row.name in ("threads", "Swift", "Go", "Node")
+]
 
 # Before this release, a program had to write its own loop instead of calling `lead`.
 FIRST_WITH_LEAD = RELEASES.index("a3401571")

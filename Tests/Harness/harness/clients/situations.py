@@ -13,6 +13,9 @@ import time
 import electd
 
 from harness.clients.trial import LEASE, stopped_terminal
+from harness.electctl import does
+from harness.readiness import PLANNED_STOP
+from harness.socket_calls import call
 
 # Node is killed unless it has exited within 125 ms, which a busy machine can prevent.
 NODE_OVERRUN = (75, -signal.SIGKILL)
@@ -163,9 +166,20 @@ def expect_a_message(trial, text):
     trial.wait(f"the message '{text}'", lambda: text in trial.output(trial.leader))
 
 
+def has_stopped_as_planned(trial):
+    """Whether the decree that has replaced `trial.leader` gives a planned stop as its reason."""
+
+    def decree():
+        entries = call(trial.leader, "GetHistory")["parameters"]["entries"]
+        return next((entry for entry in entries if entry["epoch"] > trial.epoch), None)
+
+    return trial.wait("the decree of the hand-over", decree).get("reason") == PLANNED_STOP
+
+
 def work_ends(trial, order, status):
     with contextlib.nullcontext() if trial.row.is_server else trial.program_exits(status), takeover(trial):
         trial.order(order)
+    assert not has_stopped_as_planned(trial), "work that has ended by itself counts as a planned stop"
     if trial.row.is_server:
         expect_an_answer(trial)
 
@@ -241,6 +255,22 @@ def signalled_program(trial, number):
     with trial.program_exits(0, -number) as program, takeover(trial):
         program.send_signal(number)
     expect_a_clean_up(trial)
+    assert has_stopped_as_planned(trial), "the stop counts as a crash"
+
+
+def rolling_restart(trial):
+    """After crashes, the hosts would take turns, and the job would end up on the one with the lowest priority."""
+    first = trial.leader
+    second, last = trial.cluster.others(first)
+    for host, priority in (first, 200), (second, 150), (last, 1):
+        does(first, "set", host.name, f"priority={priority}")
+    for host, successor in (first, second), (second, first):
+        does(successor, "wait-ready", "--timeout", "20s")
+        signalled_program(trial, signal.SIGTERM)
+        trial.start_program(host)
+        trial.settle()
+        assert trial.leader is successor, f"the job has moved to {trial.leader.name}"
+    assert not electd.status(socket=first.socket).get("distrusted"), "a host is avoided"
 
 
 def killed_worker(trial):
@@ -294,3 +324,4 @@ WORKERS = {"no daemon yet": ALL["no daemon yet"], "killed worker": (killed_worke
 BACKGROUND = {"fails everywhere": (work_fails_everywhere, LEASE)}
 CLEAN_UP = {"fails in a step": (work_fails_during_a_step, SLACK)}
 RELEASED = {"daemon first": (daemon_first, SLACK), "transfer": ALL["transfer"]}
+DEPLOYMENT = {"no daemon yet": ALL["no daemon yet"], "rolling restart": (rolling_restart, SLACK)}
