@@ -79,6 +79,26 @@ import Testing
         #expect(host.jobs.connections == [7])
     }
 
+    @Test("work that has stopped for a late renewal does not start again before the renewal")
+    func noRestartOnOldLease() {
+        func renew(_ host: JobUnderTest) {
+            let end = host.now + .seconds(3)
+            host.facts.leadership = .here(.init(epoch: 1, writtenAt: host.now, validUntil: end))
+        }
+        func isAnswered(_ change: (JobUnderTest) -> Void) -> Bool {
+            host.change(change).contains { if case .reply = $0 { true } else { false } }
+        }
+        // The work must stop after 2 s.
+        host.change(renew)
+        host.pass(1499)
+        #expect(isAnswered { $0.jobs.keepHold(7, at: $0.now) })
+        host.pass(491)
+        #expect(isAnswered { $0.jobs.keepHold(7, at: $0.now) })
+        host.change { $0.jobs.close(7) }
+        #expect(!isAnswered { $0.jobs.keepHold(8, at: $0.now) })
+        #expect(isAnswered(renew))
+    }
+
     @Test("the replica learns why this host is unready and that it has the job in one update")
     func unready() {
         host.jobs = JobControl(holdLimit: .zero)

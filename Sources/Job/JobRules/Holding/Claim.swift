@@ -144,8 +144,10 @@ struct Claim {
         let start = calledAt ?? now
         if phase == .held {
             // If the lease renewal is overdue, do not let the program start work that it would have
-            // to stop at once.
-            guard now < end.stopAt else { return false }
+            // to stop at once. A new hold needs a margin, because a program stops a little before
+            // `stopAt`, and then asks again.
+            let margin = calledAt == nil ? (end.stopAt - lease.writtenAt) / 4 : .zero
+            guard now + margin < end.stopAt else { return false }
             reply.workFor = max(end.stopAt, start) - start
         }
         if delaysHandover {
