@@ -149,6 +149,12 @@ def two_programs():
         db1, db2, db3 = lead_on_db1(cluster)
         check(cluster, "healthy, with two programs")
         assert "\nelectd_job_permanent 1\n" in db1.electctl("metrics")[1]
+        # The work outlives electctl, but closes the descriptor that would show this to electd.
+        with started(db1, "lock", "deploy", "bash", "-c", "trap '' TERM; exec 100<&-; echo; exec cat") as holder:
+            holder.stdout.readline()
+            holder.kill()
+            check(cluster, "a lock is abandoned")
+            command(db1, "unlock deploy --force --yes")
         command(db1, "set jobs=off")
         check(cluster, "the job is switched off")
         command(db1, "set jobs=on")

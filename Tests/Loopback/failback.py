@@ -26,7 +26,11 @@ def failed_host_is_avoided():
         eventually("the first leader is back", lambda: status(first).get("distrusted") == [preferred.name])
         preferred.send(signal.SIGCONT)
         eventually("the move is due", lambda: "delayed_move" in status(first))
-        assert "move-delayed" not in str(status(first)["diagnosis"])
+        diagnosis = status(first)["diagnosis"]
+        assert "move-delayed" not in str(diagnosis["problems"])
+        (delay,) = diagnosis["more_problems"]
+        assert delay["code"] == "move-delayed" and "for a limited time" in delay["remedy"]
+        eventually("the headline", lambda: does(first, "status").startswith("the cluster is healthy\n"))
         page = does(first, "status")
         assert f"because {preferred.name} lost its lease soon after the last move there" in page
         assert "waits for up to 9min" in page and f"'electctl transfer --to {preferred.name}'" in page

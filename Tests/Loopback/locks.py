@@ -456,8 +456,10 @@ def a_killed_electctl_is_reported(host):
         said = does(host, "status")
         assert "that process is gone" in said and "unlock deploy --force" in advised(said)
         assert "the lock deploy is still held although its holder is gone" in said.splitlines()[0]
+        assert advised(said.splitlines()[1]) == ["unlock deploy --force"]
         assert "electd_locks_abandoned 1\n" in does(host, "metrics")
         assert "lock-holder-gone" in findings(host)
+        assert [problem["code"] for problem in status(host)["diagnosis"]["more_problems"]] == ["lock-holder-gone"]
         # Neither a damaged record nor a path outside the control groups is a proof.
         for text in ("\n", f"{pathlib.Path('/proc/self/ns/cgroup').readlink()} 1 /../../../../nowhere\n"):
             (host.runtime / "new").write_text(text)

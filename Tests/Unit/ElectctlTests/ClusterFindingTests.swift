@@ -3,6 +3,7 @@
 import Control
 import ElectTypes
 import FakeElectd
+import Foundation
 import Testing
 
 @testable import electctl
@@ -38,6 +39,20 @@ struct ClusterFindingTests {
         status.text =
             "no quorum; next: start them; if they stay down, see 'electctl recover --help'"
         #expect(problems.map(\.message) == ["no quorum; next: start them"])
+    }
+
+    @Test("a later release's problem is passed on and shown, until the status expires")
+    mutating func unknownCodeSurvives() throws {
+        let json: String =
+            #"{"severity":"warning","text":"it is hot","problems":[],"more_problems":["#
+            + #"{"code":"heat","fault":true,"message":"it is hot","remedy":"cool it"}]}"#
+        status.diagnosis = try JSONDecoder().decode(Diagnosis.self, from: Data(json.utf8))
+        #expect(String(decoding: status.json, as: UTF8.self).contains(json))
+        #expect(problems.map(\.finding.code) == ["heat"])
+        let page: [String] = status.page(at: 0, TerminalColours(isOn: false))
+        #expect(page.prefix(2) == ["it is hot", "Repair   cool it"])
+        status.answer.validUntil = 0
+        #expect(problems.map(\.kind) == [.noLeader])
     }
 
     @Test("each finding stays in the group in which scripts look for it")

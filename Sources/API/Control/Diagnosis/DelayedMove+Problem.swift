@@ -3,15 +3,16 @@
 package import ElectTypes
 
 extension DelayedMove: JSONWritable {
-    func problem(at now: Instant) -> Problem {
+    func problem(at now: Instant, showsTimes: Bool) -> Problem {
         let left = until.map { (max(now, Instant(nanoseconds: $0)) - now).roundedText }
         // Only the suspect host itself knows when its ten minutes end.
         let limit = cause == .suspect ? "10min" : left
-        let time = limit.map { "for up to \($0)" } ?? "until you change that"
+        let time: String? = limit.map { showsTimes ? "for up to \($0)" : "for a limited time" }
         return Problem(
             .moveDelayed,
             "the leadership does not move to \(to) yet, because \(explanation)",
-            remedy: "electd waits \(time); to move it now, run 'electctl transfer --to \(to)'"
+            remedy: "electd waits \(time ?? "until you change that"); to move it now, run "
+                + "'electctl transfer --to \(to)'"
         )
     }
 

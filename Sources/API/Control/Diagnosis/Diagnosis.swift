@@ -16,11 +16,11 @@ package struct Diagnosis: Hashable, Sendable, Decodable, JSONWritable {
     package let severity: Severity
     /// The headline, which states the most urgent problem without its advice.
     package private(set) var text: String
-    /// The most urgent one comes first.
+    /// The problem in the headline comes first, unless it was decoded from `more_problems`.
     package private(set) var problems: [Problem]
 
     /// Why the cluster is not in service; nil if it is.
-    package var mainProblem: Problem? { problems.first { $0.kind.impact == .service } }
+    package var mainProblem: Problem? { problems.first { $0.kind?.impact == .service } }
 
     /// The headline with the advice for the main problem, for the views that have only one line.
     package var line: String { mainProblem?.text ?? text }
@@ -41,27 +41,29 @@ package struct Diagnosis: Hashable, Sendable, Decodable, JSONWritable {
 
     /// The diagnosis for a reader, with the times and the expiry as they are at `now`.
     package init(of status: Status, at now: Instant) {
+        // A daemon of a later release may have a rule that this reader lacks.
+        if let diagnosis = status.diagnosis, diagnosis.problems.contains(where: { $0.kind == nil }),
+            status.answer.role(at: UInt64(now)) == status.answer.role
+        {
+            self = diagnosis
+            return
+        }
         let published = status.answer.role == .unsure ? status.diagnosis?.mainProblem : nil
         self.init(status.problems(at: now, noLeader: published, isForReader: true), in: status)
     }
 
     private init(_ problems: [Problem], in status: Status) {
         self.problems = problems
-        // An abandoned lock is not among the problems, because an older electctl would drop the
-        // whole diagnosis for its unknown code. `Status.locks` has the details.
-        let lock: String? = status.locks.first { $0.isHolderGone == true }.map {
-            "the lock \($0.name) is still held although its holder is gone"
-        }
-        func withLock(_ message: String) -> String { message + (lock.map { "; \($0)" } ?? "") }
-        if let main = problems.first(where: { $0.kind.impact == .service }) {
+        if let main = problems.first(where: { $0.kind?.impact == .service }) {
             severity = main.isFault || main.kind == .jobAbsent ? .fault : .warning
-            text = withLock(main.message)
+            text = main.message
             return
         }
-        let risk =
-            problems.first { $0.kind.impact == .failover }.map { withLock($0.message) } ?? lock
+        let risks: [Problem] = problems.filter { $0.kind?.impact == .failover }
+        let risk: Problem? = risks.first(where: \.isFault) ?? risks.first
+        if let risk { self.problems = [risk] + problems.filter { $0 != risk } }
         severity = risk == nil ? .ok : .warning
-        let clauses = [status.runningJob, risk].compactMap(\.self)
+        let clauses = [status.runningJob, risk?.message].compactMap(\.self)
         text = clauses.isEmpty ? "the cluster is healthy" : clauses.joined(separator: ", but ")
     }
 
@@ -75,11 +77,26 @@ package struct Diagnosis: Hashable, Sendable, Decodable, JSONWritable {
         }
     }
 
+    private enum CodingKeys: String, CodingKey {
+        case severity, text, problems
+        case moreProblems = "more_problems"
+    }
+
+    package init(from decoder: any Decoder) throws {
+        let object = try decoder.container(keyedBy: CodingKeys.self)
+        severity = try object.decode(Severity.self, forKey: .severity)
+        text = try object.decode(String.self, forKey: .text)
+        problems = try object.decode([Problem].self, forKey: .problems)
+        problems += try object.decodeIfPresent([Problem].self, forKey: .moreProblems) ?? []
+    }
+
     package func write(to writer: inout JSONWriter) {
+        let more: [Problem] = problems.filter { !Problem.Kind.originalCodes.contains($0.code) }
         writer.object { writer in
             writer.field("severity", severity.rawValue)
             writer.field("text", text)
-            writer.field("problems", problems)
+            writer.field("problems", problems.filter { !more.contains($0) })
+            if !more.isEmpty { writer.field("more_problems", more) }
         }
     }
 }

@@ -4,7 +4,7 @@
 /// know, and what the operator can safely do.
 package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
     /// The raw values are also the codes of `electctl doctor`.
-    package enum Kind: String, Sendable, Decodable, CaseIterable {
+    package enum Kind: String, Sendable, CaseIterable {
         case notAdmitted = "cluster-not-admitted"
         case noQuorum = "no-quorum"
         case noLeader = "no-leader"
@@ -26,8 +26,14 @@ package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
         case noFailover = "cluster-no-failover"
         case unitMissing = "job-unit-missing"
         case runInterrupted = "job-run-interrupted"
-        case moveDelayed = "move-delayed"
         case applicant = "cluster-applicant"
+        // Add new kinds at the end, because older readers know only those above.
+        case moveDelayed = "move-delayed"
+        case lockHolderGone = "lock-holder-gone"
+
+        /// Up to release 0.8.0, a reader drops the whole diagnosis if `problems` has an unknown code.
+        /// That list therefore has only these kinds, and all others are in `more_problems`.
+        static let originalCodes: [String] = allCases.prefix { $0 != .moveDelayed }.map(\.rawValue)
 
         package var impact: Impact {
             switch self {
@@ -35,7 +41,7 @@ package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
                 .jobStopped, .jobAbsent, .jobUnknown, .jobStarting, .jobStopping, .jobOff:
                 .service
             case .voterDown, .paused, .notReady, .jobNotInstalled, .noFailover: .failover
-            case .runtimeUnwritable, .suspect: .failover
+            case .runtimeUnwritable, .suspect, .lockHolderGone: .failover
             case .unitMissing, .runInterrupted, .moveDelayed, .applicant: .information
             }
         }
@@ -44,13 +50,15 @@ package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
     package enum Impact: Sendable {
         /// This host cannot confirm that the cluster has one leader, which runs the job as it should.
         case service
-        /// The cluster works, but may not survive the next failure.
+        /// The cluster works, but may not survive the next failure, or some work is blocked.
         case failover
         /// The situation is worth mentioning, but the operator may have intended it.
         case information
     }
 
-    package var kind: Kind
+    package let code: String
+    /// Nil for a problem that only a later release knows.
+    package var kind: Kind? { Kind(rawValue: code) }
     /// Whether an operator must act.
     package var isFault: Bool
     package var message: String
@@ -69,7 +77,7 @@ package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
         remedy: String,
         lastResort: String? = nil
     ) {
-        self.kind = kind
+        code = kind.rawValue
         self.isFault = isFault
         self.message = message
         self.caveat = caveat
@@ -84,15 +92,14 @@ package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
     package var text: String { "\(statement); \(remedy)" }
 
     private enum CodingKeys: String, CodingKey {
-        case message, caveat, remedy
-        case kind = "code"
+        case code, message, caveat, remedy
         case isFault = "fault"
         case lastResort = "last_resort"
     }
 
     package func write(to writer: inout JSONWriter) {
         writer.object { writer in
-            writer.field("code", kind.rawValue)
+            writer.field("code", code)
             writer.field("fault", isFault)
             writer.field("message", message)
             if let caveat { writer.field("caveat", caveat) }

@@ -25,7 +25,7 @@ extension Status {
     func problems(at now: Instant, noLeader: Problem?, isForReader: Bool) -> [Problem] {
         // Without a leader, everything else that this host knows may be outdated.
         guard answer.role(at: UInt64(now)) != .unsure else {
-            return [noLeader ?? unexplainedNoLeader, split].compactMap(\.self)
+            return [noLeader ?? unexplainedNoLeader, split].compactMap(\.self) + abandonedLocks
         }
         let service = [notAdmitted, split, jobProblem(at: now, showsTimes: isForReader)]
         let failover = [
@@ -33,9 +33,8 @@ extension Status {
         ]
         let groups: [[Problem]] = [
             service.compactMap(\.self), downVoters, failover.compactMap(\.self),
-            // Only readers add this one, because release 0.7.0 drops a diagnosis with an unknown code.
-            delayedMove.flatMap { isForReader ? [$0.problem(at: now)] : nil } ?? [],
-            missingUnits.map(\.problem), interruptions, newApplicants,
+            missingUnits.map(\.problem), interruptions, newApplicants, abandonedLocks,
+            delayedMove.map { [$0.problem(at: now, showsTimes: isForReader)] } ?? [],
         ]
         return Array(groups.joined())
     }
@@ -214,6 +213,17 @@ extension Status {
             remedy: "let another voter lead, with 'electctl undrain NAME' or 'electctl set NAME "
                 + "priority=100'"
         )
+    }
+
+    private var abandonedLocks: [Problem] {
+        locks.filter { $0.isHolderGone == true }.map {
+            Problem(
+                .lockHolderGone,
+                isFault: true,
+                "the lock \($0.name) is still held although its holder is gone",
+                remedy: $0.remedy
+            )
+        }
     }
 
     private var interruptions: [Problem] {

@@ -36,6 +36,14 @@ package struct LockClaim: Hashable, Sendable, Decodable, JSONWritable {
 
     package func age(at unixSeconds: Int) -> Span { .seconds(max(0, unixSeconds - Int(since))) }
 
+    /// Says which command frees the lock.
+    package var remedy: String {
+        let forced = "'electctl unlock \(name) --force'"
+        let own =
+            pid == nil ? "'electctl unlock \(name)' on \(host), or \(forced) on any host" : nil
+        return "if its work has ended, run \(own ?? forced)".printable
+    }
+
     private enum CodingKeys: String, CodingKey {
         case name, host, pid, key
         case since = "since_unix"

@@ -183,7 +183,7 @@ public struct Status: Hashable, Sendable, Decodable {
         applicants = try object.decodeIfPresent([String].self, forKey: .applicants) ?? []
         withoutState = try object.decodeIfPresent([String].self, forKey: .withoutState) ?? []
         withOtherKey = try object.decodeIfPresent([String].self, forKey: .withOtherKey) ?? []
-        // A later release may report kinds of problems that this one does not know.
+        // A later release may report a severity that this one does not know.
         diagnosis = try? object.decode(Diagnosis.self, forKey: .diagnosis)
         cause = try object.decode(String.self, forKey: .cause)
         text = try object.decode(String.self, forKey: .text)

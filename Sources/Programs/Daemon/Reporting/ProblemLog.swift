@@ -7,7 +7,7 @@ internal import ElectTypes
 struct ProblemLog {
     /// Identifies a problem, without the details that change while it lasts.
     private struct Key: Hashable {
-        let kind: Problem.Kind
+        let kind: Problem.Kind?
         let subject: [String?]
     }
 
@@ -44,11 +44,12 @@ struct ProblemLog {
                 kind: problem.kind,
                 subject: [status.job?.host, status.job?.unit, status.job?.next]
             )
-        case .noQuorum, .notAdmitted, .split, .suspect, .unitMissing, .runInterrupted, .applicant:
+        case .noQuorum, .notAdmitted, .split, .suspect, .unitMissing, .runInterrupted, .applicant,
+            .lockHolderGone:
             Key(kind: problem.kind, subject: [problem.message])
         // These are either routine, or have an event of their own.
         case .noLeader, .jobStarting, .jobStopping, .voterDown, .paused, .notReady,
-            .jobNotInstalled, .noFailover, .runtimeUnwritable, .moveDelayed:
+            .jobNotInstalled, .noFailover, .runtimeUnwritable, .moveDelayed, nil:
             nil
         }
     }

@@ -10,13 +10,15 @@ import Linux
 extension Problem {
     var finding: Finding {
         let steps = remedy + (lastResort.map { "; \($0)" } ?? "")
-        return Finding(code: kind.rawValue, isFault: isFault, message: statement, remedy: steps)
+        return Finding(code: code, isFault: isFault, message: statement, remedy: steps)
     }
 
     /// The `group` under which this problem appears in the doctor's JSON output.
     var group: String {
         switch kind {
+        case nil: "leader"
         case .noQuorum: "ways"
+        case .lockHolderGone: "locks"
         case .notReady, .runtimeUnwritable, .suspect: "ready"
         case .notAdmitted, .noLeader, .split, .voterDown, .paused, .noFailover, .applicant: "leader"
         case .jobCannotMove, .jobFailed, .jobStopped, .jobAbsent, .jobUnknown, .jobStarting,
@@ -50,15 +52,9 @@ func examine(leaderOf status: Status, _ setup: Setup?) -> Examination {
 func examine(locksOf status: Status) -> Examination? {
     guard !status.locks.isEmpty else { return nil }
     var findings: [Finding] = []
-    for claim in status.locks where claim.host == status.selfName {
+    for claim in status.locks where claim.isHolderGone != true {
         let holder = status.holder(of: claim)
-        if claim.isHolderGone == true {
-            findings.addFault(
-                "lock-holder-gone",
-                "\(holder); the lock stays, because its work may still be running",
-                remedy: claim.remedy
-            )
-        } else if claim.pid.map(ProcessStatus.exists) == false {
+        if claim.host == status.selfName, claim.pid.map(ProcessStatus.exists) == false {
             findings.addRemark(
                 "lock-holder-not-found",
                 "\(holder), but that process is gone, unless it runs in a container",

@@ -53,27 +53,13 @@ extension Status {
     }
 
     /// The lines of `electctl status`.
-    var lockLines: [String] {
-        locks.map {
-            "Lock     \(holder(of: $0))" + ($0.isHolderGone == true ? "; \($0.remedy)" : "")
-        }
-    }
+    var lockLines: [String] { locks.map { "Lock     \(holder(of: $0))" } }
 
     /// What `ok-to-stop` adds to its answer. It leaves out the locks under which it runs itself.
     var noteOnLockedCommands: String {
         let ancestors: [Int32] = CurrentProcess.ancestors
         return locks.filter { $0.host == selfName && $0.pid.map(ancestors.contains) == false }
             .map { "; note that a command holds a lock here: \(holder(of: $0))" }.joined()
-    }
-}
-
-extension LockClaim {
-    /// Says which command frees the lock.
-    var remedy: String {
-        let forced = "'electctl unlock \(name) --force'"
-        let own =
-            pid == nil ? "'electctl unlock \(name)' on \(host), or \(forced) on any host" : nil
-        return "if its work has ended, run \(own ?? forced)".printable
     }
 }
 

@@ -225,7 +225,7 @@ extension Status {
 
     /// The advice for the problem in the headline, and then the other problems with theirs.
     private func advice(_ diagnosis: Diagnosis) -> [String] {
-        let inHeadline = diagnosis.problems.first { $0.kind.impact != .information }
+        let inHeadline = diagnosis.problems.prefix(1).first { diagnosis.text.contains($0.message) }
         return diagnosis.problems.flatMap { problem -> [String?] in
             switch problem.kind {
             // These have a line of their own.
