@@ -2,10 +2,11 @@
 """What people read on a terminal and in the journal. Scripts get other output, which scripts.py checks."""
 
 import signal
+import subprocess
 
 import pytest
 
-from harness.electctl import does
+from harness.electctl import alone, does, on_terminal
 from harness.hosts import LONG_LEASE, Cluster, bound_socket
 from harness.paths import PROGRAMS
 from harness.waiting import eventually
@@ -77,3 +78,24 @@ def journal_of_a_waiting_daemon():
         does(host, "key", "generate", "--config", str(host.configuration), ask=False)
         assert host.ended() == 0 and without_times(host)[0].startswith("electd: starting electd ")
         assert host.journal.endswith("exiting, so that the next start can try again\n")
+
+
+def page(line: str, columns: int = 80) -> str:
+    """What electctl prints on a terminal of this width."""
+    words = on_terminal(f"stty cols {columns}; NO_COLOR=1 {PROGRAMS}/electctl {line}")
+    return subprocess.check_output(words, stdin=subprocess.DEVNULL, text=True)
+
+
+@pytest.mark.case
+def only_advice_is_adapted() -> None:
+    """a label that quotes a command stays as it is, and advice names its instance once, wherever the line breaks"""
+    with alone(election=LONG_LEASE) as host:
+        label = "hint=run 'systemctl restart electd' first"
+        assert label in does(host, "set", host.name, f"label={label}")
+        assert label in does(host, "status")
+        assert label in page(f"status --socket {host.socket}", 200)
+        instance = host.directory / "electd@web"
+        instance.symlink_to(host.runtime)
+        for columns in (30, 65, 80):
+            said = " ".join(page(f"status --socket {instance / host.socket.name}", columns).split())
+            assert "run 'electctl --instance web token' here, and 'electctl --instance web join'" in said

@@ -203,7 +203,7 @@ struct ChangeOptions: ParsableArguments {
         if json {
             standardOutput(reply.json)
         } else if !quiet {
-            standardOutput("\(done), by decree \(reply.decree)")
+            standardOutput(data: ["\(done), by decree \(reply.decree)"])
         }
     }
 }

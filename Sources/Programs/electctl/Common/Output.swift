@@ -46,11 +46,11 @@ func standardOutput(data lines: [String]) {
 }
 
 /// Prints lines, wrapped to the width of the terminal. Output to a file or pipe is not wrapped, so
-/// that grep finds a value on the same line as its label.
+/// that grep finds a value on the same line as its label. The caller must have adapted any
+/// advice, because a command that is split across lines can no longer be recognized.
 func standardOutput(page lines: [String]) {
     let width = FileDescriptor.standardOutput.terminalWidth
-    let lines = lines.map(adaptAdvice)
-    standardOutput(lines: lines.flatMap { line in width.map { folded(line, width: $0) } ?? [line] })
+    standardOutput(data: lines.flatMap { line in width.map { folded(line, width: $0) } ?? [line] })
 }
 
 func standardError(_ line: String) {

@@ -37,7 +37,7 @@ struct DoctorCommand: ParsableCommand {
         if json {
             standardOutput(report.json)
         } else {
-            standardOutput(page: report.page(TerminalColours(isOn: wantsColour())))
+            standardOutput(page: report.page(TerminalColours(isOn: wantsColour())).map(adaptAdvice))
         }
         if let failure { throw Failure(failure.exitCode) }
         if report.faults > 0 { throw Failure(.failure) }

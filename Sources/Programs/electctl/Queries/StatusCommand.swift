@@ -66,20 +66,24 @@ extension Status {
         newest: HistoryEntry? = nil
     ) -> [String] {
         let diagnosis = Diagnosis(of: self, at: Instant(now))
-        let change = newest?.decree == answer.decree ? newest : nil
+        var change = newest?.decree == answer.decree ? newest : nil
+        change?.reason = newest?.reason.map(adaptAdvice)
         // The last outage is left out during a problem, or a reader would take it for the present one.
         let outage = diagnosis.mainProblem == nil ? lastOutage : nil
-        let parts: [[String]] = [
-            // The headline has no label, because scripts treat a line starting with `Job` as a fault.
-            [paint.headline(of: diagnosis)], advice(diagnosis), ["Cluster  \(cluster.printable)"],
+        // The headline has no label, because scripts treat a line starting with `Job` as a fault.
+        let head: [String] =
+            [paint.headline(of: diagnosis)] + advice(diagnosis) + ["Cluster  \(cluster.printable)"]
+        // These lines may quote a label, which must not be rewritten like advice.
+        let facts: [String] =
             width == nil
-                ? factsForScripts(change, outage, at: now, paint)
-                : factsForPeople(change, outage, at: now, paint),
+            ? factsForScripts(change, outage, at: now, paint)
+            : factsForPeople(change, outage, at: now, paint)
+        let details: [[String]] = [
             pause(at: now, paint), lockLines, keyChange(paint),
             readiness(paint), wait(at: now), units.page(paint), [""],
             memberTable(at: now, paint, width: width),
         ]
-        return Array(parts.joined())
+        return head.map(adaptAdvice) + facts + details.joined().map(adaptAdvice)
     }
 
     var summary: String {
