@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from harness.electctl import alone, does, on_terminal
+from harness.electctl import advised, alone, does, on_terminal
 from harness.hosts import LONG_LEASE, Cluster, bound_socket
 from harness.paths import PROGRAMS
 from harness.waiting import eventually
@@ -99,3 +99,15 @@ def only_advice_is_adapted() -> None:
         for columns in (30, 65, 80):
             said = " ".join(page(f"status --socket {instance / host.socket.name}", columns).split())
             assert "run 'electctl --instance web token' here, and 'electctl --instance web join'" in said
+
+
+@pytest.mark.case
+def a_far_too_short_heartbeat_is_mentioned() -> None:
+    """`set lease=` keeps a short heartbeat, and advises another only if the lease has more than fifty of them"""
+    with alone(election="Lease=10s\nHeartbeat=200ms") as host:
+        assert "heartbeat" not in does(host, "set", "lease=10s")
+        assert does(host, "set", "lease=30s", "--quiet") == ""
+        said = does(host, "set", "lease=20s")
+        assert "the heartbeat stays at 200ms" in said
+        does(host, *advised(said)[0].split())
+        assert "lease 20000 ms, heartbeat 2000 ms" in does(host, "timing")

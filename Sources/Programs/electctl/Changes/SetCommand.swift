@@ -48,14 +48,26 @@ struct SetCommand: ParsableCommand {
             try risk.confirm(riskOfVoters("Changing \(name)"))
         }
         var what = assignments.joined(separator: " ")
-        if case .set(var settings) = change, let heartbeat = try heartbeat(for: settings) {
-            settings.values[.heartbeat] = heartbeat
-            change = .set(settings)
-            what += " and, to fit it, heartbeat=\(Setting.heartbeat.text(heartbeat))"
+        var remark: String?
+        if case .set(var settings) = change, let lease = settings.values[.lease],
+            settings.values[.heartbeat] == nil
+        {
+            let old = try options.daemon.read { electd throws(ClientError) in try electd.timing() }
+            if old.heartbeat > lease / 3 {
+                settings.values[.heartbeat] = lease / 5
+                change = .set(settings)
+                what += " and, to fit it, heartbeat=\(Setting.heartbeat.text(lease / 5))"
+            } else if old.heartbeat < lease / 50 {
+                remark =
+                    "the heartbeat stays at \(exactText(milliseconds: old.heartbeat)), which is far "
+                    + "shorter than this lease needs; to send fewer packets, run 'electctl set "
+                    + "heartbeat=\(Setting.heartbeat.text(lease / 10))'"
+            }
         }
         // The change and the end of the job share the timeout.
         let daemon = options.daemon
         try options.make(change, force: risk.force, done: "set \(what)")
+        if let remark { notice(remark) }
         guard case .set(let settings) = change else { return }
         if settings.values[.drift] != nil, isOutputTerminal {
             standardError("electctl: drift= has no effect; electd always allows for 10%")
@@ -74,16 +86,6 @@ struct SetCommand: ParsableCommand {
             let state = status.job?.text ?? status.text
             return .waiting(state, advice: "jobs=off is set, but the job may still run")
         }
-    }
-
-    /// The heartbeat to set along with a new lease: a fifth of that lease. Returns nil if the
-    /// current heartbeat is short enough, or the user has given one.
-    private func heartbeat(for settings: ClusterSettings) throws(ClientError) -> UInt32? {
-        guard let lease = settings.values[.lease], settings.values[.heartbeat] == nil else {
-            return nil
-        }
-        let timing = try options.daemon.read { electd throws(ClientError) in try electd.timing() }
-        return timing.heartbeat > lease / 3 ? lease / 5 : nil
     }
 
     private func change() throws -> Change {
