@@ -111,3 +111,13 @@ def a_far_too_short_heartbeat_is_mentioned() -> None:
         assert "the heartbeat stays at 200ms" in said
         does(host, *advised(said)[0].split())
         assert "lease 20000 ms, heartbeat 2000 ms" in does(host, "timing")
+
+
+@pytest.mark.case
+def timing_explains_each_row() -> None:
+    """every time that the daemon reports has a meaning, which fits into 80 columns"""
+    with alone(election=LONG_LEASE) as host:
+        _, *tables = does(host, "timing").split("\n\n")
+        assert len(tables) == 3
+        for heading, *rows in map(str.splitlines, tables):
+            assert all(heading.index("MEANING") < len(row) <= 80 for row in rows), rows

@@ -414,12 +414,12 @@ struct LookingTests {
             try run("timing", Samples.timing) == """
                 Settings  lease 500 ms, heartbeat 100 ms
 
-                MEASURED    COUNT   TYPICAL     WORST
-                round_trip      2  0.212 ms  1.500 ms
-                sync            0         -         -
+                MEASURED    COUNT   TYPICAL     WORST  MEANING
+                round_trip      2  0.212 ms  1.500 ms  to another voter and back
+                sync            0         -         -  a write to this host's disk
 
-                AT WORST        TIME  MADE UP OF
-                failover  504.500 ms  lease + 3 round trips
+                AT WORST        TIME  MEANING
+                failover  504.500 ms  time without a leader after the leader has failed
                 exit 0
 
                 """

@@ -188,8 +188,8 @@ struct TimingCommand: ParsableCommand {
         commandName: "timing",
         abstract: "Show how long a failover can take, and how much margin the lease leaves.",
         discussion: """
-            Run it on the leader, because only the leader measures round trips. The sums use the \
-            longest delays of the last hour.
+            Run it on the leader, because only the leader measures round trips. The times follow from \
+            the longest delays of the last hour, and --json shows their formulas.
             """
     )
 
@@ -204,16 +204,28 @@ struct TimingCommand: ParsableCommand {
 }
 
 extension TimingReply {
+    private static let meanings: [String: String] = [
+        "round_trip": "to another voter and back",
+        "sync": "a write to this host's disk",
+        "lateness": "electd's wait for a processor",
+        "failover": "time without a leader after the leader has failed",
+        "restart": "the same after all voters have restarted",
+        "healing": "the same after a network outage has ended",
+        "transfer": "the same in a planned hand-over",
+    ]
+
     func page(_ paint: TerminalColours) -> [String] {
-        var seen = [["MEASURED", "COUNT", "TYPICAL", "WORST"]]
+        var seen = [["MEASURED", "COUNT", "TYPICAL", "WORST", "MEANING"]]
         for one in measured {
             seen.append([
                 one.name, String(one.count), one.typical.map(milliseconds) ?? "-",
-                one.worst.map(milliseconds) ?? "-",
+                one.worst.map(milliseconds) ?? "-", Self.meanings[one.name] ?? "",
             ])
         }
-        var sums = [["AT WORST", "TIME", "MADE UP OF"]]
-        for bound in bounds { sums.append([bound.name, milliseconds(bound.time), bound.formula]) }
+        var sums = [["AT WORST", "TIME", "MEANING"]]
+        for bound in bounds {
+            sums.append([bound.name, milliseconds(bound.time), Self.meanings[bound.name] ?? ""])
+        }
         var lines = ["Settings  lease \(lease) ms, heartbeat \(heartbeat) ms"]
         lines += [""] + paint.headedTable(seen, isNumber: [1, 2, 3])
         lines += [""] + paint.headedTable(sums, isNumber: [1])
