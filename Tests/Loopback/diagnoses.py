@@ -16,8 +16,8 @@ from fnmatch import fnmatchcase
 
 import pytest
 
-from harness.electctl import started
-from harness.hosts import LONG_LEASE, Cluster
+from harness.electctl import does, restart, started
+from harness.hosts import LONG_LEASE, Cluster, free_ports
 from harness.paths import PROGRAMS
 from harness.switch_files import ADDRESS, attended, write
 from harness.waiting import eventually
@@ -204,7 +204,7 @@ def a_lost_disk():
         program(stack, db1)
         db3.send(signal.SIGTERM)
         db3.ended()
-        check(cluster, "a standby is down")
+        check(cluster, "a standby was stopped")
         shutil.rmtree(db3.state)
         db3.configuration.write_text(f"{db3.configuration.read_text()}[Cluster]\nJoin={db1.endpoint}\n")
         db3.start()
@@ -229,6 +229,42 @@ def dying_hosts():
         assert db3.journal.count("failover is paused") == 1
         db2.kill()
         check(cluster, "two of three hosts are lost")
+
+
+@pytest.mark.case
+@pytest.mark.slow
+def a_stop_is_told_from_a_crash() -> None:
+    """a voter, an observer and a restarted host report a clean stop, but do not take a later crash for one"""
+    endpoints = [f"127.0.0.1:{port}" for port in free_ports(4)]
+    with Cluster(PROGRAMS, endpoints, election=SHORT_LEASE, names=[*NAMES, "db4"]) as cluster:
+        cluster.start()
+        db1, db2, db3, observer = lead_on_db1(cluster)
+        command(db1, "set db4 role=observer")
+        db1.send(signal.SIGTERM)
+        db1.ended()
+        for host in db2, observer:
+            await_line(host, "electd was stopped on db1, *")
+        restart(observer)
+        for host in db2, observer:
+            said = does(host, "status") + does(host, "doctor", status=1)
+            assert "down, stopped" in said and "db1 does not answer, because electd was stopped there" in said
+            assert not any(suspect in said for suspect in ("cut off", "its network", "firewall", "cluster key")), said
+
+        observer.kill()
+        db1.start()
+        eventually("db1 is up", lambda: published(db2)["members"][0]["up"])
+        db1.kill()
+        observer.start()
+        for host in db2, db3, observer:
+            await_line(host, "db1 is down or cut off, *")
+
+        db1.start()
+        await_line(db2, HEALTHY)
+        for host in db1, db3:
+            host.send(signal.SIGTERM)
+            host.ended()
+        await_line(db2, "no quorum *")
+        assert "Next     start electd on db1, db3," in does(db2, "status", status=4)
 
 
 @contextlib.contextmanager

@@ -44,6 +44,8 @@ public struct View: Hashable, Sendable {
         /// Whether heartbeats have just measured it. Only a leader keeps measuring.
         package var isRoundTripCurrent = false
         public var versions: ClosedRange<UInt8>?
+        /// Whether the member has announced a clean stop, which it tells only the voters.
+        package var hasStopped: Bool = false
     }
 }
 
@@ -86,7 +88,8 @@ extension Replica {
                     silentSince: answers ? nil : peer?.liveness.aliveAt,
                     roundTrip: peer?.roundTrip.smoothed,
                     isRoundTripCurrent: peer?.recentTrip.value(at: now) ?? .zero > .zero,
-                    versions: supportedVersions(of: member.id)
+                    versions: supportedVersions(of: member.id),
+                    hasStopped: peer?.liveness.hasStopped ?? false
                 )
             },
             membersUntil: membersUntil,

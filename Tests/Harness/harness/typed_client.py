@@ -118,6 +118,7 @@ class Status:
     settings: Settings | None = None
     job: Job | None = None
     last_outage: Outage | None = None
+    stopped: list[str] | None = None
     diagnosis: Diagnosis | None = None
     epoch_since: str | None = None
     refresh_by_boottime_ns: int | None = None

@@ -127,6 +127,11 @@ extension Status {
             let replacement =
                 index.map { "'electctl replace \(name) --by \(waiting.remove(at: $0).name)'" }
                 ?? "'electctl join' on a new host"
+            if stopped.contains(name) {
+                let remedy: String =
+                    "\(Problem.startRemedy(name)); if it is lost, run \(replacement)"
+                return Problem(.voterDown, "electd was stopped on \(name)\(risk)", remedy: remedy)
+            }
             return Problem(
                 .voterDown,
                 "\(name) is down or cut off\(risk)",
@@ -252,6 +257,11 @@ extension Status {
 extension Problem {
     package static let otherKeyRemedy: String =
         "copy the cluster's key file to the host that lacks it, and run 'electctl key rotate' there"
+
+    /// A member that was started again but cannot reach anybody still seems to be stopped.
+    package static func startRemedy(_ name: String) -> String {
+        "start electd on \(name), or run 'electctl doctor' there if it has been started"
+    }
 
     /// The problem of a host that has lost its state, while the cluster still lists its old identity.
     package static func notAdmitted(_ name: String) -> Problem {

@@ -104,6 +104,8 @@ public struct Status: Hashable, Sendable, Decodable {
     package var withoutState: [String] = []
     /// The silent members from whose addresses packets with another cluster key arrive.
     package var withOtherKey: [String] = []
+    /// The members that have stopped cleanly, and have not been heard since.
+    package var stopped: [String] = []
     /// What the daemon concludes from all this; nil up to release 0.4.0.
     package var diagnosis: Diagnosis?
     /// A stable code for the reason of this answer, such as `expired`.
@@ -183,6 +185,7 @@ public struct Status: Hashable, Sendable, Decodable {
         applicants = try object.decodeIfPresent([String].self, forKey: .applicants) ?? []
         withoutState = try object.decodeIfPresent([String].self, forKey: .withoutState) ?? []
         withOtherKey = try object.decodeIfPresent([String].self, forKey: .withOtherKey) ?? []
+        stopped = try object.decodeIfPresent([String].self, forKey: .stopped) ?? []
         // A later release may report a severity that this one does not know.
         diagnosis = try? object.decode(Diagnosis.self, forKey: .diagnosis)
         cause = try object.decode(String.self, forKey: .cause)
@@ -213,7 +216,7 @@ public struct Status: Hashable, Sendable, Decodable {
         case isSuspect = "suspect"
         case withoutState = "without_state"
         case withOtherKey = "with_other_key"
-        case distrusted
+        case distrusted, stopped
         case delayedMove = "delayed_move"
         case withoutJob = "without_job"
         case missingUnits = "missing_units"
@@ -287,6 +290,7 @@ extension Status: JSONWritable {
             if !applicants.isEmpty { writer.field("applicants", applicants) }
             if !withoutState.isEmpty { writer.field("without_state", withoutState) }
             if !withOtherKey.isEmpty { writer.field("with_other_key", withOtherKey) }
+            if !stopped.isEmpty { writer.field("stopped", stopped) }
             if let diagnosis { writer.field("diagnosis", diagnosis.write) }
             writer.field("cause", cause)
             writer.field("text", text)

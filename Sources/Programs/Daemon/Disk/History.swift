@@ -31,6 +31,8 @@ struct History: ~Copyable {
     private(set) var leaderChange: HistoryEntry?
     /// The first entry of the newest epoch, with its boot clock time if this process has added it.
     private var epochStart: (entry: HistoryEntry, at: Instant?)?
+    /// The members that are down after a clean stop, and when this host learned that.
+    private var stops: [String: Instant] = [:]
 
     /// When the host booted, in Unix seconds. It changes if the wall clock is set.
     private var bootTime: Int?
@@ -64,6 +66,28 @@ struct History: ~Copyable {
         evictOldEntries()
         linesInFile = entries.count
         needsRewriting = !isIntact || found.count > entries.count
+        for (previous, entry) in zip(found, found.dropFirst()) {
+            noteStops(in: entry, after: previous, at: .zero)
+        }
+    }
+
+    /// Whether a decree says that the member has stopped cleanly, and it has not been heard since.
+    func showsStop(of member: View.MemberReachability) -> Bool {
+        stops[member.id.name].map { member.heardAt ?? .zero <= $0 } ?? false
+    }
+
+    private mutating func noteStops(in entry: HistoryEntry, after: HistoryEntry?, at now: Instant) {
+        // In the decrees that this host has missed, a member may have returned and crashed.
+        guard after?.decree == entry.decree &- 1 else { return stops.removeAll() }
+        guard Cause(name: entry.cause) == .down || !stops.isEmpty else { return }
+        for part in entry.change.split(separator: ",") {
+            switch MemberEvent.parse(String(part.drop { $0 == " " })) {
+            case (let name, .stopped)? where Cause(name: entry.cause) == .down: stops[name] = now
+            case (let name, let event)? where [.up, .down, .removed, .forgotten].contains(event):
+                stops[name] = nil
+            default: break
+            }
+        }
     }
 
     /// Entries about locks are counted separately, because a few busy hours would otherwise erase
@@ -156,6 +180,7 @@ struct History: ~Copyable {
         last = decree.state
         let json = entry.json
         let isAboutLocks = entry.isAboutLocks(after: newest)
+        noteStops(in: entry, after: newest, at: now)
         newest = entry
         entries.append(Line(json: json, isAboutLocks: isAboutLocks, added: (entry, now)))
         evictOldEntries()

@@ -173,7 +173,9 @@ struct NoLeader {
             .noQuorum,
             "no quorum on this host: \(names.subject("does", "do")) not answer\(direction)\(lost)",
             caveat: "the others may still have a leader",
-            remedy: "check with 'electctl status' there, then start them or repair the network"
+            remedy: silent.allSatisfy(\.hasStopped)
+                ? Problem.startRemedy(names.listed)
+                : "check with 'electctl status' there, then start them or repair the network"
         )
         explanation.problem.lastResort =
             "only if \(names.subject("is", "are")) powered off and cannot be started, see 'electctl "

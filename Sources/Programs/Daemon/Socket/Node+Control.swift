@@ -16,7 +16,11 @@ extension Node: ControlHost {
     func leaderBytes(at now: Instant) -> [UInt8] { reporter.leader(replica.answer(at: now)).bytes }
 
     func status(at now: Instant) -> Status {
-        let view = replica.view(at: now)
+        var view = replica.view(at: now)
+        // An observer, or a voter that has restarted, knows of a clean stop only from its history.
+        for (index, member) in view.members.enumerated() where !member.isReachable {
+            if reporter.history.showsStop(of: member) { view.members[index].hasStopped = true }
+        }
         var facts = reporter.status.facts(replica.answer(at: now), view, at: now)
         let epoch = facts.answer.reply.epoch
         facts.instance = .current

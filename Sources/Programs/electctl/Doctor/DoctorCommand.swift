@@ -193,6 +193,7 @@ extension DoctorReport {
             lease: snapshot.timing.lease,
             members: snapshot.status.members,
             withOtherKey: snapshot.status.withOtherKey,
+            stopped: snapshot.status.stopped,
             own: snapshot.setup?.own.filter { !outdated.contains($0.address) } ?? [],
             port: snapshot.setup?.listen.lazy.compactMap { try? Endpoint($0).port }.first
                 ?? configuration?.listen.first?.port ?? Endpoint.defaultPort,

@@ -209,6 +209,7 @@ struct PathSnapshot {
     var lease: UInt64
     var members: [Member] = []
     var withOtherKey: [String] = []
+    var stopped: [String] = []
     var own: [OwnAddress] = []
     var port: UInt16
     var rules: String?
@@ -350,6 +351,10 @@ struct PathSnapshot {
                 return source.flatMap { firewall.rule(dropping: $0, port: port) }
             }.first
             if let rule { return dropped(from: name, by: rule) }
+            if stopped.contains(name) {
+                let message: String = "\(name) does not answer, because electd was stopped there"
+                return .fault("way-silent", message, remedy: Problem.startRemedy(name))
+            }
             return .fault(
                 "way-silent",
                 "\(name) does not answer this host",

@@ -26,13 +26,14 @@ extension Member {
     }
 
     /// What this host observes beyond that, with the length of a silence.
-    func observation(at now: Instant) -> [String] {
+    func observation(at now: Instant, hasStopped: Bool) -> [String] {
         switch condition {
         case .answering, .unknown: []
         case .returning: ["answers again"]
+        case _ where hasStopped:
+            [silentSince.map { "stopped \(wholeUnits(now - Instant($0))) ago" } ?? "stopped"]
         case .silent(nil), .down(nil): [lastHeard == nil ? "never heard" : "silent"]
-        // A host that is down but was just heard either receives nothing, or has just stopped
-        // cleanly.
+        // A host that is down but was just heard probably receives nothing.
         case .down(let since?) where now - since < .seconds(2):
             ["heard \(wholeUnits(now - since)) ago", "does not answer"]
         case .silent(let since?), .down(let since?): ["silent for \(wholeUnits(now - since))"]

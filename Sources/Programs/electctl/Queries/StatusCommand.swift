@@ -285,7 +285,10 @@ extension Status {
 
     private func state(of member: Member, at now: UInt64) -> String {
         let job: [String] = withoutJob.contains(member.name) ? ["lacks the job"] : []
-        let seen = member.name == selfName ? ["this host"] : member.observation(at: Instant(now))
+        let seen: [String] =
+            member.name == selfName
+            ? ["this host"]
+            : member.observation(at: Instant(now), hasStopped: stopped.contains(member.name))
         return (member.agreedState(unready: unready) + job + seen).listed
     }
 }
