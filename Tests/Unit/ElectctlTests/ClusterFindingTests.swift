@@ -55,6 +55,15 @@ struct ClusterFindingTests {
         #expect(problems.map(\.kind) == [.noLeader])
     }
 
+    @Test("any host remarks on a lock that has been held for a day", arguments: [23, 25])
+    mutating func lockHeldForADay(hours: Int) throws {
+        let value: String = "since=\(Int(Date().timeIntervalSince1970) - hours * 3600)"
+        status.locks = [try #require(LockClaim(key: "electd.lock.a.1", value: value, on: "db3"))]
+        let findings: [Finding] = try #require(examine(locksOf: status)).findings
+        #expect(findings.map(\.code) == (hours < 24 ? [] : ["lock-held-long"]))
+        #expect(findings.allSatisfy { !$0.isFault })
+    }
+
     @Test("each finding stays in the group in which scripts look for it")
     mutating func groups() {
         status.answer.role = .unsure

@@ -60,6 +60,12 @@ func examine(locksOf status: Status) -> Examination? {
                 "\(holder), but that process is gone, unless it runs in a container",
                 remedy: claim.remedy
             )
+        } else if claim.age(at: WallClock.seconds) >= .seconds(24 * 3600) {
+            findings.addRemark(
+                "lock-held-long",
+                "\(holder), which blocks all other work that needs this lock",
+                remedy: "look for failed or stuck work on \(claim.host); \(claim.remedy)"
+            )
         }
     }
     let summary: String = status.locks.map(status.holder).joined(separator: "; ")
