@@ -92,6 +92,12 @@ struct RecoverCommand: ParsableCommand {
                     : ", then 'electctl token', and with that token 'electctl join' on "
                         + others.joined(separator: ", ")),
         ])
+        if record.decided?.state.member(record.node)?.role == .witness {
+            standardOutput(
+                "\(record.node) was a witness, and now leads; once the other hosts vote again, run "
+                    + "'electctl set \(record.node) role=witness'"
+            )
+        }
         if yes { standardError(record.limitsOfRecovery) }
     }
 
