@@ -227,6 +227,20 @@ def question_survives_a_restart():
 
 
 @pytest.mark.case
+def doctor_finds_a_restored_key() -> None:
+    """the key file from before a rotation is a fault, until the current file is back"""
+    with alone(election=LONG_LEASE) as host:
+        key = host.directory.parent / "cluster.key"
+        backup = key.read_text()
+        does(host, "key", "rotate")
+        current = key.read_text()
+        key.write_text(backup)
+        eventually("the finding", lambda: "key-outdated" in findings(host))
+        key.write_text(current)
+        assert not any(word.startswith("key-") for word in findings(host))
+
+
+@pytest.mark.case
 def key_behind_a_link():
     """key rotate finds the file of Key=, keeps a link, and refuses a repetition even after a restart"""
     with alone(election=LONG_LEASE) as host:

@@ -4,6 +4,7 @@ import Config
 import Control
 import ElectTypes
 import Linux
+import StateStore
 import SystemPackage
 
 /// Examines whether electd.conf is valid, and agrees with the running cluster.
@@ -90,6 +91,7 @@ struct KeySnapshot {
     var allowedOwners: [UInt32] = [0]
     var isHidden = false
     var isChanged = false
+    var isOutdated: Bool = false
 
     func examined() -> Examination {
         var findings: [Finding] = []
@@ -117,7 +119,13 @@ struct KeySnapshot {
                     "run 'chown root \(path)'; if that user must not know the key, run 'electctl key rotate'"
             )
         }
-        if isChanged {
+        if isOutdated {
+            findings.addFault(
+                "key-outdated",
+                "\(path) has a cluster key from before a rotation, so this host's tokens do not work",
+                remedy: "copy the key file from another member, and renew your backup of it"
+            )
+        } else if isChanged {
             findings.addFault(
                 "key-changed",
                 "electd was started with another cluster key than the one in \(path)",
@@ -138,22 +146,23 @@ extension KeySnapshot {
         owner = file.isContainerCredential ? nil : try? FileSystem.status(of: path).userID.rawValue
         do {
             let key = try file.read()
+            let stored: [UInt8] = Self.storedKeys(in: state)
+            isOutdated = stored.contains(SHA256Digest.checksum(key.bytes))
             guard let credential = file.copy else { return }
             let directory = String(credential.dropLast("/cluster.key".count))
             let used = try? ClusterKey(path: "/", credentialsDirectory: directory)
-            isChanged = used != nil && used != key && Self.newestKey(in: state) != key
+            isChanged = used != nil && used != key && !stored.starts(with: key.bytes)
         } catch {
             isHidden = FileSystem.deniesReading(path)
             readError = error.description
         }
     }
 
-    /// After `electctl key rotate`, the daemon uses this key instead of the one that it started with.
-    private static func newestKey(in state: String?) -> ClusterKey? {
-        guard let state, let directory = try? Directory.open(state),
-            let bytes = try? directory.open("cluster.keys").read(at: 0, count: ClusterKey.length)
-        else { return nil }
-        return ClusterKey(bytes: bytes)
+    /// The daemon's own file of keys. It begins with the key in use, and also has the checksums of
+    /// those that `electctl key rotate` has replaced.
+    private static func storedKeys(in state: String?) -> [UInt8] {
+        guard let state, let directory = try? Directory.open(state) else { return [] }
+        return (try? directory.contents("cluster.keys", limit: 1 << 16)) ?? []
     }
 }
 
