@@ -10,11 +10,12 @@ import pty
 import shutil
 import signal
 import subprocess
+import termios
 import textwrap
 
 import pytest
 
-from harness.electctl import advised, does
+from harness.electctl import advised, does, hears, result, started
 from harness.injection import injecting
 from harness.setting_up import files, new_hosts, refused, reinstall, run, set_up, start
 from harness.waiting import eventually
@@ -172,6 +173,26 @@ def token_is_pasted():
             keys.write("".join(f"  {line}\r\n" for line in textwrap.wrap(token, 40)).encode())
             run(second, "join", None, stdin=given)
         assert files(second)["cluster.key"][0] == files(first)["cluster.key"][0]
+
+
+@pytest.mark.case
+def token_is_not_echoed() -> None:
+    """the terminal does not show the token, and is restored after Ctrl-C, after a refusal and after success"""
+    with new_hosts() as (first, second, _):
+        token = run(first, "create prod").stdout
+        words = ["join", "--config", str(second.configuration), "--name", second.name]
+        inside = [*second.inside, "setsid", "--ctty"]
+        for typed, status in (("\x03", -signal.SIGINT), (token[:30] + "0" * 16 + token[46:], 5), (token, 0)):
+            keyboard, terminal = pty.openpty()
+            with open(keyboard, "r+b", buffering=0) as screen, open(terminal) as given:
+                modes = termios.tcgetattr(given)
+                with started(second, *words, inside=inside, stdin=given, start_new_session=False) as join:
+                    hears(join, b"paste the token")
+                    screen.write(typed.encode())
+                    assert result(join)[0] == status
+                assert termios.tcgetattr(given) == modes
+                screen.write(b"typed later\n")
+                assert screen.readline() == b"typed later\r\n"
 
 
 @pytest.mark.case

@@ -55,7 +55,7 @@ struct JoinCommand: ParsableCommand {
     func run() throws {
         let source = try tokenSource()
         defer { Self.discardInput(of: source) }
-        let token = try readToken(from: source)
+        let token = try source.withoutEcho { try readToken(from: source) }
         var command = self
         try command.join(with: token)
     }
@@ -248,7 +248,7 @@ struct JoinCommand: ParsableCommand {
         var fault = Token.Fault.missing
         do throws(SystemError) {
             let isTerminal = source.isTerminal
-            if isTerminal { standardError("paste the token, and press Enter:") }
+            if isTerminal { standardError("paste the token (it is not shown), and press Enter:") }
             var input: [UInt8] = []
             while fault != .damaged, input.count < 1 << 16 {
                 let chunk = try source.read(upTo: 4096)
