@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from harness.electctl import advised, alone, does, on_terminal
+from harness.electctl import advised, alone, does, hears, on_terminal, started
 from harness.hosts import LONG_LEASE, Cluster, bound_socket
 from harness.paths import PROGRAMS
 from harness.waiting import eventually
@@ -91,7 +91,10 @@ def only_advice_is_adapted() -> None:
     """a label that quotes a command stays as it is, and advice names its instance once, wherever the line breaks"""
     with alone(election=LONG_LEASE) as host:
         label = "hint=run 'systemctl restart electd' first"
-        assert label in does(host, "set", host.name, f"label={label}")
+        with started(host, "watch") as watch:
+            hears(watch, b"snapshot")
+            assert label in does(host, "set", host.name, f"label={label}")
+            assert label.encode() in next(line for line in watch.stdout if b"hint=" in line)
         assert label in does(host, "status")
         assert label in page(f"status --socket {host.socket}", 200)
         instance = host.directory / "electd@web"

@@ -53,11 +53,11 @@ struct WatchCommand: ParsableCommand {
                         text != lastSentence
                     else { continue }
                     lastSentence = text
-                    standardOutput(
+                    notice.print(
                         "\(timestamp(unixSeconds: WallClock.seconds))  \(text.printable)"
                     )
                 } else {
-                    standardOutput(notice.line)
+                    notice.print(notice.line)
                 }
                 lines += 1
             }
@@ -83,6 +83,14 @@ struct WatchCommand: ParsableCommand {
 }
 
 extension Notice {
+    /// A decree may quote a label, which must not be rewritten like advice.
+    fileprivate func print(_ line: String) {
+        guard case .event(let reply) = self, reply.kind == "decided" else {
+            return standardOutput(line)
+        }
+        standardOutput(data: [line])
+    }
+
     var line: String {
         switch self {
         case .snapshot(let status): "\(status.sequence) snapshot: \(status.summary)"
