@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package import ElectTypes
+import ElectTypes
 
 /// The leader to wait for. The client and the daemon both use ``isSatisfied(by:now:)``, so they
 /// agree on which reply ends the wait.
@@ -56,12 +56,7 @@ public struct WaitLeader: Hashable, Sendable {
 
     /// Refuses a minimum validity that the lease can never satisfy. This is checked only while there
     /// is a leader, because this host's settings may otherwise be outdated.
-    ///
-    /// - Parameter longestValidity: gets the lease, the heartbeat, and whether this host would lead.
-    package func refusal(
-        by status: Status,
-        _ longestValidity: (ElectTypes.Span, ElectTypes.Span, Bool) -> ElectTypes.Span
-    ) -> ControlError? {
+    package func refusal(by status: Status) -> ControlError? {
         guard minimumValidityMilliseconds > 0, status.answer.role != .unsure,
             let lease = status.settings?.lease, let heartbeat = status.settings?.heartbeat
         else { return nil }
@@ -72,8 +67,11 @@ public struct WaitLeader: Hashable, Sendable {
             case .anyone: status.answer.role == .leader
             case .host(let name): name == status.selfName
             }
-        let longest = longestValidity(.milliseconds(lease), .milliseconds(heartbeat), isOwnLease)
-            .wholeMilliseconds
+        let longest = ClockBound.longestValidity(
+            lease: .milliseconds(lease),
+            heartbeat: .milliseconds(heartbeat),
+            onLeader: isOwnLease
+        ).wholeMilliseconds
         guard minimumValidityMilliseconds >= longest else { return nil }
         return .refused(
             """

@@ -10,6 +10,6 @@ extension ControlServer {
         let answer = host.leader(at: now)
         if wait.isSatisfied(by: answer, now: UInt64(now)) { return host.leaderBytes(at: now) }
         guard wait.minimumValidityMilliseconds > 0 else { return nil }
-        return wait.refusal(by: host.status(at: now), ClockBound.longestValidity)?.reply()
+        return wait.refusal(by: host.status(at: now))?.reply()
     }
 }

@@ -154,7 +154,7 @@ struct WaitLeaderCommand: ParsableCommand {
         while true {
             let status = try follower.next(until: wakeAt)
             if let status, isUsable(status.answer) { return status.answer }
-            if let refusal = status.flatMap({ wait.refusal(by: $0, ClockBound.longestValidity) }) {
+            if let refusal = status.flatMap({ wait.refusal(by: $0) }) {
                 throw .answered(refusal)
             }
             guard .now() < end else {

@@ -21,20 +21,20 @@ public struct ClockBound: Hashable, Sendable {
     /// How long the leader counts a grant, from when it sent the request:
     ///
     ///     lease × (1 − rho) / (1 + rho), less one microsecond for the granule of the clock
-    func counted(_ lease: Span) -> Span {
+    package func counted(_ lease: Span) -> Span {
         Span(nanoseconds: shortened(lease).nanoseconds - 1000)
     }
 
     /// The inverse of `counted`: the grant that the leader must ask for in order to lead for at
     /// least `span`.
-    func grant(counting span: Span) -> Span {
+    package func grant(counting span: Span) -> Span {
         let wanted = span.nanoseconds + 1000
         return Span(nanoseconds: (wanted * (1_000_000 + ppm) - 1) / (1_000_000 - ppm) + 1)
     }
 
     /// Shortens a span by the share of a grant that the leader does not count. The time between
     /// heartbeats is shortened as well, so the same number of them may be lost.
-    func shortened(_ span: Span) -> Span {
+    package func shortened(_ span: Span) -> Span {
         Span(nanoseconds: span.nanoseconds * (1_000_000 - ppm) / (1_000_000 + ppm))
     }
 
