@@ -28,6 +28,8 @@ public enum ClientError: Error, Hashable, Sendable, CustomStringConvertible {
             "electd is not running: no process listens on \(socket); see 'systemctl status electd'"
         case .unreachable(let socket, .permissionDenied):
             "cannot ask electd at \(socket): \(howToGetAccess(to: socket))"
+        case .unreachable(let socket, .addressFamilyNotSupported):
+            "cannot ask electd at \(socket): add AF_UNIX to RestrictAddressFamilies= of this service"
         case .unreachable(let socket, let error):
             "cannot reach electd at \(socket): \(error); see 'systemctl status electd'"
         case .disconnected(let socket):
@@ -63,9 +65,10 @@ public enum ClientError: Error, Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    /// Whether this process lacks the permission to use the socket.
+    /// Whether this process lacks the permission to use the socket, or any Unix socket.
     package var isForbidden: Bool {
-        if case .unreachable(_, .permissionDenied) = self { true } else { false }
+        guard case .unreachable(_, let errno) = self else { return false }
+        return errno == .permissionDenied || errno == .addressFamilyNotSupported
     }
 
     /// The exit status for a program whose only call failed with this error.

@@ -183,7 +183,7 @@ public struct Electd: ~Copyable {
 
     /// Returns the members, and the hosts that may join but have not joined yet.
     ///
-    /// Prefer ``view(socket:timeout:)`` unless you need those hosts, or details such as the roles.
+    /// Prefer ``members(socket:timeout:)`` unless you need those hosts, or further details.
     public mutating func members() throws(ClientError) -> MembersReply {
         try call(.listMembers)
     }
@@ -268,60 +268,4 @@ public struct Electd: ~Copyable {
 /// Returns whole milliseconds, rounded up, because 0 means "no limit" on the socket.
 private func milliseconds(_ timeout: Duration) -> UInt64 {
     UInt64(clamping: Span(timeout).millisecondsUp)
-}
-
-extension Electd {
-    /// Waits until a leader matches `wanted`.
-    ///
-    /// electd replies when the condition is met; nothing is polled. The wait continues if electd is
-    /// not running yet, restarts, or is too busy.
-    ///
-    /// Prefer ``follow(socket:)``, or ``lead(program:socket:onOverrun:log:work:)`` to run work,
-    /// because this call blocks its thread, and does not tell you when the leadership ends.
-    ///
-    /// - Parameters:
-    ///   - wanted: the leader to wait for. Its `timeoutMilliseconds` is ignored.
-    ///   - socket: the path of electd's socket, or nil for ``socket``.
-    ///   - timeout: the longest time to wait, or nil to wait forever.
-    /// - Throws: `answered(.timedOut)` after the timeout.
-    public static func waitLeader(
-        _ wanted: WaitLeader,
-        socket: String? = nil,
-        timeout: Duration? = nil
-    ) throws(ClientError) -> LeaderReply {
-        let socket = socket ?? Electd.socket
-        let deadline = deadline(after: timeout)
-        var backoff = ConnectBackoff()
-        while true {
-            var wait = wanted
-            let left = max(1, (deadline - .now()).millisecondsUp)
-            wait.timeoutMilliseconds = deadline == .never ? 0 : UInt64(left)
-            var obstacle: ClientError?
-            do {
-                var electd = Electd(
-                    over: try Connection(startingAt: socket, until: deadline, &backoff)
-                )
-                // electd reports the timeout itself; allow 100 ms for that reply.
-                let limit = deadline + .milliseconds(100)
-                let reply: LeaderReply = try electd.call(.waitLeader(wait), deadline: limit)
-                // The lease may have ended while the reply was on its way.
-                if wanted.isSatisfied(by: reply, now: UInt64(.now())) { return reply }
-                backoff.end()
-            } catch .silent {
-                throw .answered(timedOut(.silent(socket: socket)))
-            } catch .answered(.busy(let text)) {
-                obstacle = .answered(.busy(text))
-            } catch {
-                // electd restarts or stops: ask again.
-                guard error.isTemporary else { throw error }
-                obstacle = error
-            }
-            if deadline <= .now() { throw .answered(timedOut(obstacle)) }
-        }
-    }
-}
-
-private func timedOut(_ error: ClientError?) -> ControlError {
-    let reason = error.map { ": \($0)" } ?? "; see 'electctl status'"
-    return .timedOut("there was no matching leader in time\(reason)")
 }

@@ -84,21 +84,20 @@ public struct LeasePageReader: ~Copyable {
 
     /// Why this process cannot tell when the answers of the page expire, and what to do about it.
     package var obstacle: Problem? {
+        Self.obstacle(at: path, hidesBoot: !isInMemory && bootID == nil, otherClock: hasOtherClock)
+    }
+
+    static func obstacle(at path: String, hidesBoot: Bool, otherClock: Bool) -> Problem? {
         func problem(_ cause: String, _ remedy: String) -> Problem {
             let message = "cannot tell when the lease ends, because \(cause)"
             return Problem(.noLeader, isFault: true, message, remedy: remedy)
         }
-        if !isInMemory, bootID == nil {
+        if hidesBoot {
             let cause = "\(path) is not on a tmpfs, and /proc does not show the boot ID"
             return problem(cause, "if the unit has ProcSubset=pid, remove that setting")
         }
         let remedy = "run this program in a time namespace with the same offsets"
-        return hasOtherClock ? problem("the clock of electd has another offset", remedy) : nil
-    }
-
-    /// Whether the times of these fields belong to the boot and the clock of this process.
-    func canTellTime(of fields: LeaseFields) -> Bool {
-        fields.clock.agrees(with: clock) && isOfThisBoot(LeaseSnapshot(fields))
+        return otherClock ? problem("the clock of electd has another offset", remedy) : nil
     }
 
     private func isOfThisBoot(_ seen: LeaseSnapshot) -> Bool {
@@ -228,7 +227,7 @@ public struct LeasePageReader: ~Copyable {
 
     /// Opens the lease page. The user `electd` could replace it with a symbolic link to any file,
     /// so root opens it through `Directory`, which follows no links in another user's directory.
-    private static func openFile(_ path: String) throws(SystemError) -> File {
+    static func openFile(_ path: String) throws(SystemError) -> File {
         guard effectiveUser() == 0, path == self.path(beside: path) else {
             return try File.open(path)
         }

@@ -72,15 +72,12 @@ package struct PublicFiles {
     }
 
     /// The lease page; nil if it is missing, half written, or of another boot or clock.
-    private func trustedPage() throws(ClientError) -> (LeaseFields?, obstacle: Problem?) {
-        do {
-            let reader = try LeasePageReader(beside: socket)
-            guard let fields = reader.read(), reader.canTellTime(of: fields) else {
-                return (nil, reader.obstacle)
-            }
-            return (fields, nil)
+    private func trustedPage() throws(ClientError) -> (fields: LeaseFields?, obstacle: Problem?) {
+        do throws(SystemError) {
+            let file = try LeasePageReader.openFile(RuntimeFile.lease.path(beside: socket))
+            return try LeasePageCopier().read(file)
         } catch {
-            if error.isForbidden { throw unreadable("lease", .permissionDenied) }
+            if error.errno == .permissionDenied { throw unreadable("lease", error.errno) }
             return (nil, nil)
         }
     }
@@ -113,14 +110,14 @@ extension Status {
     }
 
     /// Whether the same member has written both files, in the same boot.
-    fileprivate func isFromDaemon(of page: LeaseFields?) -> Bool {
+    func isFromDaemon(of page: LeaseFields?) -> Bool {
         guard let page else { return false }
         // The cluster's ID has the same form as the boot's.
         return selfName == page.selfName && BootClock.bootID(answer.bootID) == page.bootID
             && BootClock.bootID(clusterID) == page.clusterID
     }
 
-    fileprivate func hasLeadership(of page: LeaseFields) -> Bool {
+    func hasLeadership(of page: LeaseFields) -> Bool {
         isFromDaemon(of: page) && page.answer == (answer.role == .leader ? .leader : .follower)
             && answer.epoch == page.epoch && answer.leader == page.leader
             && HostName.isValid(page.leader.utf8)

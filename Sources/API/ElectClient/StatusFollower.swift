@@ -164,8 +164,8 @@ package struct StatusFollower: ~Copyable {
         switch error {
         case _ where !isWatched: askAt = .now() + Self.replyTime
         // A daemon that starts creates the socket, and writes the files.
-        case .unreachable(_, .noSuchFileOrDirectory), .unreachable(_, .permissionDenied):
-            askAt = .never
+        case .unreachable(_, .noSuchFileOrDirectory): askAt = .never
+        case _ where error.isForbidden: askAt = .never
         case .disconnected: askAt = .now() + Self.replyTime
         default: askAt = .now() + Self.longestInterval
         }

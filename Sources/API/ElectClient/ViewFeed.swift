@@ -30,6 +30,9 @@ final class ViewFeed: Sendable {
             try startClientThread(for: socket) {
                 wakeup.interrupting {
                     do { try feed.follow(socket, wakeup, log) { announcer.yield() } } catch {
+                        // A program that keeps the last view must not keep its leader forever.
+                        let hasLeader = feed.state.withLock { $0.latest.leader != nil }
+                        if hasLeader, feed.update(nil) { announcer.yield() }
                         announcer.finish(throwing: error)
                     }
                 }

@@ -30,6 +30,15 @@ public struct File: ~Copyable, Sendable {
         File(try OwnedDescriptor.open(path, access.flag, path: path), path: path)
     }
 
+    /// Opens a file for reading, but only if it belongs to this user, and is no symbolic link.
+    package static func open(_ path: String, ownedBy owner: UserID) throws(SystemError) -> File {
+        let opened = try OwnedDescriptor.open(path, CLINUX_READ_ONLY | CLINUX_NO_FOLLOW, path: path)
+        guard try opened.status(path: path).userID == owner else {
+            throw SystemError("open", path, .notPermitted)
+        }
+        return File(opened, path: path)
+    }
+
     /// Reads a whole file, even in /proc, where files report no size. Throws `EFBIG` if the file is
     /// longer than `limit`.
     public static func contents(_ path: String, limit: Int) throws(SystemError) -> [UInt8] {
@@ -51,7 +60,7 @@ public struct File: ~Copyable, Sendable {
         try descriptor.readToEnd(limit: limit)
     }
 
-    func contents(limit: Int) throws(SystemError) -> [UInt8] {
+    package func contents(limit: Int) throws(SystemError) -> [UInt8] {
         // Most files are tiny, so a buffer for the whole limit would cost more than the read.
         var bytes: [UInt8] = []
         while bytes.count <= limit {

@@ -5,7 +5,6 @@ import Config
 import Control
 import ElectClient
 import ElectTypes
-import Election
 import Linux
 import SystemPackage
 
@@ -129,44 +128,13 @@ struct WaitLeaderCommand: ParsableCommand {
 
     private static let timedOut = "there was no matching leader in time"
 
-    /// Lets the daemon wait, which costs nothing however long it takes. If this process may not ask
-    /// it, or cannot use its reply, follows the status instead.
     private func match(_ wait: WaitLeader, until end: Instant) throws(ClientError) -> LeaderReply {
-        func isUsable(_ answer: LeaderReply) -> Bool {
+        try Electd.waitLeader(wait, socket: socket.path, until: end) {
             // After `--lost` has returned, the rest of that lease must not start the work again.
-            if wantsThisHost, let page = try? LeasePageReader(beside: socket.path),
-                page.isRenewalLate()
-            {
-                return false
+            guard wantsThisHost, let page = try? LeasePageReader(beside: socket.path) else {
+                return true
             }
-            return wait.isSatisfied(by: answer, now: UInt64(.now()))
-        }
-        do {
-            let left = end == .never ? nil : Duration(end - .now())
-            let answer = try Electd.waitLeader(wait, socket: socket.path, timeout: left)
-            if isUsable(answer) { return answer }
-        } catch  where error.isForbidden {}
-
-        var follower = try StatusFollower(socket: socket.path)
-        var anyValidity = wait
-        anyValidity.minimumValidityMilliseconds = 0
-        var wakeAt = end
-        while true {
-            let status = try follower.next(until: wakeAt)
-            if let status, isUsable(status.answer) { return status.answer }
-            if let refusal = status.flatMap({ wait.refusal(by: $0) }) {
-                throw .answered(refusal)
-            }
-            guard .now() < end else {
-                let reason =
-                    status?.reasonToWait(for: wait.wanted, at: .now())
-                    ?? follower.obstacle.explanation
-                throw .answered(.timedOut("\(Self.timedOut): \(reason.printable)"))
-            }
-            // Nothing announces a renewal, after which the validity is longest. If only that is
-            // missing, look again soon; it comes within a heartbeat, or the lease expires.
-            let awaitsRenewal = status.map { anyValidity.isSatisfied(by: $0.answer, now: 0) }
-            wakeAt = awaitsRenewal == true ? min(end, .now() + .milliseconds(10)) : end
+            return !page.isRenewalLate()
         }
     }
 

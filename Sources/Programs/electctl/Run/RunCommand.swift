@@ -184,7 +184,7 @@ struct RunCommand: WrapperCommand {
         while true {
             readiness.renew()
             do throws(ClientError) {
-                _ = try Electd.waitLeader(
+                _ = try Electd.waitOnSocket(
                     WaitLeader(.thisHost),
                     socket: socket.path,
                     timeout: .seconds(1)
