@@ -7,8 +7,8 @@
     for view in electd.follow(): ...    # the leader and the members, at each change
     electd.lead(work, program="app")    # runs work(epoch, stop) only on the leader
 
-Any user may call `get_view`, `follow`, `leader`, `status` and `wait_leader`, which read the status files if the
-socket is forbidden. The other calls to electd need the group `electd`.
+Any user may call `get_view`, `get_members`, `follow`, `leader`, `status` and `wait_leader`, which can read the
+status files instead of the socket. The other calls to electd need the group `electd`.
 
 Work keeps the epoch under which it began, and sends it along with each write. The store rejects an epoch
 lower than one that it has seen: see FENCING in electd(7). Times are nanoseconds on CLOCK_BOOTTIME.
@@ -44,15 +44,17 @@ from ._calls import (
     run,
     unless_set,
 )
+from ._current import current_members, current_view
 from ._files import ask_or_read
 from ._page import now
 from ._supervisor import Supervisor, leave_at_sigterm
-from ._view import Follower, Member, View, view_of
+from ._view import Follower, Member, MemberDetail, MemberList, View, members_of, view_of
 from ._wait import LeaderWait
 from ._work import in_a_thread
 
-__all__ = ["Error", "Event", "Hold", "Leader", "Lease", "Member", "Notice", "Unreachable", "View"]
-__all__ += ["follow", "get_view", "lead", "leader", "leading", "now", "set_ready", "status", "wait_leader", "watch"]
+__all__ = ["Error", "Event", "Hold", "Leader", "Lease", "Member", "MemberDetail", "MemberList", "Notice"]
+__all__ += ["Unreachable", "View", "follow", "get_members", "get_view", "lead", "leader", "leading", "now"]
+__all__ += ["set_ready", "status", "wait_leader", "watch"]
 
 __version__ = "0.8.0"
 
@@ -131,8 +133,16 @@ def _leader(reply: Dict[str, Any]) -> Leader:
 
 
 def get_view(*, socket: _Path = None, timeout: float = 5) -> View:
-    """Returns the leader and the members. Raises `Unreachable` if electd does not reply."""
-    return view_of(status(socket=socket, timeout=timeout))
+    """Returns the leader and the members. It usually reads only two files, so a server can call it at each request.
+
+    Raises `Unreachable` if electd has stopped, or if its last answer has expired and it does not reply.
+    """
+    return current_view(_socket_path(socket)) or view_of(status(socket=socket, timeout=timeout))
+
+
+def get_members(*, socket: _Path = None, timeout: float = 5) -> MemberList:
+    """Returns the members with what is needed to divide work among them. It asks in the same way as `get_view`."""
+    return current_members(_socket_path(socket)) or members_of(status(socket=socket, timeout=timeout))
 
 
 def follow(*, socket: _Path = None, stop: Optional[threading.Event] = None) -> Iterator[View]:
@@ -140,7 +150,8 @@ def follow(*, socket: _Path = None, stop: Optional[threading.Event] = None) -> I
 
     The leader is None while it is unknown, which includes an electd that has not started, is gone, or hangs until
     its answer expires. The loop continues when electd is back, and ends when another thread sets `stop`.
-    Raises `Unreachable` only if this process can use neither the socket nor the status files.
+    Raises `Unreachable` only if this process can use neither the socket nor the status files. The last view
+    before an exception never names a leader.
     """
     follower = Follower(_socket_path(socket))
     try:

@@ -52,12 +52,21 @@ class Unreachable(Error):
 
 
 def is_forbidden(error: Error) -> bool:
-    return error.parameters.get("errno") in (errno.EACCES, errno.EPERM)
+    return error.parameters.get("errno") in (errno.EACCES, errno.EPERM, errno.EAFNOSUPPORT)
 
 
 def is_temporary(error: Error) -> bool:
     """Whether a later try can succeed without an operator's help."""
     return error.name in ("Unreachable", "Busy") and not is_forbidden(error)
+
+
+def _unreachable(path: str, error: OSError) -> Unreachable:
+    advice = ""
+    if isinstance(error, PermissionError):
+        advice = _how_to_get_access(path)
+    elif error.errno == errno.EAFNOSUPPORT:
+        advice = "; add AF_UNIX to RestrictAddressFamilies= of this service"
+    return Unreachable("Unreachable", f"cannot ask electd at {path}: {error}{advice}", {"errno": error.errno})
 
 
 def _how_to_get_access(path: str) -> str:
@@ -94,7 +103,10 @@ class Call:
         self._path = path
         self._rest = b""
         self._messages: list[bytes] = []
-        self.socket = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
+        try:
+            self.socket = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
+        except OSError as error:
+            raise _unreachable(path, error) from None
         # The sockets of gevent and eventlet ignore SOCK_NONBLOCK.
         self.socket.setblocking(False)
         _open_calls.add(self)
@@ -107,9 +119,7 @@ class Call:
             self.socket.sendall(json.dumps(call).encode() + b"\0", socket.MSG_NOSIGNAL)
         except OSError as error:
             self.socket.close()
-            advice = _how_to_get_access(path) if isinstance(error, PermissionError) else ""
-            message = f"cannot ask electd at {path}: {error}{advice}"
-            raise Unreachable("Unreachable", message, {"errno": error.errno}) from None
+            raise _unreachable(path, error) from None
 
     def __del__(self) -> None:
         if hasattr(self, "socket"):

@@ -13,7 +13,7 @@ import os
 from typing import Any
 
 from ._calls import LONGEST_MESSAGE, Error, Steps, Unreachable, ask, is_forbidden
-from ._page import FOLLOWER, LEADER, Answer, Page, boot_words, now
+from ._page import FOLLOWER, LEADER, Answer, ForeignPage, boot_words, now, open_page, read_unmapped
 
 # Seconds between two reads of the files.
 POLL = 0.1
@@ -23,9 +23,11 @@ class PublicFiles:
     """The files beside a socket that has refused this process with the error `refusal`."""
 
     def __init__(self, socket: str, refusal: Error):
-        self._refusal = refusal
+        # The error itself would keep its traceback, and with it the frames of the caller.
+        self._refusal = str(refusal)
+        self._refusal_number: int = refusal.parameters["errno"]
         self._path = os.path.join(os.path.dirname(socket), "status.json")
-        self._page = Page(os.path.join(os.path.dirname(socket), "lease"))
+        self._page_path = os.path.join(os.path.dirname(socket), "lease")
 
     def status(self) -> dict[str, Any]:
         """Returns the status now, whose answer is `unsure` in every case of doubt.
@@ -36,9 +38,7 @@ class PublicFiles:
             began = now()
             # electd writes the page first. In this order, the page is never older than the file.
             status = self._last_status()
-            answer = self._page.read()
-            if answer is None and self._page.obstacle:
-                raise self._unusable(self._page.path, self._page.obstacle, self._refusal.parameters["errno"])
+            answer = self._read_page()
             if answer is None or answer.boot != boot_words(status["boot_id"]):
                 return _withdrawn({**status, "members_until_boottime_ns": 0})
             if status["role"] == "unsure":
@@ -53,15 +53,26 @@ class PublicFiles:
     def _last_status(self) -> dict[str, Any]:
         try:
             status = read_status(self._path)
-            has_exited = status["role"] == "unsure" and status["cause"] in ("stopped", "removed")
+            is_gone = has_exited(status)
         except OSError as error:
             raise self._unusable(self._path, error.strerror, error.errno) from None
         except (ValueError, KeyError, TypeError):
             raise self._unusable(self._path, "it is damaged", errno.EBADMSG) from None
-        if has_exited:
+        if is_gone:
             message = f"electd is not running here: {self._path} says '{status['cause']}'"
             raise Unreachable("Unreachable", message, {"errno": errno.ECONNREFUSED})
         return status
+
+    def _read_page(self) -> Answer | None:
+        try:
+            with open(self._page_path, "rb", buffering=0, opener=open_page) as file:
+                return read_unmapped(file.fileno())
+        except FileNotFoundError:
+            return None
+        except ForeignPage as error:
+            raise self._unusable(self._page_path, str(error), self._refusal_number) from None
+        except OSError as error:
+            raise self._unusable(self._page_path, error.strerror, error.errno) from None
 
     def _unusable(self, path: str, reason: str | None, number: int | None) -> Unreachable:
         return Unreachable("Unreachable", f"cannot use {path} ({reason}), and {self._refusal}", {"errno": number})
@@ -76,6 +87,10 @@ def ask_or_read(socket: str, method: str, timeout: float) -> Steps[dict[str, Any
             raise
         return PublicFiles(socket, error).status()
     return dict(reply.get("status", reply))
+
+
+def has_exited(status: dict[str, Any]) -> bool:
+    return status["role"] == "unsure" and status["cause"] in ("stopped", "removed")
 
 
 def read_status(path: str) -> dict[str, Any]:

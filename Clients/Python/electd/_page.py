@@ -4,8 +4,10 @@
 from __future__ import annotations
 
 import ctypes
+import functools
 import mmap
 import os
+import struct
 import threading
 import time
 from typing import NamedTuple
@@ -15,6 +17,7 @@ UNSURE, FOLLOWER, LEADER, CLOSED = range(4)
 # tmpfs and ramfs (linux/magic.h).
 _IN_MEMORY = (0x01021994, 0x858458F6)
 _TEN_MILLISECONDS = 10_000_000
+_LAYOUT = struct.Struct("<8s2I6Q144x4Q")
 
 
 def now() -> int:
@@ -69,8 +72,8 @@ class Page:
     def _read(self) -> Answer | None:
         try:
             return self._mapping.read() if self._mapping else None
-        except _OtherClock:
-            self.obstacle = "the time namespace of this process has another clock than that of electd"
+        except ForeignPage as error:
+            self.obstacle = str(error)
             return None
 
     def _open(self) -> None:
@@ -86,13 +89,35 @@ class Page:
             pass  # electd has not filled the file yet
 
 
-class _OtherClock(Exception):
-    pass
+class ForeignPage(OSError):
+    """This process can never tell when the answers of the page expire."""
+
+
+def read_unmapped(descriptor: int) -> Answer | None:
+    """Reads a page with system calls, because truncating a mapped page would kill the reader.
+
+    Returns None if it is damaged, half written, or of another boot.
+    """
+    for _ in range(10):
+        data = os.pread(descriptor, _LAYOUT.size, 0)
+        if len(data) < _LAYOUT.size:
+            return None
+        magic, sequence, role, *boot, epoch, decree, until, written, namespace, offset, offset_of, restarted = (
+            _LAYOUT.unpack(data)
+        )
+        if not sequence & 1 and data == os.pread(descriptor, _LAYOUT.size, 0):
+            if magic != b"ELECTLP1" or not _is_of_this_boot(boot, descriptor):
+                return None
+            _check_clock(_cached_clock(), namespace, offset, offset_of)
+            return Answer(role, epoch, until, written, restarted, decree, boot)
+        # The daemon may be suspended in the middle of a write.
+        time.sleep(0.001)
+    return None
 
 
 class _Mapping:
     def __init__(self, path: str):
-        with open(path, "rb", opener=_open_page) as file:
+        with open(path, "rb", opener=open_page) as file:
             page = memoryview(mmap.mmap(file.fileno(), 4096, prot=mmap.PROT_READ))
             is_in_memory = _file_system(file.fileno()) in _IN_MEMORY
         if bytes(page[:8]) != b"ELECTLP1":
@@ -100,9 +125,8 @@ class _Mapping:
         # An item of these views is read by one aligned load, and so atomically.
         self._halves = page.cast("I")
         self._words = page.cast("Q")
-        # A page in memory is from this boot, even if /proc hides the boot ID, or shows a container's.
-        self._boot = None if is_in_memory else _own_boot()
-        self._namespace, self._offset = _own_clock()
+        self._boot = None if is_in_memory else _required_boot()
+        self._clock = _own_clock()
 
     def read(self) -> Answer | None:
         give_up_at = 0
@@ -122,13 +146,11 @@ class _Mapping:
             os.sched_yield()
         if self._boot is not None and boot != self._boot:
             return None
-        knows_offsets = offset_of == namespace and self._offset is not None
-        if offset != self._offset if knows_offsets else namespace != self._namespace:
-            raise _OtherClock
+        _check_clock(self._clock, namespace, offset, offset_of)
         return Answer(role, epoch, valid_until, written_at, restarted_at, decree, boot)
 
 
-def _open_page(path: str, flags: int) -> int:
+def open_page(path: str, flags: int) -> int:
     """Opens the page without trusting the user electd, who can replace it with a FIFO or a link to any file."""
     directory, name = os.path.split(os.fsdecode(path))
     try:
@@ -147,12 +169,31 @@ def _fence() -> None:
     lock.acquire()
 
 
-def _own_boot() -> list[int]:
+def _is_of_this_boot(boot: list[int], descriptor: int) -> bool:
+    """A page in memory is from this boot, even if /proc hides the boot ID, or shows a container's."""
+    return boot == _own_boot() or _file_system(descriptor) in _IN_MEMORY or boot == _required_boot()
+
+
+def _required_boot() -> list[int]:
+    if boot := _own_boot():
+        return boot
+    raise ForeignPage("it is not on a tmpfs, and /proc does not show the boot ID")
+
+
+@functools.cache
+def _own_boot() -> list[int] | None:
     try:
         with open("/proc/sys/kernel/random/boot_id") as text:
             return boot_words(text.read())
-    except FileNotFoundError:
-        raise OSError("it is not on a tmpfs, and /proc does not show the boot ID") from None
+    except (FileNotFoundError, PermissionError):
+        return None
+
+
+def _check_clock(own: tuple[int, int | None], namespace: int, offset: int, offset_of: int) -> None:
+    own_namespace, own_offset = own
+    knows_offsets = offset_of == namespace and own_offset is not None
+    if offset != own_offset if knows_offsets else namespace != own_namespace:
+        raise ForeignPage("the time namespace of this process has another clock than that of electd")
 
 
 def _own_clock() -> tuple[int, int | None]:
@@ -170,9 +211,19 @@ def _own_clock() -> tuple[int, int | None]:
     return namespace, None
 
 
+_cached_clock = functools.cache(_own_clock)
+# A child may be in another time namespace.
+os.register_at_fork(after_in_child=_cached_clock.cache_clear)
+
+
+@functools.cache
+def _libc() -> ctypes.CDLL:
+    return ctypes.CDLL(None)
+
+
 def _file_system(descriptor: int) -> int:
     """Returns the type of the file system, as fstatfs(2) has it in the first word, or 0."""
     answer = ctypes.create_string_buffer(256)
-    if ctypes.CDLL(None).fstatfs(descriptor, answer) != 0:
+    if _libc().fstatfs(descriptor, answer) != 0:
         return 0
     return int.from_bytes(answer.raw[:4], "little")

@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import contextlib
-import copy
 import dataclasses
 import logging
 import os
@@ -46,16 +45,64 @@ class View:
     members: tuple[Member, ...]
 
 
+@dataclasses.dataclass(frozen=True)
+class MemberDetail(Member):
+    """A member with its `role`, which is `voter`, `observer` or `witness`, and whether an operator has drained it."""
+
+    role: str
+    drained: bool
+
+
+@dataclasses.dataclass(frozen=True)
+class MemberList:
+    """The members in one revision of the cluster's state. Hosts with the same `decree` have the same list.
+
+    `is_current` is false if this host has lost contact with the leader, so that the list may be outdated.
+    """
+
+    decree: int
+    is_current: bool
+    members: tuple[MemberDetail, ...]
+
+
 def view_of(status: dict[str, Any]) -> View:
     def member(name: str, address: str | None, labels: dict[str, str], up: bool) -> Member:
-        host = (address or "").rpartition(":")[0].strip("[]")
-        return Member(name, host, labels, up, is_local=name == status["self"])
+        return Member(name, _host(address), labels, up, is_local=name == status["self"])
 
     leader = None
     if status.get("leader"):
         leader = member(status["leader"], status.get("leader_address"), status["leader_labels"], up=True)
     members = (member(m["name"], next(iter(m["addresses"]), None), m["labels"], m["up"]) for m in status["members"])
     return View(leader, status["epoch"], tuple(members))
+
+
+def members_of(status: dict[str, Any]) -> MemberList:
+    def member(entry: dict[str, Any]) -> MemberDetail:
+        name = entry["name"]
+        host = _host(next(iter(entry["addresses"]), None))
+        is_local = name == status["self"]
+        return MemberDetail(name, host, dict(entry["labels"]), entry["up"], is_local, entry["role"], entry["drained"])
+
+    is_current = now() < status.get("members_until_boottime_ns", 0)
+    return MemberList(status["decree"], is_current, tuple(map(member, status["members"])))
+
+
+def _host(address: str | None) -> str:
+    return (address or "").rpartition(":")[0].strip("[]")
+
+
+def copy_of(view: View) -> View:
+    """Returns a view whose labels the caller may modify."""
+    return View(view.leader and _copy_member(view.leader), view.epoch, tuple(map(_copy_member, view.members)))
+
+
+def _copy_member(member: Member) -> Member:
+    # This is much faster than the constructor of a frozen class, which makes a call for each field.
+    copy = object.__new__(Member)
+    fields = copy.__dict__
+    fields.update(member.__dict__)
+    fields["labels"] = member.labels.copy()
+    return copy
 
 
 class Follower:
@@ -78,8 +125,22 @@ class Follower:
         self._ask_at = 0.0
         self._reply_time = _SHORTEST_REPLY_TIME
         self._log = Log()
+        self._failure: Exception | None = None
 
     def next(self) -> Steps[View]:
+        """Reports an unknown leader before it fails, or a program that keeps the last view would keep its leader."""
+        if self._failure:
+            raise self._failure
+        previous = self._view
+        try:
+            return copy_of((yield from self._next_change()))
+        except Exception as error:
+            if not (previous and previous.leader):
+                raise
+            self._failure = error
+            return dataclasses.replace(previous, leader=None)
+
+    def _next_change(self) -> Steps[View]:
         previous = self._view
         while True:
             yield from self._wait_for_news()
@@ -94,7 +155,7 @@ class Follower:
                 self._view = dataclasses.replace(self._view or View(None, 0, ()), leader=None)
                 self._ask_at = deadline(_RECONNECT)
             if self._view != previous:
-                return copy.deepcopy(self._view)  # the caller may modify its labels
+                return self._view
 
     def end(self) -> None:
         if self._call:

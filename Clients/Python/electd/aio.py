@@ -12,17 +12,27 @@ from typing import Any, AsyncGenerator, AsyncIterator, Awaitable, Callable
 
 from . import Event, Leader, Notice, _Holder, _leader, _Path, _set_ready, _socket_path, _wait_leader, _Watch
 from ._calls import Steps, T
+from ._current import current_members, current_view
 from ._files import ask_or_read
 from ._supervisor import Supervisor
 from ._tasks import TaskRunner, wait_despite_cancellation
-from ._view import Follower, View, view_of
+from ._view import Follower, MemberList, View, members_of, view_of
 
-__all__ = ["Hold", "follow", "get_view", "leader", "leading", "set_ready", "status", "wait_leader", "watch"]
+__all__ = ["Hold", "follow", "get_members", "get_view", "leader", "leading", "set_ready", "status"]
+__all__ += ["wait_leader", "watch"]
 
 
 async def get_view(*, socket: _Path = None, timeout: float = 5) -> View:
     """See `electd.get_view`."""
-    return view_of(await status(socket=socket, timeout=timeout))
+    # A loop over this call must not starve other tasks, and must notice its cancellation.
+    await asyncio.sleep(0)
+    return current_view(_socket_path(socket)) or view_of(await status(socket=socket, timeout=timeout))
+
+
+async def get_members(*, socket: _Path = None, timeout: float = 5) -> MemberList:
+    """See `electd.get_members`."""
+    await asyncio.sleep(0)
+    return current_members(_socket_path(socket)) or members_of(await status(socket=socket, timeout=timeout))
 
 
 async def follow(*, socket: _Path = None) -> AsyncGenerator[View, None]:
