@@ -3,19 +3,43 @@
 package electd
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 )
 
 const (
-	pollInterval  = 100 * time.Millisecond
-	longestStatus = 16 << 20
+	pollInterval    = 100 * time.Millisecond
+	longestStatus   = 16 << 20
+	mostParsedFiles = 16
 )
+
+// currentStatus returns the status if the files are as good as a reply of the daemon. In every case of
+// doubt, the caller must ask the socket.
+func currentStatus(socket string) (s status, isCurrent bool) {
+	// Without the check of the owner, anybody could plant files beside a forwarded socket.
+	owner, isSocket := socketOwner(socket)
+	if !isSocket || filepath.Base(socket) != "electd.sock" {
+		return s, false
+	}
+	s, err := lastStatus(socket, &owner)
+	if err != nil || s.hasExited() {
+		return s, false
+	}
+	page, err := readPage(socket, &owner)
+	if err != nil || !s.hasAnswerOf(page) || page.Decree != s.Decree {
+		return s, false
+	}
+	if s.Leader == "" {
+		return s, boottime() < s.RefreshBy
+	}
+	return s, boottime() < page.ValidUntil
+}
 
 // publicStatus answers from the files that every user may read, after the socket has refused this
 // process. The result names no leader in every case of doubt. The error wraps the refusal only if
@@ -27,16 +51,19 @@ func publicStatus(socket string, refused error) (status, error) {
 	for {
 		began := boottime()
 		// electd writes the page first. In this order, the page is never older than the file.
-		s, err := lastStatus(socket)
+		s, err := lastStatus(socket, nil)
 		if err != nil {
 			return status{}, unusable(err, refused)
 		}
-		if s.Leader == "" && (s.Cause == "stopped" || s.Cause == "removed") {
+		if s.hasExited() {
 			return status{}, fmt.Errorf("it is not running here: status.json says '%s'", s.Cause)
 		}
-		page, err := readPage(filepath.Join(filepath.Dir(socket), "lease"))
+		page, err := readPage(socket, nil)
 		if err != nil {
 			return status{}, unusable(err, refused)
+		}
+		if !page.isOfBoot(s.BootID) {
+			s.MembersUntil = 0
 		}
 		s.ValidUntil = s.confirmedUntil(page)
 		if boottime() < s.ValidUntil {
@@ -57,21 +84,72 @@ func unusable(err, refused error) error {
 	return fmt.Errorf("cannot use the status files (%w), and cannot %v", err, refused)
 }
 
-// lastStatus returns the contents of status.json, however old they are.
-func lastStatus(socket string) (status, error) {
-	var s status
-	file, err := openUntrusted(filepath.Join(filepath.Dir(socket), "status.json"))
-	if err != nil {
-		return s, err
+// openBeside opens a file in the socket's directory. It must belong to owner, unless that is nil.
+func openBeside(socket, name string, owner *uint32) (publicFile, error) {
+	directory, _ := filepath.Split(socket)
+	file, err := openUntrusted(directory + name)
+	if err == nil && owner != nil && file.owner != *owner {
+		file.close()
+		return publicFile{}, os.ErrPermission
 	}
-	defer file.Close()
-	// Reading at an offset fails for a FIFO, instead of blocking.
-	err = json.NewDecoder(io.NewSectionReader(file, 0, longestStatus)).Decode(&s)
-	return s, err
+	return file, err
+}
+
+// lastStatus returns the contents of status.json, however old they are. Its maps and slices are shared.
+func lastStatus(socket string, owner *uint32) (status, error) {
+	file, err := openBeside(socket, "status.json", owner)
+	if err != nil {
+		return status{}, err
+	}
+	defer file.close()
+	if file.size > longestStatus {
+		return status{}, errors.New("status.json is too long")
+	}
+	data := make([]byte, file.size)
+	if err := file.fill(data); err != nil {
+		return status{}, err
+	}
+	return parseStatus(socket, data)
+}
+
+type parsedFile struct {
+	data   []byte
+	status status
+}
+
+var (
+	parsedLock sync.Mutex
+	// The last status.json beside each socket. Only its bytes identify it, because inodes are reused.
+	parsedFiles = map[string]parsedFile{}
+)
+
+func parseStatus(socket string, data []byte) (status, error) {
+	parsedLock.Lock()
+	defer parsedLock.Unlock()
+	if last, exists := parsedFiles[socket]; exists && bytes.Equal(last.data, data) {
+		return last.status, nil
+	}
+	var s status
+	if err := json.Unmarshal(data, &s); err != nil {
+		return status{}, err
+	}
+	if len(parsedFiles) > mostParsedFiles {
+		parsedFiles = map[string]parsedFile{}
+	}
+	parsedFiles[socket] = parsedFile{data, s}
+	return s, nil
+}
+
+func (s status) hasExited() bool {
+	return s.Leader == "" && (s.Cause == "stopped" || s.Cause == "removed")
+}
+
+func (s status) hasAnswerOf(page leasePage) bool {
+	return page.role() == s.Role && page.Epoch == s.Epoch && page.isOfBoot(s.BootID)
 }
 
 func (s status) confirmedUntil(page leasePage) time.Duration {
-	if page.role() != s.Role || page.Epoch != s.Epoch || !page.isOfBoot(s.BootID) {
+	if !s.hasAnswerOf(page) {
 		return 0
 	}
 	if page.Decree == s.Decree {

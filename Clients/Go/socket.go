@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"syscall"
 	"time"
 )
 
@@ -80,7 +81,12 @@ func (r refusal) Error() string { return r.name + " " + r.details }
 // isPermanent reports whether trying again is useless without an operator's help.
 func isPermanent(err error) bool {
 	var r refusal
-	return errors.Is(err, os.ErrPermission) || (errors.As(err, &r) && r.name != "io.electd.Busy")
+	return isForbidden(err) || (errors.As(err, &r) && r.name != "io.electd.Busy")
+}
+
+// isForbidden reports whether this process may not use the socket, or any Unix socket.
+func isForbidden(err error) bool {
+	return errors.Is(err, os.ErrPermission) || errors.Is(err, syscall.EAFNOSUPPORT)
 }
 
 // A link is a connection that is made again whenever it ends. It does not depend on the caller's
@@ -137,6 +143,9 @@ func connect(ctx context.Context, path string, run session) error {
 	socket, err := new(net.Dialer).DialContext(ctx, "unix", path)
 	if errors.Is(err, os.ErrPermission) {
 		return fmt.Errorf("%w; %s", err, howToGetAccess(path))
+	}
+	if isForbidden(err) {
+		return fmt.Errorf("%w; add AF_UNIX to RestrictAddressFamilies= of this service", err)
 	}
 	if err != nil {
 		return err

@@ -3,6 +3,7 @@
 package electd
 
 import (
+	"io"
 	"net"
 	"os"
 	"strconv"
@@ -34,16 +35,51 @@ func hasInput(socket net.Conn) bool {
 	return isReadable
 }
 
-// openUntrusted opens a file that the user electd can replace with a FIFO, or with a link to any file.
-func openUntrusted(path string) (*os.File, error) {
-	return os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK|syscall.O_NOFOLLOW, 0)
+// A publicFile is a bare descriptor, because an [os.File] makes further system calls for Go's poller.
+type publicFile struct {
+	descriptor int
+	owner      uint32
+	size       int64
 }
 
-func isInMemory(file *os.File) bool {
+// openUntrusted opens a file that the user electd can replace with a FIFO, or with a link to any file.
+func openUntrusted(path string) (publicFile, error) {
+	const flags = syscall.O_RDONLY | syscall.O_CLOEXEC | syscall.O_NONBLOCK | syscall.O_NOFOLLOW
+	descriptor, err := syscall.Open(path, flags, 0)
+	if err != nil {
+		return publicFile{}, &os.PathError{Op: "open", Path: path, Err: err}
+	}
+	var entry syscall.Stat_t
+	if err := syscall.Fstat(descriptor, &entry); err != nil {
+		syscall.Close(descriptor)
+		return publicFile{}, &os.PathError{Op: "stat", Path: path, Err: err}
+	}
+	return publicFile{descriptor, entry.Uid, entry.Size}, nil
+}
+
+func (f publicFile) close() { syscall.Close(f.descriptor) }
+
+// fill reads the beginning of the file.
+func (f publicFile) fill(buffer []byte) error {
+	count, err := syscall.Pread(f.descriptor, buffer, 0)
+	if err == nil && count < len(buffer) {
+		return io.EOF
+	}
+	return err
+}
+
+// socketOwner does not follow a link.
+func socketOwner(path string) (owner uint32, isSocket bool) {
+	var entry syscall.Stat_t
+	err := syscall.Lstat(path, &entry)
+	return entry.Uid, err == nil && entry.Mode&syscall.S_IFMT == syscall.S_IFSOCK
+}
+
+func (f publicFile) isInMemory() bool {
 	const tmpfs = 0x01021994
 	const ramfs = 0x858458f6
 	var system syscall.Statfs_t
-	err := syscall.Fstatfs(int(file.Fd()), &system)
+	err := syscall.Fstatfs(f.descriptor, &system)
 	return err == nil && (uint32(system.Type) == tmpfs || uint32(system.Type) == ramfs)
 }
 

@@ -14,9 +14,20 @@ import (
 
 func boottime() time.Duration { return 0 }
 
-func openUntrusted(path string) (*os.File, error) { return os.Open(path) }
+type publicFile struct {
+	owner uint32
+	size  int64
+}
 
-func isInMemory(*os.File) bool { return false }
+func openUntrusted(string) (publicFile, error) { return publicFile{}, os.ErrNotExist }
+
+func (publicFile) close() {}
+
+func (publicFile) fill([]byte) error { return os.ErrInvalid }
+
+func (publicFile) isInMemory() bool { return false }
+
+func socketOwner(string) (uint32, bool) { return 0, false }
 
 func inodeOf(string) uint64 { return 0 }
 

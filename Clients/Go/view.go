@@ -4,10 +4,8 @@ package electd
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
-	"os"
 	"reflect"
 	"time"
 )
@@ -38,27 +36,36 @@ type View struct {
 	Members []Member
 }
 
-// GetView returns the leader and the members. It fails if electd is not running, or has not replied
-// after 5 s or when ctx ends. Any user may call it, because it reads the status files if the socket is
-// forbidden.
+// GetView returns the leader and the members. Any user may call it, and a server can do so at each
+// request, because it usually reads only electd's status files. If those have expired, it asks electd,
+// and fails if that is not running, or has not replied after 5 s or when ctx ends.
 func GetView(ctx context.Context, options ...Option) (View, error) {
+	path := settingsOf(options).socket
+	if s, isCurrent := currentStatus(path); isCurrent && ctx.Err() == nil {
+		return s.view(), nil
+	}
+	s, err := askForStatus(ctx, path)
+	return s.view(), err
+}
+
+// askForStatus asks the socket, or reads the status files if the socket is forbidden.
+func askForStatus(ctx context.Context, path string) (status, error) {
 	ctx, cancel := context.WithTimeout(ctx, replyTimeout)
 	defer cancel()
-	path := settingsOf(options).socket
 	var reply struct{ Status status }
 	err := connect(ctx, path, func(_ context.Context, c *connection) error {
 		return c.call("GetStatus", map[string]any{}, &reply)
 	})
-	if errors.Is(err, os.ErrPermission) {
+	if isForbidden(err) {
 		reply.Status, err = publicStatus(path, err)
 	}
 	if err == nil {
-		return reply.Status.view(), nil
+		return reply.Status, nil
 	}
 	if ctx.Err() != nil {
 		err = ctx.Err()
 	}
-	return View{}, fmt.Errorf("electd: no answer from %s: %w", path, err)
+	return status{}, fmt.Errorf("electd: no answer from %s: %w", path, err)
 }
 
 // Follow calls onChange with the leader and the members, at once and then at each change. If
@@ -67,7 +74,7 @@ func GetView(ctx context.Context, options ...Option) (View, error) {
 // The leader is nil while it is unknown, which includes an electd that has not started, is gone, or
 // hangs until its answer expires. Follow continues when electd is back. It returns nil when ctx
 // ends, and an error only if waiting cannot help, as when this process can use neither the socket nor
-// the status files.
+// the status files. The last view before an error never names a leader.
 func Follow(ctx context.Context, onChange func(View), options ...Option) error {
 	path := settingsOf(options).socket
 	f := follower{path: path, onChange: onChange, replyTime: shortestReplyTime}
@@ -76,7 +83,7 @@ func Follow(ctx context.Context, onChange func(View), options ...Option) error {
 	isWaiting := false
 	for {
 		err := connect(ctx, path, f.watch)
-		if errors.Is(err, os.ErrPermission) {
+		if isForbidden(err) {
 			f.refused = err
 		}
 		if f.refused != nil && ctx.Err() == nil {
@@ -86,6 +93,9 @@ func Follow(ctx context.Context, onChange func(View), options ...Option) error {
 		case ctx.Err() != nil:
 			return nil
 		case isPermanent(err):
+			if f.view.Leader != nil {
+				f.show(View{Epoch: f.view.Epoch, Members: f.view.Members})
+			}
 			return fmt.Errorf("electd: %w", err)
 		case err != nil:
 			if !isWaiting {
@@ -193,7 +203,7 @@ func (m Member) clone() Member {
 	return m
 }
 
-// status has the fields of electd-status(5) that a View needs.
+// status has the fields of electd-status(5) that the queries need.
 type status struct {
 	Self          string
 	Role          string
@@ -205,6 +215,8 @@ type status struct {
 	Decree        uint64
 	BootID        string        `json:"boot_id"`
 	ValidUntil    time.Duration `json:"valid_until_boottime_ns"`
+	RefreshBy     time.Duration `json:"refresh_by_boottime_ns"`
+	MembersUntil  time.Duration `json:"members_until_boottime_ns"`
 	Settings      struct {
 		Lease int64 `json:"lease_ms"`
 	}
@@ -213,6 +225,8 @@ type status struct {
 		Addresses []string
 		Labels    map[string]string
 		Up        bool
+		Role      string
+		Drained   bool
 	}
 }
 
@@ -222,12 +236,15 @@ func (s status) view() View {
 		if len(addresses) > 0 {
 			m.Host, _, _ = net.SplitHostPort(addresses[0])
 		}
-		return m
+		return m.clone()
 	}
 	view := View{Epoch: s.Epoch}
 	if s.Leader != "" {
 		leader := member(s.Leader, []string{s.LeaderAddress}, s.LeaderLabels, true)
 		view.Leader = &leader
+	}
+	if len(s.Members) > 0 {
+		view.Members = make([]Member, 0, len(s.Members))
 	}
 	for _, m := range s.Members {
 		view.Members = append(view.Members, member(m.Name, m.Addresses, m.Labels, m.Up))
@@ -248,7 +265,7 @@ func (s status) validity(sentBoottime time.Duration) time.Duration {
 // isRenewed reports whether status.json shows that this leadership lasts. Another reply could expire
 // again before a busy program reads it.
 func (s status) isRenewed(socket string) bool {
-	latest, err := lastStatus(socket)
+	latest, err := lastStatus(socket, nil)
 	if err != nil {
 		return false
 	}
