@@ -37,7 +37,8 @@ function timeAwake() {
 }
 
 function timeNamespace() {
-  if (!ownNamespace) ownNamespace = readTimeNamespace();
+  // The shifts may have been unknown only because this process had run out of descriptors.
+  if (!ownNamespace?.shifts) ownNamespace = readTimeNamespace();
   return ownNamespace;
 }
 

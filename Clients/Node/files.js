@@ -4,14 +4,21 @@
 // The reads are synchronous, because an answer could otherwise expire in a busy event loop.
 
 const fs = require("node:fs");
-const { dirname, join } = require("node:path");
+const { basename } = require("node:path");
 const { boottime } = require("./clock.js");
 const { ForeignPage, isOfBoot, readPage } = require("./page.js");
 
 const LONGEST_STATUS = 16 << 20;
+const MOST_PARSED_FILES = 16;
 
 /**
- * The fields of electd-status(5) that a view needs.
+ * The last status.json beside each socket. Only its bytes identify it, because inodes are reused.
+ * @type {Map<string, {bytes: Buffer, status: Status}>}
+ */
+const parsedFiles = new Map();
+
+/**
+ * The fields of electd-status(5) that the queries need.
  * @typedef {object} Status
  * @property {string} self
  * @property {string} role
@@ -23,9 +30,34 @@ const LONGEST_STATUS = 16 << 20;
  * @property {number} decree
  * @property {string} boot_id
  * @property {number} valid_until_boottime_ns
+ * @property {number} [refresh_by_boottime_ns]
+ * @property {number} [members_until_boottime_ns]
  * @property {{lease_ms: number}} settings
- * @property {{name: string, addresses: string[], labels: Record<string, string>, up: boolean}[]} members
+ * @property {(Entry & {role: import("./index").MemberDetail["role"], drained: boolean})[]} members
  */
+
+/** @typedef {{name: string, addresses: string[], labels: Record<string, string>, up: boolean}} Entry */
+
+/**
+ * Returns the status if the files are as good as a reply of the daemon. In every case of doubt it returns
+ * nothing, and the caller must ask the socket.
+ * @param {string} socket
+ * @returns {Status | undefined}
+ */
+function currentStatus(socket) {
+  try {
+    const entry = fs.lstatSync(socket);
+    if (!entry.isSocket() || basename(socket) !== "electd.sock") return undefined;
+    // Without the check of the owner, anybody could plant files beside a forwarded socket.
+    const status = lastStatus(socket, entry.uid);
+    const page = readBeside(socket, "lease", readPage, entry.uid);
+    if (!page || !hasAnswerOf(page, status) || page.decree !== status.decree || hasExited(status)) return undefined;
+    const end = status.leader ? page.validUntil : (status.refresh_by_boottime_ns ?? 0);
+    return boottime() < end / 1e6 ? status : undefined;
+  } catch {
+    return undefined;
+  }
+}
 
 /**
  * Answers from the files that every user may read, after the socket has refused this process. The result
@@ -42,12 +74,13 @@ function publicStatus(socket, refusal) {
     const began = boottime();
     // electd writes the page first. In this order, the page is never older than the file.
     const status = explained(refusal, () => lastStatus(socket));
-    if (!status.leader && ["stopped", "removed"].includes(status.cause)) {
+    if (hasExited(status)) {
       const message = `electd is not running here: status.json says '${status.cause}'`;
       throw Object.assign(new Error(message), { code: "ECONNREFUSED" });
     }
     const page = explained(refusal, () => readBeside(socket, "lease", readPage));
-    const validUntil = page ? confirmedUntil(status, page) : 0;
+    if (!page || !isOfBoot(page, status.boot_id)) return { ...status, leader: null, members_until_boottime_ns: 0 };
+    const validUntil = confirmedUntil(status, page);
     if (boottime() < validUntil / 1e6) return { ...status, valid_until_boottime_ns: validUntil };
     // An answer that has expired during the reading may show only that this process was paused.
     if (validUntil / 1e6 <= began) return { ...status, leader: null };
@@ -55,15 +88,35 @@ function publicStatus(socket, refusal) {
 }
 
 /**
- * Returns the contents of status.json, however old they are.
+ * Returns the contents of status.json, however old they are. The result is shared, so do not modify it.
  * @param {string} socket
+ * @param {number} [owner]
  * @returns {Status}
  */
-function lastStatus(socket) {
-  return readBeside(socket, "status.json", (descriptor) => {
-    const bytes = Buffer.allocUnsafe(Math.min(fs.fstatSync(descriptor).size, LONGEST_STATUS));
-    return JSON.parse(bytes.toString("utf8", 0, fs.readSync(descriptor, bytes, 0, bytes.length, 0)));
-  });
+function lastStatus(socket, owner) {
+  const bytes = readBeside(socket, "status.json", (descriptor, _, size) => {
+    const buffer = Buffer.allocUnsafe(Math.min(size, LONGEST_STATUS));
+    return buffer.subarray(0, fs.readSync(descriptor, buffer, 0, buffer.length, 0));
+  }, owner);
+  const last = parsedFiles.get(socket);
+  if (last?.bytes.equals(bytes)) return last.status;
+  const status = JSON.parse(bytes.toString());
+  if (parsedFiles.size > MOST_PARSED_FILES) parsedFiles.clear();
+  parsedFiles.set(socket, { bytes, status });
+  return status;
+}
+
+/** @param {Status} status */
+function hasExited(status) {
+  return !status.leader && ["stopped", "removed"].includes(status.cause);
+}
+
+/**
+ * @param {import("./page.js").Page} page
+ * @param {Status} status
+ */
+function hasAnswerOf(page, status) {
+  return page.role === status.role && page.epoch === status.epoch && isOfBoot(page, status.boot_id);
 }
 
 /**
@@ -71,7 +124,7 @@ function lastStatus(socket) {
  * @param {import("./page.js").Page} page
  */
 function confirmedUntil(status, page) {
-  if (page.role !== status.role || page.epoch !== status.epoch || !isOfBoot(page, status.boot_id)) return 0;
+  if (!hasAnswerOf(page, status)) return 0;
   // Do not extend a file of an earlier decree, or a daemon that cannot replace it would publish old labels forever.
   return page.decree === status.decree ? page.validUntil : Math.min(page.validUntil, status.valid_until_boottime_ns);
 }
@@ -81,13 +134,16 @@ function confirmedUntil(status, page) {
  * @template T
  * @param {string} socket
  * @param {string} name
- * @param {(descriptor: number, path: string) => T} read
+ * @param {(descriptor: number, path: string, size: number) => T} read
+ * @param {number} [owner] the user to whom the file must belong
  */
-function readBeside(socket, name, read) {
-  const path = join(dirname(socket), name);
+function readBeside(socket, name, read, owner) {
+  const path = socket.slice(0, socket.lastIndexOf("/") + 1) + name;
   const descriptor = fs.openSync(path, fs.constants.O_RDONLY | fs.constants.O_NONBLOCK | fs.constants.O_NOFOLLOW);
   try {
-    return read(descriptor, path);
+    const { uid, size } = fs.fstatSync(descriptor);
+    if (owner !== undefined && uid !== owner) throw new Error(`${path} belongs to another user than the socket`);
+    return read(descriptor, path, size);
   } finally {
     fs.closeSync(descriptor);
   }
@@ -108,4 +164,4 @@ function explained(refusal, read) {
   }
 }
 
-module.exports = { lastStatus, publicStatus };
+module.exports = { currentStatus, lastStatus, publicStatus };

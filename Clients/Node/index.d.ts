@@ -20,19 +20,39 @@ export interface View {
   members: Member[];
 }
 
+/** A member with what a program needs to decide whether it should get work. */
+export interface MemberDetail extends Member {
+  /** A witness only votes, and usually runs no applications. */
+  role: "voter" | "observer" | "witness";
+  /** Whether an operator has taken it out of service. */
+  drained: boolean;
+}
+
+/** The members in one revision of the cluster's state. */
+export interface MemberList {
+  /** The number of that revision. Hosts with the same decree have the same list. */
+  decree: number;
+  /** False if this host has lost contact with the leader, so that the list may be outdated. */
+  isCurrent: boolean;
+  members: MemberDetail[];
+}
+
 export interface ViewOptions {
-  /** Makes `getView` reject with the signal's reason, and ends the loop over `follow`. */
+  /** Makes a query reject with the signal's reason, and ends the loop over `follow`. */
   signal?: AbortSignal;
   /** electd's socket. The default is `$ELECTD_SOCKET`, or else `/run/electd/electd.sock`. */
   socket?: string;
 }
 
 /**
- * Returns the leader and the members. Rejects if electd is not running, or has not replied after
- * `timeout` milliseconds, which is 5000 by default. Any user may call it, because it reads the status
- * files if the socket is forbidden.
+ * Returns the leader and the members. Any user may call it, and a server can do so at each request,
+ * because it usually reads only electd's status files. If those have expired, it asks electd, and rejects
+ * if that is not running, or has not replied after `timeout` milliseconds, which is 5000 by default.
  */
 export function getView(options?: ViewOptions & { timeout?: number }): Promise<View>;
+
+/** Returns the members for a program that divides work among them. It asks in the same way as `getView`. */
+export function getMembers(options?: ViewOptions & { timeout?: number }): Promise<MemberList>;
 
 /**
  * Yields the leader and the members at once, and then at each change. A slow reader skips to the
@@ -40,7 +60,8 @@ export function getView(options?: ViewOptions & { timeout?: number }): Promise<V
  *
  * The leader is null while it is unknown, which includes an electd that has not started, is gone, or
  * hangs until its answer expires. The loop continues when electd is back. It throws only if waiting
- * cannot help, as when this process can use neither the socket nor the status files.
+ * cannot help, as when this process can use neither the socket nor the status files. The last view
+ * before an error never names a leader.
  */
 export function follow(options?: ViewOptions): AsyncGenerator<View, void, undefined>;
 

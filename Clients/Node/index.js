@@ -2,6 +2,6 @@
 "use strict";
 
 const { lead, leading } = require("./lead.js");
-const { follow, getView } = require("./view.js");
+const { follow, getMembers, getView } = require("./view.js");
 
-module.exports = { follow, getView, lead, leading };
+module.exports = { follow, getMembers, getView, lead, leading };

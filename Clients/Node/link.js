@@ -114,16 +114,18 @@ function isPermanent(error) {
 
 /** @param {NodeJS.ErrnoException} error */
 function isForbidden(error) {
-  return error.code === "EACCES" || error.code === "EPERM";
+  return error.code === "EACCES" || error.code === "EPERM" || error.code === "EAFNOSUPPORT";
 }
 
 /**
  * Returns a copy of the error that says how to get access to the socket.
- * @param {Error} error
+ * @param {NodeJS.ErrnoException} error
  * @param {string} path
  */
 function withAdvice(error, path) {
-  return Object.assign(new Error(`${error.message}; ${howToGetAccess(path)}`), error);
+  const advice =
+    error.code === "EAFNOSUPPORT" ? "add AF_UNIX to RestrictAddressFamilies= of this service" : howToGetAccess(path);
+  return Object.assign(new Error(`${error.message}; ${advice}`), error);
 }
 
 /** @param {string} path */

@@ -13,6 +13,8 @@ const MOST_TRIES = 1000;
 
 const bytes = Buffer.alloc(232);
 const bytesAgain = Buffer.alloc(bytes.length);
+/** @type {string | undefined} */
+let knownBootId;
 
 /** @typedef {{role: string, bootId: string, epoch: number, decree: number, validUntil: number}} Page */
 
@@ -28,14 +30,17 @@ class ForeignPage extends Error {}
 function readPage(descriptor, path) {
   if (!readConsistently(descriptor) || bytes.toString("latin1", 0, 8) !== "ELECTLP1") return undefined;
   const page = {
-    role: ["unsure", "follower", "leader"][bytes.readUInt32LE(12)] ?? "unsure",
+    role: ["unsure", "follower", "leader", "closed"][bytes.readUInt32LE(12)] ?? "unsure",
     bootId: bytes.toString("hex", 16, 32),
     epoch: Number(bytes.readBigUInt64LE(32)),
     decree: Number(bytes.readBigUInt64LE(40)),
     validUntil: Number(bytes.readBigUInt64LE(48)),
   };
   // A page in memory is from this boot, even if /proc hides the boot ID, or shows a container's.
-  if (!isInMemory(path) && !isOfBoot(page, ownBootId())) return undefined;
+  if (!isOfBoot(page, ownBootId()) && !isInMemory(path)) {
+    if (ownBootId()) return undefined;
+    throw new ForeignPage("/proc does not show the boot ID, which is needed outside a tmpfs, and before Node 18.15");
+  }
   if (!hasOwnClock()) throw new ForeignPage("the time namespace of this process has another clock than that of electd");
   return page;
 }
@@ -63,9 +68,15 @@ function isInMemory(path) {
   return IN_MEMORY.includes(fs.statfsSync?.(path).type);
 }
 
+/** Returns an empty string if /proc hides the ID. */
 function ownBootId() {
-  if (fs.existsSync(BOOT_ID)) return fs.readFileSync(BOOT_ID, "latin1");
-  throw new ForeignPage("/proc does not show the boot ID, which is needed outside a tmpfs, and before Node 18.15");
+  try {
+    if (knownBootId === undefined) knownBootId = fs.readFileSync(BOOT_ID, "latin1");
+  } catch (error) {
+    if (!["ENOENT", "EACCES", "EPERM"].includes(Object(error).code)) throw error;
+    knownBootId = "";
+  }
+  return knownBootId;
 }
 
 /**

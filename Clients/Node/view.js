@@ -2,9 +2,10 @@
 "use strict";
 
 const { performance } = require("node:perf_hooks");
+const timers = require("node:timers/promises");
 const { isDeepStrictEqual } = require("node:util");
 const { boottime } = require("./clock.js");
-const { lastStatus, publicStatus } = require("./files.js");
+const { currentStatus, lastStatus, publicStatus } = require("./files.js");
 const { Link, RECONNECT_MS, isForbidden, isPermanent, sleep, socketPath } = require("./link.js");
 const { log } = require("./log.js");
 
@@ -20,16 +21,40 @@ const FORBIDDEN_RETRY_MS = 5000;
 
 /** @type {typeof import("./index").getView} */
 const getView = async (options = {}) => {
+  // A loop over this call must not starve the event loop, which may be about to abort the signal.
+  await timers.setImmediate();
+  if (options.signal?.aborted) throw Object(options.signal).reason;
+  return viewOf(currentStatus(socketPath(options)) ?? (await askForStatus(options)));
+};
+
+/** @type {typeof import("./index").getMembers} */
+const getMembers = async (options = {}) => {
+  await timers.setImmediate();
+  if (options.signal?.aborted) throw Object(options.signal).reason;
+  const status = currentStatus(socketPath(options));
+  if (status) {
+    // Under a leader, electd may have renewed the list since it wrote the file.
+    const list = membersOf(status);
+    if (list.isCurrent || !status.leader) return list;
+  }
+  return membersOf(await askForStatus(options));
+};
+
+/**
+ * Asks the socket, or reads the status files if the socket is forbidden.
+ * @param {import("./index").ViewOptions & {timeout?: number}} options
+ */
+async function askForStatus(options) {
   const watch = new Watch(socketPath(options), options.signal);
   try {
-    return viewOf(await watch.status(options.timeout ?? REPLY_TIMEOUT_MS));
+    return await watch.status(options.timeout ?? REPLY_TIMEOUT_MS);
   } catch (error) {
     if (!isForbidden(Object(error))) throw error;
-    return viewOf(publicStatus(watch.path, Object(error)));
+    return publicStatus(watch.path, Object(error));
   } finally {
     watch.close();
   }
-};
+}
 
 /** @type {typeof import("./index").follow} */
 const follow = async function* (options = {}) {
@@ -47,7 +72,11 @@ const follow = async function* (options = {}) {
         hasFailed = false;
       } catch (error) {
         if (signal?.aborted) return;
-        if (isPermanent(/** @type {Error} */ (error))) throw error;
+        if (isPermanent(/** @type {Error} */ (error))) {
+          // A program that keeps the last view must not keep its leader forever.
+          if (shown?.leader) yield { ...shown, leader: null };
+          throw error;
+        }
         if (!hasFailed) log(`waiting for electd at ${follower.path}: ${Object(error).message}`);
         hasFailed = true;
         view = { leader: null, epoch: shown?.epoch ?? 0, members: shown?.members ?? [] };
@@ -213,14 +242,26 @@ class Watch {
  * @returns {View}
  */
 function viewOf(status) {
-  /** @param {Status["members"][0]} entry */
+  /** @param {import("./files.js").Entry} entry */
   const member = ({ name, addresses: [address = ""], labels, up }) => {
     const host = address.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");
-    return { name, host, labels, up, isLocal: name === status.self };
+    return { name, host, labels: { ...labels }, up, isLocal: name === status.self };
   };
   const { leader: name, leader_address: address, leader_labels: labels } = status;
   const leader = name ? member({ name, addresses: [address ?? ""], labels, up: true }) : null;
   return { leader, epoch: status.epoch, members: status.members.map(member) };
+}
+
+/**
+ * @param {Status} status
+ * @returns {import("./index").MemberList}
+ */
+function membersOf(status) {
+  const members = viewOf(status).members.map((member, index) => {
+    const { role, drained } = status.members[index];
+    return Object.assign(member, { role, drained });
+  });
+  return { decree: status.decree, isCurrent: boottime() < (status.members_until_boottime_ns ?? 0) / 1e6, members };
 }
 
 /**
@@ -253,4 +294,4 @@ function isRenewed(status, socket) {
   }
 }
 
-module.exports = { follow, getView };
+module.exports = { follow, getMembers, getView };
