@@ -1,0 +1,147 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tests the queries without a daemon. Clients/README.md explains the table."""
+
+from __future__ import annotations
+
+import asyncio
+import dataclasses
+import errno
+import gc
+import json
+import os
+import socket
+import struct
+import tempfile
+import uuid
+from pathlib import Path
+from typing import Any, Callable, Iterator
+
+import pytest
+
+import electd
+import electd.aio
+from electd import _files, _page, _view
+
+TABLE = json.loads((Path(__file__).parents[2] / "readers.json").read_text())
+BOOT_ID = Path("/proc/sys/kernel/random/boot_id").read_text().strip()
+
+
+@pytest.fixture
+def path() -> Iterator[Path]:
+    """A socket on which nobody listens, beside valid files."""
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as directory, socket.socket(socket.AF_UNIX) as unused:
+        unused.bind(f"{directory}/electd.sock")
+        publish(Path(directory), {})
+        yield Path(directory, "electd.sock")
+
+
+def publish(directory: Path, row: dict[str, Any]) -> None:
+    status = {"boot_id": BOOT_ID, **TABLE["status"], **row.get("status", {})}
+    times = {key: electd.now() + value * 10**9 for key, value in status.items() if key.endswith("_boottime_ns")}
+    (directory / "status.json").write_text(json.dumps(status | times))
+    page = TABLE["page"] | row.get("page", {})
+    namespace, shift = _page._own_clock()
+    data = struct.pack(
+        "<8s2I16s3Q152x3Q",
+        b"ELECTLP%d" % page["version"],
+        page["sequence"],
+        page["answer"],
+        b"\x11" * 16 if page["other_boot"] else uuid.UUID(BOOT_ID).bytes,
+        page["epoch"],
+        page["decree"],
+        electd.now() + page["valid_until"] * 10**9,
+        namespace + page["time_namespace"],
+        (shift or 0) + page["clock_shift"],
+        namespace + page["shift_namespace"],
+    )
+    with open(directory / "lease", "wb") as file:
+        file.write(data.ljust(4096, b"\0"))
+        if page["other_boot"] and _page._file_system(file.fileno()) in _page._IN_MEMORY:
+            pytest.skip("needs a disk")
+
+
+def tamper(directory: Path, row: dict[str, Any]) -> None:
+    if name := row.get("link"):
+        (directory / name).rename(directory / "target")
+        (directory / name).symlink_to("target")
+    if name := row.get("truncate"):
+        os.truncate(directory / name, 0)
+    if name := row.get("chown"):
+        try:
+            os.chown(directory / name, os.geteuid() + 1, -1)
+        except OSError:
+            pytest.skip("needs root")
+
+
+def describe(member: electd.Member) -> str:
+    fields = {**dataclasses.asdict(member), "labels": member.labels.get("port", "")}
+    return ",".join(map(str, fields.values()))
+
+
+def result_of(query: Callable[..., electd.View | electd.MemberList], path: Path) -> str:
+    try:
+        result = query(socket=path)
+    except electd.Unreachable as error:
+        assert error.parameters["errno"] == errno.ECONNREFUSED
+        return "socket"
+    if isinstance(result, electd.View):
+        first = f"{result.epoch} {describe(result.leader) if result.leader else 'unknown'}"
+    else:
+        first = f"{result.decree} {result.is_current}"
+    return " ".join([first, *map(describe, result.members)]).lower()
+
+
+def result_if_forbidden(path: Path) -> str:
+    try:
+        status = _files.PublicFiles(str(path), electd.Unreachable("Unreachable", "", {"errno": errno.EACCES})).status()
+    except electd.Unreachable:
+        return "error"
+    return f"{status['leader'] or 'unknown'} {_view.members_of(status).is_current}".lower()
+
+
+@pytest.mark.parametrize("row", TABLE["rows"], ids=lambda row: row["name"])
+def test_table(path: Path, row: dict[str, Any]) -> None:
+    assert electd.get_view(socket=path).leader, "an earlier answer, which must not be kept"
+    publish(path.parent, row)
+    path = path.rename(path.with_name(row.get("socket", path.name)))
+    tamper(path.parent, row)
+    assert result_of(electd.get_view, path) == TABLE["results"][row["view"]]
+    assert result_of(electd.get_members, path) == TABLE["results"][row["members"]]
+    if "forbidden" in row:
+        assert result_if_forbidden(path) == row["forbidden"]
+
+
+def test_a_caller_may_modify_its_result(path: Path) -> None:
+    view = electd.get_view(socket=path)
+    assert view.leader
+    for member in view.leader, *view.members, *electd.get_members(socket=path).members:
+        member.labels["port"] = "modified"
+    assert result_of(electd.get_view, path) == TABLE["results"]["db2"]
+    assert result_of(electd.get_members, path) == TABLE["results"]["current"]
+
+
+@pytest.mark.parametrize("query", [electd.aio.get_view, electd.aio.get_members])
+def test_a_cancelled_query_fails(path: Path, query: Callable[..., Any]) -> None:
+    async def ask() -> None:
+        assert len((await query(socket=path)).members) == 3
+        [task] = asyncio.all_tasks()
+        task.cancel()
+        with pytest.raises(asyncio.CancelledError):
+            await query(socket=path)
+
+    asyncio.run(ask())
+
+
+@pytest.mark.parametrize("query", [electd.get_view, electd.get_members, electd.wait_leader])
+def test_no_descriptor_is_kept(path: Path, query: Callable[..., Any], monkeypatch: pytest.MonkeyPatch) -> None:
+    def refuse(*_: object) -> None:
+        raise PermissionError(errno.EACCES, "Permission denied")
+
+    monkeypatch.setattr(socket.socket, "connect", refuse)
+    gc.disable()
+    try:
+        before = os.listdir("/proc/self/fd")
+        query(socket=path, timeout=5)
+        assert os.listdir("/proc/self/fd") == before
+    finally:
+        gc.enable()
