@@ -29,6 +29,10 @@ lock-times: $(DAEMON) $(VENV)/ready ## the time to take a free lock and to pass 
 	@Packaging/need.sh python3 etcd-client etcd-server
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/lock_times.py
 
+queries: root $(DAEMON) $(VENV)/ready ## the time of each library's query for the leader; AGAINST=another checkout, after its `make build`
+	@Packaging/need.sh golang-github-robfig-cron-dev golang-go nodejs strace util-linux
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/queries.py $(or $(AGAINST),.)
+
 pacemaker: root deb $(VENV)/ready ## a client's time without an answer when nginx or its host fails, beside Pacemaker; needs root; ROUNDS=7
 	@Packaging/need.sh $(LAB_NEEDS)
 	$(PYTHON) Benchmarks/pacemaker.py $(or $(ROUNDS),7)

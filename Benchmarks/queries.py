@@ -1,0 +1,119 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Measures each library's query for a view, beside that of another checkout in which `make build` has run.
+
+  make bench NAME=queries AGAINST=CHECKOUT
+
+The programs take turns, and each round gives the median of its calls. The files of the large cluster are imitated, so
+there is no daemon to ask inside the group.
+"""
+
+import contextlib
+import json
+import os
+import shutil
+import stat
+import statistics
+import struct
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+from harness.clients import installing
+from harness.hosts import Cluster, Host
+from harness.lease_page import boottime
+from harness.machine import memory_disk
+from harness.paths import PROGRAMS, ROOT, TEST_PROGRAMS
+from harness.processes import outside_the_group
+
+ROUNDS = 21
+CALLS = 200
+MANY_CALLS = 100_000
+SOURCES = TEST_PROGRAMS / "asker"
+SWIFT_MODULES = ["ElectClient", "Control", "ElectTypes", "Linux", "CLinux", "SystemPackage", "CSystem"]
+
+Command = list[str | Path]
+
+
+def build(tree: Path, directory: Path) -> dict[str, Command]:
+    shutil.copytree(tree / "Clients/Node", directory / "node_modules/electd")
+    release = tree / ".build/release"
+    objects = [file for module in SWIFT_MODULES for file in release.glob(f"{module}.build/**/*.o")]
+    headers = ["Sources/Platform/CLinux/include", ".build/checkouts/swift-system/Sources/CSystem/include"]
+    imports = [f"-I{tree / folder}" for folder in (".build/release/Modules", *headers)]
+    swift = subprocess.check_output([ROOT / "Packaging/swift.sh"], text=True).strip()
+    compiler = [f"{swift}c", "-O", "-static-stdlib", *imports]
+    subprocess.check_call([*compiler, "-o", directory / "swift", SOURCES / "main.swift", *objects])
+    return {
+        "Python": ["env", f"PYTHONPATH={tree}/Clients/Python", sys.executable, "-B", SOURCES / "main.py"],
+        "Go": installing.go_program(directory / "go", SOURCES / "main.go", package=tree / "Clients/Go"),
+        "Node": ["node", shutil.copy(SOURCES / "main.mjs", directory)],
+        "Swift": [directory / "swift"],
+    }
+
+
+def imitate(host: Host, members: int) -> Path:
+    """Returns a socket beside a copy of the host's files that has more members, and is valid for an hour."""
+    directory = host.runtime / "imitated"
+    directory.mkdir()
+    status = json.loads((host.runtime / "status.json").read_text())
+    status["members"] += [{**status["members"][0], "name": f"n{number}"} for number in range(4, members + 1)]
+    (directory / "status.json").write_text(json.dumps(status, separators=(",", ":")))
+    page = bytearray((host.runtime / "lease").read_bytes())
+    struct.pack_into("<I", page, 8, 0)
+    struct.pack_into("<2Q", page, 40, status["decree"], boottime() + 3600 * 10**9)
+    (directory / "lease").write_bytes(page)
+    os.mknod(directory / "electd.sock", stat.S_IFSOCK | 0o660)
+    return directory / "electd.sock"
+
+
+@contextlib.contextmanager
+def started(command: Command, socket: Path) -> Iterator[subprocess.Popen[str]]:
+    words = ["env", f"ELECTD_SOCKET={socket}", *command]
+    with subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as asker:
+        microseconds(asker, CALLS)
+        yield asker
+
+
+def microseconds(asker: subprocess.Popen[str], calls: int) -> float:
+    print(calls, file=asker.stdin, flush=True)
+    return int(asker.stdout.readline()) / 1000
+
+
+def compare(ours: Command, theirs: Command, socket: Path) -> str:
+    with started(ours, socket) as new, started(theirs, socket) as old:
+        rounds = [(microseconds(new, CALLS), microseconds(old, CALLS)) for _ in range(ROUNDS)]
+    now, before = map(statistics.median, zip(*rounds))
+    return f"{now:.1f} µs instead of {before:.0f} µs, {before / now:.1f} times as fast"
+
+
+def leftovers(command: Command, host: Host) -> str:
+    log = host.directory / "connections"
+    traced = ["strace", "-Dfqq", "--seccomp-bpf", "--trace=connect", "--signal=none", "-o", log, *command]
+    with started(traced, host.socket) as asker:
+        before = len(os.listdir(f"/proc/{asker.pid}/fd"))
+        microseconds(asker, MANY_CALLS)
+        added = len(os.listdir(f"/proc/{asker.pid}/fd")) - before
+    return f"{log.read_text().count('electd.sock')} connections, {added} more descriptors"
+
+
+def main(other: Path) -> None:
+    with Cluster(PROGRAMS, election="Lease=2s\nHeartbeat=200ms") as cluster:
+        ours = build(ROOT, cluster.directory / "ours")
+        theirs = build(other, cluster.directory / "theirs")
+        host = cluster.hosts[0]
+        with memory_disk(host.runtime, size=1 << 20):
+            cluster.start()
+            situations = {
+                "inside the group": ([], host.socket),
+                "outside the group": (outside_the_group(), host.socket),
+                "outside, 200 members": (outside_the_group(), imitate(host, 200)),
+            }
+            for language in ours:
+                for name, (user, socket) in situations.items():
+                    print(f"{language}, {name}:", compare(user + ours[language], user + theirs[language], socket))
+                print(f"{language}, {MANY_CALLS:,} calls:", leftovers(ours[language], host), flush=True)
+
+
+if __name__ == "__main__":
+    main(Path(sys.argv[1]).resolve())

@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+// main.py in Node.
+import assert from "node:assert";
+import { createInterface } from "node:readline";
+import { getView } from "electd";
+
+createInterface({ input: process.stdin }).on("line", async (line) => {
+  const times = [];
+  while (times.length < Number(line)) {
+    const began = process.hrtime.bigint();
+    assert((await getView()).leader);
+    times.push(Number(process.hrtime.bigint() - began));
+  }
+  console.log(times.sort((a, b) => a - b)[times.length >> 1]);
+});

@@ -1,0 +1,15 @@
+# SPDX-License-Identifier: Apache-2.0
+"""For each number on its input, makes so many queries, and prints their median in nanoseconds."""
+
+import sys
+import time
+
+import electd
+
+for line in sys.stdin:
+    times: list[int] = []
+    for _ in range(int(line)):
+        began = time.perf_counter_ns()
+        assert electd.get_view().leader
+        times.append(time.perf_counter_ns() - began)
+    print(sorted(times)[len(times) // 2], flush=True)

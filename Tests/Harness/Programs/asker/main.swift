@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// main.py in Swift.
+
+import ElectClient
+import Glibc
+
+/// Runs outside the main actor, like the handlers of a server.
+@concurrent func median(of count: Int) async throws -> Duration {
+    var times: [Duration] = []
+    for _ in 0..<count {
+        let began = ContinuousClock.now
+        let view = try await Electd.view()
+        precondition(view.leader != nil)
+        times.append(.now - began)
+    }
+    return times.sorted()[count / 2]
+}
+
+while let count = readLine().flatMap({ Int($0) }) {
+    print(Int(try await median(of: count) / .nanoseconds(1)))
+    fflush(nil)
+}
