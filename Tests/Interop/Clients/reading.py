@@ -2,8 +2,8 @@
 """The table of the calls that find the leader. Its rows are the clients, which all read from the same host.
 
 Each reader prints a line for each view: the epoch, the leader or `unknown`, and the members. With the argument `once`
-it asks once. Otherwise it follows, until SIGTERM cancels the call. `$READER_TURN` makes each turn of an event loop
-take that many seconds.
+it asks once, and with `poll` again and again, like a server. Otherwise it follows, until SIGTERM cancels the call.
+`$READER_TURN` makes each turn of an event loop take that many seconds.
 
 A stranger is a reader that may not open the socket, and so uses the public files.
 """
@@ -22,12 +22,14 @@ import sys
 import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
 
 import electd
 import pytest
 
-from harness import socket_calls, swift_program
+from harness import pages, releases, socket_calls, swift_program
 from harness.clients import installing
+from harness.electctl import does
 from harness.hosts import Cluster, free_ports
 from harness.machine import memory_disk
 from harness.paths import PROGRAMS, TEST_PROGRAMS
@@ -65,6 +67,10 @@ def cluster(monkeypatch):
 
 def behind(words, commands):
     return {name: [*words, *command] for name, command in commands.items()}
+
+
+def with_pollers(commands):
+    return commands | {f"{name}-poller": [*command, "poll"] for name, command in commands.items()}
 
 
 @pytest.fixture
@@ -144,12 +150,17 @@ def move_to(cluster, host):
 
 
 @pytest.mark.case
-def every_client_follows_the_leader(cluster, commands, strangers):
+@pytest.mark.parametrize("daemon", ["current", pytest.param("released", marks=pytest.mark.long)])
+def every_client_follows_the_leader(cluster, commands, strangers, daemon):
     """each change arrives, and no reader keeps a leader whose answer has expired"""
     local, second, third = cluster.hosts
     everybody = commands | strangers
+    if daemon == "released":
+        releases.unpack(releases.RELEASES[-1], cluster.directory)
+        for host in cluster.hosts:
+            host.programs = cluster.directory
     print()
-    with Readers(cluster, everybody) as readers:
+    with Readers(cluster, with_pollers(everybody)) as readers:
         readers.expect_unknown("no daemon yet")
         for host in cluster.hosts:
             host.start()
@@ -226,7 +237,7 @@ def strangers_outlast_passing_trouble(cluster, commands):
         host.start()
     move_to(cluster, second)
     local.socket.chmod(0o666)
-    with Readers(cluster, behind(outside_the_group(), commands)) as readers:
+    with Readers(cluster, with_pollers(behind(outside_the_group(), commands))) as readers:
         readers.expect("open socket", second)
         before = readers.lines()
         local.socket.chmod(0o660)
@@ -247,6 +258,136 @@ def strangers_outlast_passing_trouble(cluster, commands):
         assert second.electctl("set", second.name, "label=port=5432")[0] == 0
         readers.ports[second] = 5432
         readers.expect("open again", second)
+
+
+@pytest.mark.case
+def queries_need_no_reply(cluster, monkeypatch):
+    """the files show each change as soon as its command has returned, and also answer without a quorum"""
+    local, second, third = cluster.hosts
+    for host in cluster.hosts:
+        host.start()
+    move_to(cluster, second)
+    for words in ("set", "n1", "label=port=1"), ("drain", "n1"), ("set", "n3", "role=witness", "--force", "--yes"):
+        before = electd.get_members().decree
+        does(local, *words)
+        assert electd.get_members().decree > before
+    monkeypatch.setattr(socket.socket, "connect", mock.Mock(side_effect=ConnectionRefusedError))
+
+    def from_the_files():
+        with contextlib.suppress(electd.Unreachable):
+            return electd.get_members()
+
+    listed = eventually("an answer", from_the_files)
+    details = [(member.labels, member.drained, member.role) for member in listed.members]
+    assert listed.is_current
+    assert details == [({"port": "1"}, True, "voter"), ({}, False, "voter"), ({}, False, "witness")]
+    second.kill()
+    third.kill()
+    eventually("an outdated list", lambda: (listed := from_the_files()) and not listed.is_current)
+
+
+@pytest.mark.case
+@pytest.mark.example("applications", "import electd\n\ndef current_leader", "import electd\n\ndef my_shards")
+def the_advice_for_servers_works(cluster, monkeypatch):
+    """a server forgets a dead daemon's leader, and no shard goes to a witness or a drained host"""
+    guide = {}
+    for name in "current_leader", "my_shards":
+        exec(pages.example("applications", f"import electd\n\ndef {name}"), guide)
+    for host in cluster.hosts:
+        host.start()
+    leader = cluster.hosts[2]
+    move_to(cluster, leader)
+
+    def shards(host):
+        monkeypatch.setenv("ELECTD_SOCKET", str(host.socket))
+        return guide["my_shards"](3)[1]
+
+    eventually("equal shares", lambda: list(map(shards, cluster.hosts)) == [[0], [1], [2]])
+    for words in ("drain", "n1"), ("set", "n2", "role=witness", "--force", "--yes"):
+        does(leader, *words)
+    eventually("one worker", lambda: list(map(shards, cluster.hosts)) == [[], [], [0, 1, 2]])
+    assert guide["current_leader"]().is_local
+    leader.kill()
+    eventually("an unknown leader", lambda: guide["current_leader"]() is None)
+
+
+@pytest.mark.case
+def followers_outlast_a_shortage_of_descriptors(cluster, commands):
+    """with none to spare, and then with each small number, so that every step of a reading fails in turn"""
+    for host in cluster.hosts:
+        host.start()
+    move_to(cluster, cluster.hosts[0])
+    outside = {f"{name}-stranger": command for name, command in behind(outside_the_group(), commands).items()}
+    with Readers(cluster, commands | outside) as readers:
+        readers.expect("start", cluster.hosts[0])
+
+        def limit_descriptors(count):
+            for name, process in zip(commands | outside, readers.processes):
+                user = outside_the_group() if name in outside else []
+                subprocess.run([*user, "prlimit", f"--pid={process.pid}", f"--nofile={count}:"], check=True)
+
+        limit_descriptors(3)
+        readers.expect_unknown("no descriptors")
+        for count in *range(4, 12), 1024:
+            limit_descriptors(count)
+            time.sleep(0.1)
+        move_to(cluster, cluster.hosts[1])
+        readers.expect("transfer", cluster.hosts[1])
+
+
+@pytest.mark.case
+def readers_need_no_unix_sockets(cluster, commands):
+    """as under RestrictAddressFamilies=AF_INET; the socket has another name, so that each call tries it first"""
+    local = cluster.hosts[0]
+    for host in cluster.hosts:
+        host.start()
+    move_to(cluster, local)
+    restricted = ["env", f"ELECTD_SOCKET={local.runtime}/other.sock", "strace", "-Df", "-o/dev/null"]
+    restricted += ["--trace=socket", "--inject=socket:error=EAFNOSUPPORT"]
+    with Readers(cluster, behind(restricted, commands)) as readers:
+        readers.expect("no AF_UNIX", local)
+    assert leaders(behind(restricted, commands)) == {local.name}
+    for command in "leader", "wait-leader", "members", "status":
+        status, output = local.electctl(command, ask=False, inside=restricted)
+        assert status == 0 and local.name in output, output
+
+
+@pytest.mark.case
+def swift_lets_a_stranger_wait_for_a_leader(cluster, commands):
+    """until that host leads, or the task is cancelled"""
+    for host in cluster.hosts:
+        host.start()
+    move_to(cluster, cluster.hosts[0])
+    waiters = {host: [*outside_the_group(), *commands["Swift"], "wait", host] for host in ("n1", "n2", "nobody")}
+    with Readers(cluster, waiters) as readers:
+        first, second, endless = readers.processes
+        first.wait(PATIENCE)
+        move_to(cluster, cluster.hosts[1])
+        second.wait(PATIENCE)
+        endless.terminate()
+        endless.wait(PATIENCE)
+        assert readers.lines() == {"n1": ["leader"], "n2": ["follower"], "nobody": ["CancellationError"]}
+
+
+@pytest.mark.case
+def a_follower_that_fails_first_forgets_its_leader(cluster, commands):
+    """or a program that keeps the last view would keep that leader forever"""
+    local = cluster.hosts[0]
+    for host in cluster.hosts:
+        host.start()
+    move_to(cluster, local)
+    refusal = cluster.directory / "refusal"
+    refusal.write_text('{"error":"io.electd.PermissionDenied","parameters":{"message":"refused by the test"}}\0')
+    path = local.runtime / "refusing.sock"
+    with Readers(cluster, commands) as readers:
+        readers.expect("start", local)
+        server = ["socat", f"UNIX-LISTEN:{path},fork", f"SYSTEM:cat {refusal} -"]
+        readers.callback(readers.enter_context(subprocess.Popen(server)).kill)
+        eventually("the other socket", path.exists)
+        path.rename(local.socket)
+        assert all(process.wait(PATIENCE) != 0 for process in readers.processes)
+        readers.expect_unknown("failure")
+        assert all("refused by the test" in str(lines) for lines in readers.lines(".err").values())
 
 
 def processor_seconds(process):

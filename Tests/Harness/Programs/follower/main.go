@@ -6,11 +6,13 @@ package main
 import (
 	"context"
 	"electd"
+	"encoding/json"
 	"fmt"
 	"log"
 	"os"
 	"os/signal"
 	"syscall"
+	"time"
 )
 
 func describe(m electd.Member) string {
@@ -32,10 +34,24 @@ func show(view electd.View) {
 	}
 }
 
+func poll(ctx context.Context) {
+	for shown := ""; ctx.Err() == nil; time.Sleep(50 * time.Millisecond) {
+		limited, cancel := context.WithTimeout(ctx, 200*time.Millisecond)
+		view, _ := electd.GetView(limited)
+		cancel()
+		if text, _ := json.Marshal(view); string(text) != shown {
+			shown = string(text)
+			show(view)
+		}
+	}
+}
+
 func main() {
 	ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer cancel()
-	if len(os.Args) > 1 {
+	if os.Args[len(os.Args)-1] == "poll" {
+		poll(ctx)
+	} else if len(os.Args) > 1 {
 		view, err := electd.GetView(ctx)
 		if err != nil {
 			log.Fatal(err)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The reader of reading.py in Node.
+import { setTimeout } from "node:timers/promises";
 import { follow, getView } from "electd";
 
 const describe = ({ name, host, labels, up, isLocal }) => [name, host, labels.port, up, isLocal].join();
@@ -10,10 +11,20 @@ function show({ epoch, leader, members }) {
   members.reverse();
 }
 
+async function poll(signal) {
+  for (let shown; !signal.aborted; await setTimeout(50)) {
+    const view = await getView({ timeout: 200 }).catch(() => ({ leader: null, epoch: 0, members: [] }));
+    const text = JSON.stringify(view);
+    if (text !== shown) show(view);
+    shown = text;
+  }
+}
+
 async function main() {
   if (process.argv.includes("once")) return show(await getView());
   const shutdown = new AbortController();
   process.once("SIGTERM", () => shutdown.abort());
+  if (process.argv.includes("poll")) return poll(shutdown.signal);
   for await (const view of follow({ signal: shutdown.signal })) show(view);
 }
 

@@ -25,6 +25,20 @@ def show(view):
         member.labels["port"] = "modified"
 
 
+def poll(query):
+    signal.signal(signal.SIGTERM, lambda *_: os._exit(0))
+    shown = None
+    while True:
+        try:
+            view = query(timeout=0.2)
+        except electd.Error:
+            view = electd.View(None, 0, ())
+        if view != shown:
+            shown = copy.deepcopy(view)
+            show(view)
+        time.sleep(0.05)
+
+
 def with_threads():
     if "once" in sys.argv:
         return show(electd.get_view())
@@ -50,7 +64,9 @@ async def with_asyncio():
             show(view)
 
 
-if sys.argv[1] == "asyncio":
+if "poll" in sys.argv:
+    poll(electd.get_view if "threads" in sys.argv else lambda **limit: asyncio.run(electd.aio.get_view(**limit)))
+elif sys.argv[1] == "asyncio":
     asyncio.run(with_asyncio())
 else:
     with_threads()

@@ -17,8 +17,26 @@ func show(_ view: ClusterView) {
     write(STDOUT_FILENO, line, line.utf8.count)
 }
 
+func poll() async {
+    var shown: ClusterView?
+    while !Task.isCancelled {
+        let view = (try? await Electd.view(timeout: .milliseconds(200))) ?? ClusterView()
+        if view != shown { show(view) }
+        shown = view
+        try? await Task.sleep(for: .milliseconds(50))
+    }
+}
+
+func wait(for host: String) async {
+    do { print(try await Electd.leader(matching: WaitLeader(.host(host))).role) } catch {
+        print(type(of: error))
+    }
+}
+
 let call = Task.detached {
     if CommandLine.arguments.contains("once") { return show(try await Electd.view()) }
+    if CommandLine.arguments.contains("poll") { return await poll() }
+    if CommandLine.arguments.contains("wait") { return await wait(for: CommandLine.arguments[2]) }
     for try await view in Electd.follow() { show(view) }
 }
 signal(SIGTERM, SIG_IGN)
