@@ -21,6 +21,9 @@ public enum MoveReason: Hashable, Sendable {
     /// also stands for a program that has stopped while its host stays up.
     package static let shutdownDetail = "this host is shutting down"
 
+    /// What the next leader records after a step-down, because the old leader sends it no details.
+    package static let resignation: Self = .steppedDown("electd-switch could not end the units")
+
     package var text: String {
         switch self {
         case .priority: "priority"

@@ -95,8 +95,7 @@ extension Replica {
         case .unfit: state.cause = .unhealthy
         case .steppedDown:
             state.cause = .transfer
-            let detail = "electd-switch could not end the units"
-            state.initiator = .policy(reason: MoveReason.steppedDown(detail).text)
+            state.initiator = .policy(reason: MoveReason.resignation.text)
         }
         state.leader = me
         state.epoch += 1
