@@ -44,10 +44,10 @@ struct Liveness: Hashable, Sendable {
     }
 
     /// Whether the network seems to work in one direction only: messages from the peer still
-    /// arrived after it had not replied to this host for longer than `span`.
-    func isDeaf(for span: Span) -> Bool {
+    /// arrive, although it has not replied to this host for longer than `span`.
+    func isDeaf(for span: Span, at now: Instant) -> Bool {
         guard let heardAt, let since = unansweredSince ?? repliedAt else { return false }
-        return heardAt - since > span
+        return heardAt - since > span && isHeard(within: span, at: now)
     }
 
     func ignoresCanvass(for span: Span, at now: Instant) -> Bool {
@@ -99,6 +99,8 @@ struct Liveness: Hashable, Sendable {
     mutating func describedByLeader(isHeard: Bool, window: Span, at now: Instant) {
         if isHeard {
             aliveAt = now
+            // A canvass that it missed in an earlier election says nothing about the next one.
+            unansweredSince = nil
         } else if silentSince == nil, let last = aliveAt {
             // The leader has just noticed the silence, unless this host was out of touch itself.
             aliveAt = now - last <= window ? max(now - window, heardAt ?? .zero) : nil

@@ -81,7 +81,7 @@ extension Replica {
                 return View.MemberReachability(
                     id: member.id,
                     isReachable: answers,
-                    isDeaf: !answers && peer?.liveness.isDeaf(for: window) ?? false,
+                    isDeaf: !answers && peer?.liveness.isDeaf(for: window, at: now) ?? false,
                     isOfOtherCluster: peer?.isOfOtherCluster ?? false,
                     hasLostState: !answers && member.role.votes && hasNamesake(member.id, at: now),
                     heardAt: peer?.liveness.heardAt,
