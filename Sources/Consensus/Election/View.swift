@@ -33,6 +33,8 @@ public struct View: Hashable, Sendable {
         /// Whether the member's messages arrive here, although it does not receive this host's
         /// messages.
         public var isDeaf = false
+        /// Whether this host leads and cannot reach the member, although another voter hears it.
+        package var isCutOff: Bool = false
         public var isOfOtherCluster = false
         /// Whether this is a silent voter whose host has returned under a new identity.
         package var hasLostState = false
@@ -82,6 +84,7 @@ extension Replica {
                     id: member.id,
                     isReachable: answers,
                     isDeaf: !answers && peer?.liveness.isDeaf(for: window, at: now) ?? false,
+                    isCutOff: leads && peer.map { isCutOff($0, at: now) } ?? false,
                     isOfOtherCluster: peer?.isOfOtherCluster ?? false,
                     hasLostState: !answers && member.role.votes && hasNamesake(member.id, at: now),
                     heardAt: peer?.liveness.heardAt,

@@ -126,11 +126,13 @@ extension Replica {
     func forgetMember(_ next: ClusterState, after decided: Decree, at now: Instant) -> ClusterState?
     {
         guard next.pause == nil, next.settings.admission == .open else { return nil }
+        // A new leader has yet to learn whom the others hear.
+        guard now - maintenance.since >= settings.lease else { return nil }
         let due = next.members.filter { member in
             guard !member.isUp, !member.isDrained, let time = member.forgetAfter,
                 let since = peer(member.id)?.liveness.downSince
             else { return false }
-            return now - since >= time
+            return now - since >= time && isAbsent(member, at: now)
         }
         return due.isEmpty ? nil : rules(after: decided, at: now).forgetting(oneOf: due, next)
     }

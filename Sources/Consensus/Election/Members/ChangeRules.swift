@@ -137,6 +137,7 @@ struct ChangeRules {
             }
             let health = health(of: member.id)
             guard member.isUp, health.isLive else {
+                try requirePath(toOneOf: [member])
                 throw Refused(
                     "\(name) is not heard or lags; wait until it is back",
                     isTemporary: health.isHeard
@@ -147,6 +148,7 @@ struct ChangeRules {
             let successors = Succession.successors(of: decided)
             guard let next = try bestSuccessor(among: successors) else {
                 try requireSupport(of: successors, for: state.settings)
+                try requirePath(toOneOf: state.members)
                 throw Refused(
                     "no other voter that may lead is heard and up to date; start one, undrain it, "
                         + "or set its priority above 0",
@@ -375,6 +377,7 @@ struct ChangeRules {
         let others = state.members.filter { $0.mayLead && $0.isUp }.map(\.id)
         guard let successor = try bestSuccessor(among: successors + others) else {
             try requireSupport(of: successors, for: state.settings)
+            try requirePath(toOneOf: state.members)
             let isLagging = state.members.contains { $0.mayLead && health(of: $0.id).isHeard }
             throw Refused(
                 "\(leader) leads, and no other voter that may lead is heard and up to date; "
@@ -384,6 +387,18 @@ struct ChangeRules {
         }
         state.leader = successor
         state.epoch += 1
+    }
+
+    /// Names the broken network path, if that is why none of these members can take over.
+    private func requirePath(toOneOf members: [MemberEntry]) throws(Refused) {
+        let others = members.filter { $0.mayLead && $0.id != leader }.map { health(of: $0.id) }
+        guard let host = others.first(where: \.isCutOff),
+            others.allSatisfy({ $0.isCutOff || !$0.isHeard })
+        else { return }
+        throw Refused(
+            "the network path between \(leader) and \(host.id) is broken; repair it, or stop "
+                + "electd on \(leader) so that the other voters elect a leader"
+        )
     }
 
     private func requireVersion(of state: ClusterState) throws(Refused) {

@@ -6,6 +6,8 @@ import Paxos
 struct HostHealth: Hashable, Sendable {
     let id: NodeID
     var isHeard = false
+    /// Whether only other voters can reach the host.
+    var isCutOff: Bool = false
     /// Whether the host has reported that the newest decree is on its disk.
     var isUpToDate = false
     /// Whether the host's last report arrived within two heartbeat intervals.
@@ -48,6 +50,7 @@ extension Replica {
         HostHealth(
             id: peer.id,
             isHeard: peer.liveness.isHeard(within: settings.livenessWindow, at: now),
+            isCutOff: isCutOff(peer, at: now),
             isUpToDate: peer.durableSlot >= decided.slot,
             isReportFresh: peer.liveness.isReporting(within: settings.freshnessWindow, at: now),
             streak: peer.heartbeatHistory.streak,

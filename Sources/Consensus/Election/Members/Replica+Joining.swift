@@ -292,16 +292,6 @@ extension Replica {
             + "this cluster speaks \(version); install a release that speaks it"
     }
 
-    /// Whether a member seems to be really gone: the decree marks it as down, this host does not
-    /// hear it, and no recently heard peer reports hearing it.
-    private func isAbsent(_ member: MemberEntry, at now: Instant) -> Bool {
-        if member.isUp || isHeard(member.id, within: settings.downAfter, at: now) { return false }
-        return !peers.contains { peer in
-            peer.alsoHears.contains(member.id)
-                && peer.liveness.isHeard(within: settings.downAfter, at: now)
-        }
-    }
-
     private mutating func refuseJoin(of node: NodeID, _ reason: String, at now: Instant) {
         send(to: node, .joinAnswer(.refused(reason)))
         let shouldReport = withPeer(node) { $0.joinRefusal.shouldReport(reason, at: now) }

@@ -147,10 +147,6 @@ extension Replica {
         send(to: node, .ack(ack), after: after)
     }
 
-    private func downMembersStillHeard(of decree: Decree, at now: Instant) -> [NodeID] {
-        decree.state.members.filter { !$0.isUp && $0.id != me && isHeard($0.id, at: now) }.map(\.id)
-    }
-
     /// Records what the leader's heartbeat says about the leader and the members. If the leader
     /// has a lease, this host stops looking for a leader and stops repeating its own Release. It
     /// halts if the table shows that it runs on an old image of its disk (R23, copies and old
