@@ -52,6 +52,7 @@ public enum Event: Hashable, Sendable {
     public enum Ceased: Hashable, Sendable {
         case expired
         case released
+        case gaveWay
         case succeeded
         case votersChanged
         case halted
@@ -121,6 +122,7 @@ extension Event.Ceased {
         switch self {
         case .expired: "the lease expired"
         case .released: "given up"
+        case .gaveWay: "the job is down here, and only the other voters can reach a standby"
         case .succeeded: "another leader was chosen"
         case .votersChanged: "the voters changed, and the new ones are asked"
         case .halted: "this host no longer votes"

@@ -10,6 +10,7 @@ public struct JobPolicy: LeaderPolicy {
     package private(set) var memory = JobMemory()
     private var priorityWait = PriorityWait()
     private var abortedStop: Avoidance?
+    private var idleTime: IdleTime = IdleTime()
 
     public init() {}
 
@@ -49,6 +50,7 @@ public struct JobPolicy: LeaderPolicy {
         }
         memory.avoided.excuseShutdown(in: state, at: reports.now)
         memory.update(placement)
+        idleTime.update(from: reports.own, at: reports.now)
     }
 
     public mutating func observe(_ state: JobState, on leader: NodeID, at now: Instant) {
@@ -64,7 +66,23 @@ public struct JobPolicy: LeaderPolicy {
         if memory.awaitsReports { update(with: reports) }
         let move = placement(reports).move(from: leaderReport(reports), among: candidates)
         let runs = reports.own.state?.runs ?? []
-        return priorityWait.delays(move, for: runs, at: reports.now) ? nil : move
+        if priorityWait.delays(move, for: runs, at: reports.now) { return nil }
+        return move ?? blindMove(reports)
+    }
+
+    /// The last resort for a job that is down: the move that would be due if the hosts that this
+    /// leader cannot reach were ready.
+    private func blindMove(_ reports: Reports) -> Move? {
+        guard idleTime.isOutage(at: reports.now) else { return nil }
+        var hosts: [HostReport] = reports.hosts
+        for index in hosts.indices where reports.cutOffCandidates.contains(hosts[index].id) {
+            hosts[index].isReady = true
+            hosts[index].readyFor = .zero
+        }
+        var move: Move? = Placement(me: reports.me, hosts: hosts, jobExists: reports.jobExists)
+            .move(from: leaderReport(reports), among: reports.cutOffCandidates)
+        move?.isBlind = true
+        return move
     }
 
     public mutating func moveFailed(_ failure: Move.Failure, at now: Instant) {

@@ -24,7 +24,8 @@ extension Replica {
             awaitSuccessorOrStay(by: decided, at: now)
             return false
         }
-        guard !leader.isHeld, !awaitsAcksAfterMiss(by: decided, at: now) else {
+        // A blind move has no decree, so `releaseForBlindMove` completes it.
+        guard !move.isBlind, !leader.isHeld, !awaitsAcksAfterMiss(by: decided, at: now) else {
             endJob(for: move, deadline: nil, at: now)
             return false
         }

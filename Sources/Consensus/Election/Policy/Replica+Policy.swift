@@ -24,8 +24,12 @@ extension Replica {
             return nil
         }
         let hosts = candidatesForMove(by: decided, at: now).filter { $0.understands(settings) }
-        let candidates = hosts.filter(\.isLive) + hosts.filter { !$0.isLive && isAwaited($0) }
-        return policy.move(to: candidates.map(\.id), with: reports())
+        let awaited = hosts.filter { !$0.isLive && !$0.isCutOff && isAwaited($0) }
+        let candidates = hosts.filter(\.isLive) + awaited
+        let mayMoveBlindly: Bool = now - maintenance.since >= blindMoves.delay(at: now)
+        var reports: Reports = reports()
+        if mayMoveBlindly { reports.cutOffCandidates = hosts.filter(\.isCutOff).map(\.id) }
+        return policy.move(to: candidates.map(\.id), with: reports)
     }
 
     /// No host may take over during a pause, or during the back-off after an aborted move.

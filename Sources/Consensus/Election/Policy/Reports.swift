@@ -15,6 +15,8 @@ public struct Reports: Sendable {
     package let hosts: [HostReport]
     /// Whether any member reports leader units, even one that is not in `hosts`.
     package let jobExists: Bool
+    /// The hosts to which this leader may make a blind move now. Their reports are outdated.
+    package var cutOffCandidates: [NodeID] = []
 }
 
 /// What is known about one member. All of it is a hint that may be outdated.

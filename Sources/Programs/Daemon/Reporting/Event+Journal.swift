@@ -89,7 +89,7 @@ extension Event.Ceased {
     fileprivate var code: String {
         switch self {
         case .expired: "expired"
-        case .released: "released"
+        case .released, .gaveWay: "released"
         case .succeeded: "succeeded"
         case .votersChanged: "voters_changed"
         case .halted: "halted"

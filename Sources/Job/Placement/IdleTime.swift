@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+
+/// Measures for how long a leader has run nothing, to tell an outage of the job from a restart.
+/// The gaps of a crash loop add up, because only a steady run starts the count again.
+struct IdleTime: Hashable, Sendable {
+    private static var longestRestart: Span { .seconds(5) }
+    private static var steadyRun: Span { .seconds(5) }
+
+    private var isIdle: Bool = false
+    private var changedAt: Instant = .zero
+    private var earlierGaps: Span = .zero
+
+    func isOutage(at now: Instant) -> Bool {
+        isIdle && earlierGaps + (now - changedAt) >= Self.longestRestart
+    }
+
+    mutating func update(from job: LocalJob, at now: Instant) {
+        guard job.isIdle != isIdle else { return }
+        if isIdle {
+            earlierGaps = earlierGaps + (now - changedAt)
+        } else if now - changedAt >= Self.steadyRun {
+            earlierGaps = .zero
+        }
+        isIdle = job.isIdle
+        changedAt = now
+    }
+}
