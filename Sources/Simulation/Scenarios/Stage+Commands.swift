@@ -38,6 +38,7 @@ extension Stage {
         case "show":
             hiddenKinds =
                 first == "all" ? [] : first == "less" ? Self.usual : hiddenKinds.subtracting(rest)
+        case "hide": hiddenKinds.formUnion(rest)
         case "hold": holding.append(try rule(rest))
         case "unhold": holding = []
         case "deliver": for letter in try take(rest) { arrive(letter) }
@@ -118,6 +119,9 @@ extension Stage {
         case "ready", "unready":
             annotate("\(host.label) is " + (verb == "ready" ? "ready" : "not ready"))
             updateJob(host) { $0.unreadyReason = verb == "ready" ? nil : "" }
+        case "idle":
+            annotate("\(host.label) runs nothing")
+            updateJob(host) { $0.isIdle = true }
         case "units", "nounits":
             host.hasJob = verb == "units"
             annotate("\(host.label) has " + (verb == "units" ? "units" : "no units"))

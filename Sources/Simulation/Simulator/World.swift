@@ -209,6 +209,7 @@ struct World {
         while violation == nil, !isOver, let next = queue.next() { happen(next.event, at: next.at) }
         awaitNormal()
         if plan.profile == .sick { playSickness() }
+        if plan.profile == .jobs { playBrokenPath() }
     }
 
     mutating func happen(_ event: PlannedEvent, at moment: Moment) {

@@ -15,6 +15,8 @@ import JobHost
 import Placement
 
 struct JobProgress {
+    /// False once a script with its own checks has taken over.
+    var isWatched: Bool = true
     /// Since when the job has been up, and where.
     var up: (host: Int, since: Moment)?
     /// How long the job has been down since the last fault.
@@ -145,6 +147,7 @@ extension World {
     }
 
     mutating func watchJob() {
+        guard jobWatch.progress.isWatched else { return }
         queue.plan(.watchJob, at: now + Self.pollInterval)
         if let release = jobWatch.progress.badRelease { return watch(release) }
         let host = hosts.indices.first { leads($0) && isJobUp($0) }

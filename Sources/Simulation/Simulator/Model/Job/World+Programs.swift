@@ -44,12 +44,14 @@ extension World {
 
     // A bad release.
 
+    mutating func breakJob(on host: Int) {
+        hosts[host].machine.defect = .failingService
+        schedule(.program, on: host)
+        if setup.usesUnits { kill([JobSetup.service], on: host) }
+    }
+
     mutating func installBadRelease() {
-        for host in hosts.indices {
-            hosts[host].machine.defect = .failingService
-            schedule(.program, on: host)
-            if setup.usesUnits { kill([JobSetup.service], on: host) }
-        }
+        for host in hosts.indices { breakJob(on: host) }
         let moveAfter = setup.moveAfter.nanoseconds
         let passesSoon = setup.usesUnits && faultDice.one(in: 2)
         let time = passesSoon ? faultDice.pick(moveAfter / 2...moveAfter * 3) : 150 * Self.second

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import LongTests
+import Paxos
+import Testing
+
+@testable import Simulator
+
+/// Two servers and a witness with the settings of `electctl create`. The path between the servers
+/// is broken, and the job runs on the first one.
+private struct TwoSites {
+    var world: World
+    private var firstEpoch: UInt64 = 0
+
+    var moves: UInt64 { (world.history.newest?.epoch ?? 0) - firstEpoch }
+
+    init(usesUnits: Bool, moveAfter: Span = .seconds(30)) throws {
+        let plans = (UInt64(1)...2_000).lazy.map {
+            Plan(seed: $0, nodes: 3, profile: .jobs, only: Selection([]), safety: 86_400_000)
+        }
+        let plain: Plan? = plans.first {
+            $0.jobFeatures == [.program, .createdSettings] && !Installation($0).isUneven
+                && $0.ordinary.allSatisfy(\.mayLead) && !$0.has(.ripple)
+        }
+        let units: JobSetup = JobSetup(JobSetup.Service(restart: .always), moveAfter: moveAfter)
+        world = World(try #require(plain), setup: usesUnits ? units : nil)
+        wait(10)
+        world.order(.transfer(to: "n1"), on: 0)
+        wait(5)
+        world.order(.set(name: "n3", MemberChange(role: .witness)), on: 0)
+        world.order(.settings([.downAfter: 0]), on: 0)
+        wait(5)
+        try #require(world.isJobUp(0))
+        firstEpoch = moves
+        world.setPath(between: 0, and: 1, isBroken: true)
+        // For two more heartbeats, an ordinary hand-over would still succeed.
+        wait(1)
+    }
+
+    mutating func wait(_ seconds: Int64) { _ = world.pass(seconds * World.second) }
+}
+
+@Suite("a simulated standby that the leader cannot reach") struct CutOffStandbyTests {
+    @Test("a failed job crosses the broken path", arguments: [false, true])
+    func crosses(usesUnits: Bool) throws {
+        var sites: TwoSites = try TwoSites(usesUnits: usesUnits, moveAfter: .seconds(3))
+        sites.world.breakJob(on: 0)
+        sites.world.jobCrossesBrokenPath(to: 1)
+        #expect(sites.world.violation == nil && sites.moves == 1)
+    }
+
+    @Test("a unit that fails without MoveAfter= stays, which the check reports")
+    func withoutMoveAfter() throws {
+        var sites: TwoSites = try TwoSites(usesUnits: true, moveAfter: .zero)
+        sites.world.breakJob(on: 0)
+        sites.world.jobCrossesBrokenPath(to: 1)
+        #expect(sites.world.violation?.property == "jobCrossesBrokenPath" && sites.moves == 0)
+    }
+
+    @Test("a unit that was stopped on purpose stays, even on an unready leader")
+    func stoppedUnit() throws {
+        var sites: TwoSites = try TwoSites(usesUnits: true, moveAfter: .seconds(3))
+        sites.wait(10)
+        sites.world.stopByHand(on: 0)
+        sites.world.toggleReadiness(0)
+        sites.wait(20)
+        #expect(!sites.world.isJobUp(0) && sites.moves == 0)
+    }
+
+    @Test("a flapping path never moves or restarts a healthy job", .long, arguments: [false, true])
+    func flapping(usesUnits: Bool) throws {
+        var sites: TwoSites = try TwoSites(usesUnits: usesUnits)
+        let starts: Int = sites.world.startedJobs.count
+        for seconds: Int64 in [60, 1, 2, 3, 5, 9, 15, 30] {
+            for isBroken in [true, false] {
+                sites.world.setPath(between: 0, and: 1, isBroken: isBroken)
+                sites.wait(seconds)
+            }
+        }
+        #expect(sites.moves == 0 && sites.world.startedJobs.count == starts)
+    }
+
+    @Test(
+        "a job that fails on both servers moves at most 25 times in an hour, and finds a repair",
+        .long,
+        arguments: [false, true],
+        [0, 1]
+    )
+    func bothFail(usesUnits: Bool, repaired: Int) throws {
+        var sites: TwoSites = try TwoSites(usesUnits: usesUnits)
+        for host in 0...1 { sites.world.breakJob(on: host) }
+        sites.wait(3_600)
+        #expect((10...25).contains(sites.moves))
+        // The worst moment for a repair is just after the host has had its turn.
+        for host in [repaired, 1 - repaired] {
+            for _ in 1...360 where !sites.world.leads(host) { sites.wait(1) }
+        }
+        try #require(sites.world.leads(1 - repaired))
+        sites.world.hosts[repaired].machine.defect = nil
+        sites.wait(360)
+        #expect(sites.world.isJobUp(repaired) && sites.world.violation == nil)
+    }
+}
