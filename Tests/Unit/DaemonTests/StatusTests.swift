@@ -202,6 +202,20 @@ struct StatusReportTests {
         )
     }
 
+    @Test("the leader names the broken path to a voter or an observer", arguments: [true, false])
+    mutating func brokenPath(votes: Bool) {
+        var state: ClusterState = Samples.decree().state
+        state.members[2].role = votes ? .voter : .observer
+        let decree: Decree = Decree(state, digest: SHA256Digest.self)
+        var broken: View = view(decree, reachable: 2)
+        broken.members[2].isCutOff = true
+        let status: Status = report.status(answer(.leader, decree), broken, sequence: 0, at: .zero)
+        let problems: [Problem] = Diagnosis(of: status, at: .zero).problems.filter {
+            $0.message.hasPrefix("the network path between db1 and db3 is broken")
+        }
+        #expect(problems.map(\.code) == [votes ? "voter-down" : "observer-cut-off"])
+    }
+
     @Test("a voter that is heard and does not answer is named, with the direction that is broken")
     mutating func oneWay() {
         var broken = view(decree, reachable: 1)

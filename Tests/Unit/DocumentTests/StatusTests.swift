@@ -80,6 +80,7 @@ struct StatusTests {
         status.locks = [LockClaim(key: "electd.lock.a.1", value: "", on: "db3")].compactMap(\.self)
         status.withoutState = ["db2"]
         status.withOtherKey = ["db3"]
+        status.cutOff = ["db3"]
         status.stopped = ["db3"]
         status.applicants = ["db4"]
         status.diagnosis = Diagnosis(of: status, at: .zero)

@@ -30,6 +30,7 @@ package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
         // Add new kinds at the end, because older readers know only those above.
         case moveDelayed = "move-delayed"
         case lockHolderGone = "lock-holder-gone"
+        case observerCutOff = "observer-cut-off"
 
         /// Up to release 0.8.0, a reader drops the whole diagnosis if `problems` has an unknown code.
         /// That list therefore has only these kinds, and all others are in `more_problems`.
@@ -43,6 +44,7 @@ package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
             case .voterDown, .paused, .notReady, .jobNotInstalled, .noFailover: .failover
             case .runtimeUnwritable, .suspect, .lockHolderGone: .failover
             case .unitMissing, .runInterrupted, .moveDelayed, .applicant: .information
+            case .observerCutOff: .information
             }
         }
     }

@@ -34,6 +34,7 @@ extension Status {
         let groups: [[Problem]] = [
             service.compactMap(\.self), downVoters, failover.compactMap(\.self),
             missingUnits.map(\.problem), interruptions, newApplicants, abandonedLocks,
+            cutOffObservers,
             delayedMove.map { [$0.problem(at: now, showsTimes: isForReader)] } ?? [],
         ]
         return Array(groups.joined())
@@ -123,6 +124,7 @@ extension Status {
                 let message = "\(name) has another cluster key and cannot vote\(risk)"
                 return Problem(.voterDown, message, remedy: Problem.otherKeyRemedy)
             }
+            if cutOff.contains(name) { return brokenPath(.voterDown, to: [name], risk: risk) }
             let index = waiting.firstIndex { $0.waitsFor == voter.role }
             let replacement =
                 index.map { "'electctl replace \(name) --by \(waiting.remove(at: $0).name)'" }
@@ -138,6 +140,20 @@ extension Status {
                 remedy: "start \(name) or repair its network; if it is lost, run \(replacement)"
             )
         }
+    }
+
+    private var cutOffObservers: [Problem] {
+        let names = members.filter { $0.role == .observer && cutOff.contains($0.name) }.map(\.name)
+        return names.isEmpty ? [] : [brokenPath(.observerCutOff, to: names)]
+    }
+
+    private func brokenPath(_ kind: Problem.Kind, to names: [String], risk: String = "") -> Problem
+    {
+        Problem(
+            kind,
+            "the network path between \(selfName) and \(names.listed) is broken\(risk)",
+            remedy: "check the routes and firewalls; another voter still hears \(names.listed)"
+        )
     }
 
     private var runtimeUnwritable: Problem? {

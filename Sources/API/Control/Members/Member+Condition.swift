@@ -34,6 +34,7 @@ extension Status {
     /// Drops what only a running daemon can know: which of the other members answer.
     package mutating func forgetObservations() {
         quorum.reachable = 0
+        cutOff = []
         stopped = []
         for index in members.indices {
             members[index].isOutdated = true

@@ -104,6 +104,8 @@ public struct Status: Hashable, Sendable, Decodable {
     package var withoutState: [String] = []
     /// The silent members from whose addresses packets with another cluster key arrive.
     package var withOtherKey: [String] = []
+    /// The members that this leader cannot reach, although another voter hears them.
+    package var cutOff: [String] = []
     /// The members that have stopped cleanly, and have not been heard since.
     package var stopped: [String] = []
     /// What the daemon concludes from all this; nil up to release 0.4.0.
@@ -185,6 +187,7 @@ public struct Status: Hashable, Sendable, Decodable {
         applicants = try object.decodeIfPresent([String].self, forKey: .applicants) ?? []
         withoutState = try object.decodeIfPresent([String].self, forKey: .withoutState) ?? []
         withOtherKey = try object.decodeIfPresent([String].self, forKey: .withOtherKey) ?? []
+        cutOff = try object.decodeIfPresent([String].self, forKey: .cutOff) ?? []
         stopped = try object.decodeIfPresent([String].self, forKey: .stopped) ?? []
         // A later release may report a severity that this one does not know.
         diagnosis = try? object.decode(Diagnosis.self, forKey: .diagnosis)
@@ -215,6 +218,7 @@ public struct Status: Hashable, Sendable, Decodable {
         case interruptedRuns = "interrupted_runs"
         case isSuspect = "suspect"
         case withoutState = "without_state"
+        case cutOff = "cut_off"
         case withOtherKey = "with_other_key"
         case distrusted, stopped
         case delayedMove = "delayed_move"
@@ -290,6 +294,7 @@ extension Status: JSONWritable {
             if !applicants.isEmpty { writer.field("applicants", applicants) }
             if !withoutState.isEmpty { writer.field("without_state", withoutState) }
             if !withOtherKey.isEmpty { writer.field("with_other_key", withOtherKey) }
+            if !cutOff.isEmpty { writer.field("cut_off", cutOff) }
             if !stopped.isEmpty { writer.field("stopped", stopped) }
             if let diagnosis { writer.field("diagnosis", diagnosis.write) }
             writer.field("cause", cause)

@@ -92,7 +92,8 @@ extension Status {
         withoutState = view.withoutState
         withOtherKey = view.members.filter { !$0.isReachable && facts.withOtherKey.contains($0.id) }
             .map(\.id.name)
-        let running: [String] = applicants + inOtherCluster + withoutState + withOtherKey
+        cutOff = view.members.filter(\.isCutOff).map(\.id.name)
+        let running: [String] = applicants + inOtherCluster + withoutState + withOtherKey + cutOff
         stopped = view.members.filter(\.hasStopped).map(\.id.name).filter { !running.contains($0) }
         withoutNewKey = facts.withoutNewKey
         runtimeError = facts.runtimeError
