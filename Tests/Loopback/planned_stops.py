@@ -1,11 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """A program that was told to stop has not failed, unless that happens again and again."""
 
+import asyncio
 import contextlib
 import itertools
 import shutil
 import signal
+import threading
 
+import electd
+import electd.aio
 import pytest
 
 from harness.electctl import does
@@ -140,3 +144,50 @@ def test_endless_stops_reach_the_healthy_host(reboots):
             cluster.restart(host, reboots)
             planned.append(last_reason(cluster.worker()) == PLANNED_STOP)
         assert planned[:4] == [True] * 4 and not any(planned[4:])
+
+
+def serve_with_threads(host, end_server, end_work):
+    has_started = threading.Event()
+
+    def work(_, stop):
+        has_started.set()
+        stop.wait()
+        end_work()
+
+    with electd.leading(work, program="run", socket=host.socket):
+        assert has_started.wait(PATIENCE)
+        end_server()
+
+
+def serve_with_tasks(host, end_server, end_work):
+    has_started = asyncio.Event()
+
+    async def work(_, stop):
+        has_started.set()
+        await stop.wait()
+        end_work()
+
+    async def serve():
+        async with electd.aio.leading(work, program="run", socket=host.socket):
+            await asyncio.wait_for(has_started.wait(), PATIENCE)
+            end_server()
+
+    asyncio.run(serve())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("serve", [serve_with_threads, serve_with_tasks])
+@pytest.mark.parametrize("failing", ["nothing", "server", "work"])
+def test_error_in_python_is_no_planned_stop(serve, failing):
+    """leaving the block of `leading` is planned only if neither the server nor its work raises an error"""
+
+    def end(part):
+        if part == failing:
+            raise LookupError(part)
+
+    with Ranked() as cluster:
+        leader = cluster.start()
+        with contextlib.suppress(LookupError):
+            serve(leader, lambda: end("server"), lambda: end("work"))
+        cluster.start_program(cluster.others(leader)[0])
+        assert (last_reason(cluster.worker()) == PLANNED_STOP) == (failing == "nothing")

@@ -81,6 +81,8 @@ class Supervisor(Generic[T]):
         self._log = Log()
         self._has_started_work = False
         self._is_leaving = False
+        # Whether an error has ended the block of `leading`, so that the stop is not planned.
+        self.has_caller_failed = False
         self.outcome: futures.Future[T | None] = futures.Future()
 
     def start(self) -> None:
@@ -102,7 +104,9 @@ class Supervisor(Generic[T]):
             self.leave()
             raise
 
-    def __exit__(self, *_: object) -> None:
+    def __exit__(self, kind: object = None, error: object = None, traceback: object = None) -> None:
+        if isinstance(error, Exception):
+            self.has_caller_failed = True
         self.leave()
         try:
             self.wait()
@@ -170,16 +174,20 @@ class Supervisor(Generic[T]):
                     was_asked = self._supervise(work, tenure)
                 if not work.outcome.done():
                     self.leave()  # the event loop is closed, or this is a forked child
-                elif not (was_asked and _has_obeyed(work)):
+                    return None
+                if not (was_asked and _has_obeyed(work)):
                     result = work.outcome.result()
                     self._log.write(WARNING, f"the work of '{self._program}' {_RETURNED}")
-                    if self._is_leaving:
-                        self._presence.announce_stop()
+                    self._announce_planned_stop()
                     return result
-            self._presence.announce_stop()
+            self._announce_planned_stop()
             return None
         finally:
             self._presence.end()
+
+    def _announce_planned_stop(self) -> None:
+        if self._is_leaving and not self.has_caller_failed:
+            self._presence.announce_stop()
 
     def _start(self, epoch: int) -> Work[T]:
         self._log.forget("standby")

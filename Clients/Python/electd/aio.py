@@ -64,6 +64,9 @@ async def leading(
     supervisor.start()
     try:
         yield
+    except Exception:
+        supervisor.has_caller_failed = True
+        raise
     finally:
         supervisor.leave()
         ended = asyncio.wrap_future(supervisor.outcome)
