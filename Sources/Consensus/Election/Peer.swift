@@ -33,6 +33,8 @@ struct Peer: Hashable, Sendable {
     var heartbeatHistory = HeartbeatHistory()
     /// The members that the peer still hears, although the decree marks them as down.
     private(set) var alsoHears: [NodeID] = []
+    /// When other hosts last began to name this peer in their `alsoHears`.
+    var heardByOthersSince: Instant?
     var joinRefusal = RepeatedNotice()
     private var contradictedAt: Instant?
 
@@ -167,6 +169,7 @@ struct Peer: Hashable, Sendable {
         offeredSlot = 0
         offeredAt = .zero
         alsoHears = []
+        heardByOthersSince = nil
         joinRefusal = RepeatedNotice()
         contradictedAt = nil
         missedSlot = nil

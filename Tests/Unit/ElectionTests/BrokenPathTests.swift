@@ -11,7 +11,7 @@ import Testing
     private var releases: Int { stage.lines.count { $0.contains("no longer leads") } }
 
     private func cutOffStandby(among members: String = "n1 n2 n3:witness") {
-        stage.run("founded \(members) lease=2s", "advance 1s", "partition n1 | n2", "advance 12s")
+        stage.run("founded \(members) lease=2s", "advance 1s", "partition n1 | n2", "advance 14s")
     }
 
     private func stopProgram(on host: String, for time: String) {
@@ -108,6 +108,15 @@ import Testing
         #expect(try members(on: "n1").map(\.isCutOff) == [false, true, false])
         stage.run("crash n2", "advance 5s")
         #expect(try !members(on: "n1")[1].isCutOff)
+    }
+
+    @Test("a member that returns is not cut off just because another voter hears it first")
+    func returning() throws {
+        stage.run("founded n1 n2 n3", "crash n2", "advance 5s", "partition n1 | n2", "start n2")
+        stage.run("advance 900ms")
+        #expect(try !members(on: "n1")[1].isCutOff)
+        stage.run("advance 1s")
+        #expect(try members(on: "n1")[1].isCutOff)
     }
 
     @Test("an ephemeral member stays although it canvasses less often than a short lease")

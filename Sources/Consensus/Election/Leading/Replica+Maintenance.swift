@@ -23,6 +23,7 @@ extension Replica {
             }
             return
         }
+        recordNewlyHeard(in: ack, of: node, at: now)
         let gap = settings.livenessWindow
         // Use `leaderAddress` only from an ack for the newest decree. An older ack may report an
         // address that has been added since.

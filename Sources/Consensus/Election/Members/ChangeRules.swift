@@ -396,8 +396,9 @@ struct ChangeRules {
             others.allSatisfy({ $0.isCutOff || !$0.isHeard })
         else { return }
         throw Refused(
-            "the network path between \(leader) and \(host.id) is broken; repair it, or stop "
-                + "electd on \(leader) so that the other voters elect a leader"
+            "the network path between \(leader) and \(host.id) is broken; check the routes "
+                + "and firewalls",
+            isTemporary: host.isHeard
         )
     }
 

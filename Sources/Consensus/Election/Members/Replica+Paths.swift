@@ -14,6 +14,14 @@ extension Replica {
         }.map(\.id)
     }
 
+    /// Notes the members that no other recent ack has named. Call this before the ack is stored.
+    mutating func recordNewlyHeard(in ack: Ack, of sender: NodeID, at now: Instant) {
+        guard !ack.alsoHears.isEmpty, ack.alsoHears != peer(sender)?.alsoHears else { return }
+        for node in ack.alsoHears where hosts(hearing: node, at: now).isEmpty {
+            if let index = index(of: node) { peers[index].heardByOthersSince = now }
+        }
+    }
+
     /// Whether a member seems to be really gone: it is down, and no host is known to hear it.
     func isAbsent(_ member: MemberEntry, at now: Instant) -> Bool {
         if member.isUp || isHeard(member.id, within: settings.downAfter, at: now) { return false }
@@ -21,11 +29,10 @@ extension Replica {
     }
 
     /// Whether a member is down and does not answer this leader, although another voter hears it.
+    /// That must have lasted for a while, because a host that has just died or returned looks the same.
     func isCutOff(_ peer: Peer, at now: Instant) -> Bool {
-        guard let downSince = peer.liveness.downSince,
-            !peer.liveness.isAnswering(within: settings.livenessWindow, at: now),
-            // With a short `down-after`, the voters may still remember a dead host's last message.
-            now - downSince + settings.downAfter > settings.contactWindow + settings.lease
+        guard let since = peer.heardByOthersSince, now - since > settings.contactWindow,
+            !peer.liveness.isAnswering(within: settings.livenessWindow, at: now)
         else { return false }
         return hosts(hearing: peer.id, at: now).contains(where: electorate.contains)
     }
