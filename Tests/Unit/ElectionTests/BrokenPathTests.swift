@@ -82,6 +82,21 @@ import Testing
         #expect(stage.leader == "n2")
     }
 
+    @Test("a one-way path takes the job only to a standby that was ready", arguments: [true, false])
+    func noWayBack(wasReady: Bool) {
+        stage.run("founded n1 n2 n3:witness", wasReady ? "ready n2" : "unready n2", "advance 1s")
+        stage.run("cut n1>n2")
+        stopProgram(on: "n1", for: "7s")
+        #expect(stage.leader == (wasReady ? "n2" : "n1"))
+    }
+
+    @Test("a successor whose disk hangs does not hold a blind move up")
+    func hungSuccessor() {
+        stage.run("founded n1 n2 n3 n4:witness n5:witness", "disk n3 slow", "partition n1 | n2")
+        stopProgram(on: "n1", for: "7s")
+        #expect(stage.leader == "n2")
+    }
+
     @Test("the back-off of blind moves outlasts an epoch")
     func backOff() {
         cutOffStandby()

@@ -23,9 +23,11 @@ struct BlindMoves: Hashable, Sendable {
 extension Replica {
     /// Completes a blind move once the job has ended, unless a successor answers after all.
     mutating func releaseForBlindMove(at now: Instant) -> Bool {
-        guard handover.waiters.contains(.leader), !leader.isHeld, let decided = learner.decided,
-            let move = dueMove(by: decided, awaiting: \.isReportFresh, at: now), move.isBlind
+        guard handover.waiters.contains(.leader), !leader.isHeld, let decided = learner.decided
         else { return false }
+        let mayWait = now < confirmationDeadline
+        let move = dueMove(by: decided, awaiting: { mayWait && $0.isReportFresh }, at: now)
+        guard let move, move.isBlind else { return false }
         blindMoves.record(at: now)
         release(to: move.successor, at: now)
         publishing.setCeaseReason(.gaveWay)

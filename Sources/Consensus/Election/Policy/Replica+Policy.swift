@@ -26,9 +26,13 @@ extension Replica {
         let hosts = candidatesForMove(by: decided, at: now).filter { $0.understands(settings) }
         let awaited = hosts.filter { !$0.isLive && !$0.isCutOff && isAwaited($0) }
         let candidates = hosts.filter(\.isLive) + awaited
-        let mayMoveBlindly: Bool = now - maintenance.since >= blindMoves.delay(at: now)
         var reports: Reports = reports()
-        if mayMoveBlindly { reports.cutOffCandidates = hosts.filter(\.isCutOff).map(\.id) }
+        if now - maintenance.since >= blindMoves.delay(at: now) {
+            // If the host's packets still arrive here, this host will follow it and canvass nobody.
+            // The leadership could then not come back, so the host must at least have been ready.
+            let cutOff = hosts.filter { $0.isCutOff && (!$0.isHeard || isReady($0.id)) }
+            reports.cutOffCandidates = cutOff.map(\.id)
+        }
         return policy.move(to: candidates.map(\.id), with: reports)
     }
 
