@@ -23,7 +23,7 @@ public struct Replica<Hash: DigestFunction, Policy: LeaderPolicy>: Hashable, Sen
     var leader = Leader()
     var misses = MissedRenewals()
     var handover = Handover.idle
-    var blindMoves: BlindMoves = BlindMoves()
+    var blindMoves = BlindMoves()
     var founding = Founding()
     var peers: [Peer] = []
     var heardLeader: HeardLeader?

@@ -34,7 +34,7 @@ public struct View: Hashable, Sendable {
         /// messages.
         public var isDeaf = false
         /// Whether this host leads and cannot reach the member, although another voter hears it.
-        package var isCutOff: Bool = false
+        package var isCutOff = false
         public var isOfOtherCluster = false
         /// Whether this is a silent voter whose host has returned under a new identity.
         package var hasLostState = false
@@ -47,7 +47,7 @@ public struct View: Hashable, Sendable {
         package var isRoundTripCurrent = false
         public var versions: ClosedRange<UInt8>?
         /// Whether the member has announced a clean stop, which it tells only the voters.
-        package var hasStopped: Bool = false
+        package var hasStopped = false
     }
 }
 

@@ -8,7 +8,7 @@ struct IdleTime: Hashable, Sendable {
     private static var longestRestart: Span { .seconds(5) }
     private static var steadyRun: Span { .seconds(5) }
 
-    private var isIdle: Bool = false
+    private var isIdle = false
     private var changedAt: Instant = .zero
     private var earlierGaps: Span = .zero
 

@@ -10,7 +10,7 @@ public struct JobPolicy: LeaderPolicy {
     package private(set) var memory = JobMemory()
     private var priorityWait = PriorityWait()
     private var abortedStop: Avoidance?
-    private var idleTime: IdleTime = IdleTime()
+    private var idleTime = IdleTime()
 
     public init() {}
 

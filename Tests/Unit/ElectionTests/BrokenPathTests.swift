@@ -6,7 +6,7 @@ import Testing
 @testable import Scenarios
 
 @Suite("a broken path between two hosts") struct BrokenPathTests {
-    private let stage: Stage = Stage()
+    private let stage = Stage()
 
     private var releases: Int { stage.lines.count { $0.contains("no longer leads") } }
 
@@ -109,7 +109,7 @@ import Testing
 
     @Test("the back-off doubles from 30 s to five minutes, and is forgotten after half an hour")
     func delays() {
-        var moves: BlindMoves = BlindMoves()
+        var moves = BlindMoves()
         for seconds: Int64 in [0, 30, 60, 120, 240, 300, 300] {
             #expect(moves.delay(at: .zero) == .seconds(seconds))
             moves.record(at: .zero)

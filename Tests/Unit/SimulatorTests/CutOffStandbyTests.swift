@@ -23,7 +23,7 @@ private struct TwoSites {
             $0.jobFeatures == [.program, .createdSettings] && !Installation($0).isUneven
                 && $0.ordinary.allSatisfy(\.mayLead) && !$0.has(.ripple)
         }
-        let units: JobSetup = JobSetup(JobSetup.Service(restart: .always), moveAfter: moveAfter)
+        let units = JobSetup(JobSetup.Service(restart: .always), moveAfter: moveAfter)
         world = World(try #require(plain), setup: usesUnits ? units : nil)
         wait(10)
         world.order(.transfer(to: "n1"), on: 0)
@@ -44,7 +44,7 @@ private struct TwoSites {
 @Suite("a simulated standby that the leader cannot reach") struct CutOffStandbyTests {
     @Test("a failed job crosses the broken path", arguments: [false, true])
     func crosses(usesUnits: Bool) throws {
-        var sites: TwoSites = try TwoSites(usesUnits: usesUnits, moveAfter: .seconds(3))
+        var sites = try TwoSites(usesUnits: usesUnits, moveAfter: .seconds(3))
         sites.world.breakJob(on: 0)
         sites.world.jobCrossesBrokenPath(to: 1)
         #expect(sites.world.violation == nil && sites.moves == 1)
@@ -52,7 +52,7 @@ private struct TwoSites {
 
     @Test("a unit that fails without MoveAfter= stays, which the check reports")
     func withoutMoveAfter() throws {
-        var sites: TwoSites = try TwoSites(usesUnits: true, moveAfter: .zero)
+        var sites = try TwoSites(usesUnits: true, moveAfter: .zero)
         sites.world.breakJob(on: 0)
         sites.world.jobCrossesBrokenPath(to: 1)
         #expect(sites.world.violation?.property == "jobCrossesBrokenPath" && sites.moves == 0)
@@ -60,7 +60,7 @@ private struct TwoSites {
 
     @Test("a unit that was stopped on purpose stays, even on an unready leader")
     func stoppedUnit() throws {
-        var sites: TwoSites = try TwoSites(usesUnits: true, moveAfter: .seconds(3))
+        var sites = try TwoSites(usesUnits: true, moveAfter: .seconds(3))
         sites.wait(10)
         sites.world.stopByHand(on: 0)
         sites.world.toggleReadiness(0)
@@ -70,7 +70,7 @@ private struct TwoSites {
 
     @Test("a flapping path never moves or restarts a healthy job", .long, arguments: [false, true])
     func flapping(usesUnits: Bool) throws {
-        var sites: TwoSites = try TwoSites(usesUnits: usesUnits)
+        var sites = try TwoSites(usesUnits: usesUnits)
         let starts: Int = sites.world.startedJobs.count
         for seconds: Int64 in [60, 1, 2, 3, 5, 9, 15, 30] {
             for isBroken in [true, false] {
@@ -88,7 +88,7 @@ private struct TwoSites {
         [0, 1]
     )
     func bothFail(usesUnits: Bool, repaired: Int) throws {
-        var sites: TwoSites = try TwoSites(usesUnits: usesUnits)
+        var sites = try TwoSites(usesUnits: usesUnits)
         for host in 0...1 { sites.world.breakJob(on: host) }
         sites.wait(3_600)
         #expect((10...25).contains(sites.moves))

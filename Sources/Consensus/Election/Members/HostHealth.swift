@@ -7,7 +7,7 @@ struct HostHealth: Hashable, Sendable {
     let id: NodeID
     var isHeard = false
     /// Whether only other voters can reach the host.
-    var isCutOff: Bool = false
+    var isCutOff = false
     /// Whether the host has reported that the newest decree is on its disk.
     var isUpToDate = false
     /// Whether the host's last report arrived within two heartbeat intervals.

@@ -72,7 +72,7 @@ public struct Move: Hashable, Sendable {
     public let successor: NodeID
     public let reason: MoveReason
     /// Whether only the other voters can reach the successor; see `BlindMoves`.
-    package var isBlind: Bool = false
+    package var isBlind = false
 
     public init(successor: NodeID, reason: MoveReason) {
         self.successor = successor

@@ -16,7 +16,7 @@ import Placement
 
 struct JobProgress {
     /// False once a script with its own checks has taken over.
-    var isWatched: Bool = true
+    var isWatched = true
     /// Since when the job has been up, and where.
     var up: (host: Int, since: Moment)?
     /// How long the job has been down since the last fault.
