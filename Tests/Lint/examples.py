@@ -23,7 +23,7 @@ EXCEPTIONS = {
 
 
 def markers_of_cases(file):
-    """A marker on a helper runs nothing, so it does not count."""
+    """Only cases have markers, because conftest.py refuses them on a helper."""
     for node in ast.parse(file.read_text()).body:
         if isinstance(node, ast.FunctionDef):
             yield from node.decorator_list
