@@ -18,7 +18,7 @@ LIMIT = 30
 # Seconds for which a host stays unready at most, after its cable was pulled several times; see docs/supervision.adoc.
 RECOVERY_DELAY = 60
 # The diagnosis mentions these problems for a while after the fault, on purpose.
-REMINDERS = ("missed-renewals", "job-run-interrupted")
+REMINDERS = ("missed-renewals", "job-run-interrupted", "move-delayed")
 
 
 def wait_until_normal(step: Step, ended: float) -> list[str]:
@@ -98,6 +98,7 @@ def diagnosis_symptoms() -> Iterator[str]:
         if not (status := published_status(machine)):
             yield f"{machine.name} has no valid status"
             continue
-        for problem in status["diagnosis"]["problems"]:
+        diagnosis = status["diagnosis"]
+        for problem in diagnosis["problems"] + diagnosis.get("more_problems", []):
             if problem["code"] not in REMINDERS:
                 yield f"{machine.name} says: {problem['message']}"
