@@ -61,7 +61,10 @@ def check_boot_and_clone(machine):
     assert machine.is_active("systemd-machine-id-commit.service"), "the machine ID was never only in memory"
     eventually("the state is bound to the machine", machine.file(BINDING).exists, within=90)
     machine.run("sh", "-c", "systemctl restart electd && electctl wait-leader --timeout 1min", check=True)
+    check_clone(machine)
 
+
+def check_clone(machine):
     machine.cut()
     machine.write("/etc/machine-id", "1" * 32 + "\n")
     machine.boot()
@@ -98,3 +101,13 @@ def power_cut_during_the_first_boot(image):
     assert not image.file(BINDING).exists()
     image.write("/root/enrol", "electctl wait-leader --timeout 1min\n")
     check_boot_and_clone(image)
+
+
+@pytest.mark.case
+def switched_off_right_after_the_first_boot(image):
+    """a clone is refused even if the original has stopped before the daemon's next check of its files"""
+    image.write("/root/enrol", "electctl create trial\nsystemctl restart electd\n")
+    image.boot()
+    image.run("systemctl", "--no-block", "poweroff")
+    eventually("it is off", lambda: not image.pid(), within=60)
+    check_clone(image)

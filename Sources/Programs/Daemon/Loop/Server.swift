@@ -24,6 +24,8 @@ final class Server {
     private let manager: ServiceManager
     private let reload: () -> Bool
     private var files: FileWatcher
+    /// The state directory, if it still had to be bound to this machine when the daemon started.
+    private let unboundDirectory: String?
     private let timers: [Timer]
 
     static let signalNumbers = [SIGTERM, SIGINT, SIGUSR1, SIGHUP]
@@ -47,6 +49,8 @@ final class Server {
         self.manager = manager
         self.reload = reload
         self.files = FileWatcher(files, at: .now())
+        let stateDirectory: String = node.state.directory.path
+        unboundDirectory = MachineBinding.hasPendingClaim(stateDirectory) ? stateDirectory : nil
         timers = node.timers + [control.timer, manager.timer]
         node.control = control
         node.manager = manager
@@ -83,6 +87,8 @@ final class Server {
             if let exit = node.lifetime.exit {
                 node.close()
                 control.closeAll()
+                // The template of an image may be switched off right after its first boot.
+                if let unboundDirectory { MachineBinding.retryPendingClaim(unboundDirectory) }
                 return exit
             }
         }
@@ -93,10 +99,9 @@ final class Server {
     private func checkFiles(at now: Instant) {
         for warning in files.takeWarnings() { node.warn(warning) }
         guard let check = files.poll(at: now) else { return }
-        let stateDirectory: String = node.state.directory.path
-        node.writer.submit(.fileCheck) { () throws(SystemError) in
+        node.writer.submit(.fileCheck) { [unboundDirectory] () throws(SystemError) in
             // Nothing tells the daemon when a first boot has stored the machine ID.
-            MachineBinding.retryPendingClaim(stateDirectory)
+            if let unboundDirectory { MachineBinding.retryPendingClaim(unboundDirectory) }
             try check()
         }
     }

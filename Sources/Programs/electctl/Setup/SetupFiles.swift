@@ -27,6 +27,7 @@ struct SetupFiles {
     private static let stateFiles = [
         "identity", "record", Tombstone.name, "founders", "joins", MachineBinding.file, "history",
         "cluster.keys", "addresses", "moved", OutlivedSurvivors.file, LeaveRequest.file,
+        MachineBinding.pendingFile,
     ]
 
     /// - Parameter cluster: the name to assume if the configuration has none.
