@@ -384,6 +384,14 @@ def a_rollback_by_dpkg_stops_the_turn(site):
 
 
 @pytest.mark.case
+def a_missing_script_fails_the_turn(site):
+    """the upgrades do not end in silence"""
+    machine = site.machines[0]
+    machine.file(SCRIPT).unlink()
+    assert machine.run("systemctl", "start", SERVICE).returncode == 1 and state(machine) == "failed"
+
+
+@pytest.mark.case
 def a_hanging_installation_ends_the_turn(site):
     """the turn fails after the timeout, which this case shortens, and the host keeps the lock"""
     first = standby_first(site)[0]
