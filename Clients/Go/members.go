@@ -37,7 +37,10 @@ func GetMembers(ctx context.Context, options ...Option) (MemberList, error) {
 }
 
 func (s status) memberList() MemberList {
-	list := MemberList{Decree: s.Decree, IsCurrent: boottime() < s.MembersUntil}
+	left := s.MembersUntil - boottime()
+	// On another clock than electd's, an expired list can seem to last longer than a lease.
+	isPlausible := s.Leader != "" || left.Milliseconds() <= s.Settings.Lease
+	list := MemberList{Decree: s.Decree, IsCurrent: left > 0 && isPlausible}
 	for i, member := range s.view().Members {
 		list.Members = append(list.Members, MemberDetail{member, s.Members[i].Role, s.Members[i].Drained})
 	}

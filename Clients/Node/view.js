@@ -261,7 +261,10 @@ function membersOf(status) {
     const { role, drained } = status.members[index];
     return Object.assign(member, { role, drained });
   });
-  return { decree: status.decree, isCurrent: boottime() < (status.members_until_boottime_ns ?? 0) / 1e6, members };
+  const left = (status.members_until_boottime_ns ?? 0) / 1e6 - boottime();
+  // On another clock than electd's, an expired list can seem to last longer than a lease.
+  const isPlausible = Boolean(status.leader) || left <= status.settings?.lease_ms;
+  return { decree: status.decree, isCurrent: left > 0 && isPlausible, members };
 }
 
 /**

@@ -83,7 +83,10 @@ def members_of(status: dict[str, Any]) -> MemberList:
         is_local = name == status["self"]
         return MemberDetail(name, host, dict(entry["labels"]), entry["up"], is_local, entry["role"], entry["drained"])
 
-    is_current = now() < status.get("members_until_boottime_ns", 0)
+    left = status.get("members_until_boottime_ns", 0) - now()
+    # On another clock than electd's, an expired list can seem to last longer than a lease.
+    is_plausible = bool(status.get("leader")) or left <= status.get("settings", {}).get("lease_ms", 0) * 10**6
+    is_current = left > 0 and is_plausible
     return MemberList(status["decree"], is_current, tuple(map(member, status["members"])))
 
 

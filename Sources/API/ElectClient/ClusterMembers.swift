@@ -27,7 +27,10 @@ public struct ClusterMembers: Hashable, Sendable {
 
     init(_ status: Status) {
         decree = status.answer.decree
-        isCurrent = UInt64(.now()) < status.membersUntil ?? 0
+        let left = Instant(status.membersUntil ?? 0) - Instant.now()
+        let lease = Span.milliseconds(status.settings?.lease ?? 0)
+        // On another clock than electd's, an expired list can seem to last longer than a lease.
+        isCurrent = left > .zero && (status.answer.role != .unsure || left <= lease)
         members = status.members.map { member in
             Member(
                 name: member.name,

@@ -18,7 +18,7 @@ extension Electd {
     ) async throws -> ClusterView {
         try Task.checkCancellation()
         let socket = socket ?? Electd.socket
-        var status: Status? = PublicFiles(beside: socket).currentStatus()
+        var status = PublicFiles(beside: socket).currentStatus()
         if status == nil { status = try await ask(socket, timeout: timeout) }
         var view = ClusterView()
         view.update(status?.withdrawnIfExpired())

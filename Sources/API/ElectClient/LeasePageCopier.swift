@@ -15,8 +15,8 @@ struct LeasePageCopier: Sendable {
     /// The fields are nil if the page is damaged, half written, or of another boot or clock.
     func read(_ file: borrowing File) -> (fields: LeaseFields?, obstacle: Problem?) {
         guard let fields = readConsistently(file) else { return (nil, nil) }
-        let isOfThisBoot: Bool = fields.bootID == bootID ? true : file.isInMemory
-        let obstacle: Problem? = LeasePageReader.obstacle(
+        let isOfThisBoot = fields.bootID == bootID ? true : file.isInMemory
+        let obstacle = LeasePageReader.obstacle(
             at: file.path,
             hidesBoot: !isOfThisBoot && bootID == nil,
             otherClock: !fields.clock.agrees(with: clock)

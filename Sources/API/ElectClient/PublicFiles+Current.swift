@@ -7,7 +7,7 @@ import SystemPackage
 
 /// The last status.json beside each socket. Only its bytes identify it, because inodes are reused.
 private let parsedFiles = Mutex<[String: ParsedFile]>([:])
-private let mostParsedFiles: Int = 16
+private let mostParsedFiles = 16
 
 private typealias ParsedFile = (bytes: [UInt8], status: Status, copier: LeasePageCopier)
 
@@ -22,7 +22,7 @@ extension PublicFiles {
             let page = try? parsed.copier.read(open(.lease, ownedBy: entry.userID)).fields,
             parsed.status.answer.decree == page.decree
         else { return nil }
-        var status: Status = parsed.status
+        var status = parsed.status
         if status.answer.role == .unsure {
             let isRunning = page.answer == .unsure && status.noLeaderCause?.absence == nil
             let isFresh = UInt64(.now()) < status.refreshBy ?? 0

@@ -309,6 +309,7 @@ def the_advice_for_servers_works(cluster, monkeypatch):
     assert guide["current_leader"]().is_local
     leader.kill()
     eventually("an unknown leader", lambda: guide["current_leader"]() is None)
+    assert shards(leader) == []
 
 
 @pytest.mark.case

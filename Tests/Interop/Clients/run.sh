@@ -11,7 +11,7 @@ cd "$(dirname "$0")/../../.."
 
 export ELECTD_PROGRAMS=${ELECTD_PROGRAMS:-$PWD/.build/debug}
 Packaging/need.sh git golang-github-robfig-cron-dev golang-go iproute2 nftables node-axios nodejs npm procps \
-    python3-apscheduler python3-eventlet python3-gevent strace util-linux
+    python3-apscheduler python3-eventlet python3-gevent socat strace util-linux
 # Debian 12 has a FastAPI without lifespans.
 MAKEFLAGS='' make --silent .venv/ready
 [ -x .venv/bin/uvicorn ] || .venv/bin/pip install --quiet \
