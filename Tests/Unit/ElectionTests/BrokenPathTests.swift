@@ -24,7 +24,7 @@ import Testing
     }
 
     private func members(on host: String) throws -> [View.MemberReachability] {
-        try #require(stage[host].replica).view(at: stage.now).members
+        try #require(stage[host].replica).view(at: stage[host].clock(stage.now)).members
     }
 
     @Test("restarts of the program that take 2 s move nothing")
@@ -82,7 +82,7 @@ import Testing
         #expect(stage.leader == "n2")
     }
 
-    @Test("a one-way path takes the job only to a standby that was ready", arguments: [true, false])
+    @Test("over a one-way path, the standby must have been ready", arguments: [true, false])
     func noWayBack(wasReady: Bool) {
         stage.run("founded n1 n2 n3:witness", wasReady ? "ready n2" : "unready n2", "advance 1s")
         stage.run("cut n1>n2")
