@@ -125,6 +125,13 @@ import Testing
         #expect(try !members(on: "n1")[1].isCutOff)
     }
 
+    @Test("a transfer does not wait for a standby that can send but not receive")
+    func deafStandby() {
+        stage.run("founded n1 n2 n3:witness", "cut n1>n2", "cut n3>n2", "advance 5s")
+        stage.run("ask n1 transfer --patient", "advance 10ms")
+        #expect(stage.tells("n1 refused: the network path between n1 and n2 is broken"))
+    }
+
     @Test("a member that returns is not cut off just because another voter hears it first")
     func returning() throws {
         stage.run("founded n1 n2 n3", "crash n2", "advance 5s", "partition n1 | n2", "start n2")

@@ -397,8 +397,7 @@ struct ChangeRules {
         else { return }
         throw Refused(
             "the network path between \(leader) and \(host.id) is broken; check the routes "
-                + "and firewalls",
-            isTemporary: host.isHeard
+                + "and firewalls"
         )
     }
 
