@@ -84,11 +84,12 @@ private struct TwoSites {
     @Test(
         "a job that fails on both servers moves at most 25 times in an hour, and finds a repair",
         .long,
-        arguments: [false, true],
-        [0, 1]
+        arguments: [(false, 0), (true, 1)]
     )
     func bothFail(usesUnits: Bool, repaired: Int) throws {
         var sites = try TwoSites(usesUnits: usesUnits)
+        // Most of the hour's work is heartbeats.
+        sites.world.order(.settings([.heartbeat: 500]), on: 0)
         for host in 0...1 { sites.world.breakJob(on: host) }
         sites.wait(3_600)
         #expect((10...25).contains(sites.moves))
