@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Paxos
 import Testing
 
 @testable import Election
@@ -64,6 +65,15 @@ import Testing
     func noStandby(obstacle: String) {
         cutOffStandby()
         stage.run(obstacle)
+        stopProgram(on: "n1", for: "10s")
+        #expect(releases == 0)
+    }
+
+    @Test("a standby of an older release gets no blind move, because it would never hand back")
+    func olderStandby() throws {
+        cutOffStandby()
+        let index = try #require(stage["n1"].replica?.peers.firstIndex { $0.id.name == "n2" })
+        stage["n1"].replica?.peers[index].abilities.remove(.blindMoves)
         stopProgram(on: "n1", for: "10s")
         #expect(releases == 0)
     }

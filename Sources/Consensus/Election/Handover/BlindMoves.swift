@@ -21,6 +21,15 @@ struct BlindMoves: Hashable, Sendable {
 }
 
 extension Replica {
+    /// Leaves out the hosts that would keep the leadership although they cannot run the job.
+    func mayTakeBlindMove(_ host: HostHealth) -> Bool {
+        guard host.isCutOff, let peer = peer(host.id) else { return false }
+        let isOlderRelease = peer.liveness.heardAt != nil && !peer.abilities.contains(.blindMoves)
+        // If the host's packets still arrive here, this host will follow it and canvass nobody.
+        // The leadership could then not come back, so the host must at least have been ready.
+        return !isOlderRelease && (!host.isHeard || isReady(host.id))
+    }
+
     /// Completes a blind move once the job has ended, unless a successor answers after all.
     mutating func releaseForBlindMove(at now: Instant) -> Bool {
         guard handover.waiters.contains(.leader), !leader.isHeld, let decided = learner.decided

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The newer forms of messages that a host can read. Release 0.3.0 and older have none.
+/// The newer forms of messages, and rules, that a host knows. Release 0.3.0 and older have none.
 ///
 /// Every message announces them, so that a lost Hello cannot hide an upgrade or a downgrade.
 public struct Abilities: OptionSet, Hashable, Sendable {
@@ -16,6 +16,10 @@ public struct Abilities: OptionSet, Hashable, Sendable {
     public static let receipts = Abilities(rawValue: 4)
     /// `InventoryUpdate` and its acknowledgement.
     public static let inventories = Abilities(rawValue: 8)
+    /// The host hands the leadership back across a broken path; see `BlindMoves`.
+    public static let blindMoves = Abilities(rawValue: 16)
 
-    public static let all: Abilities = [.tableChanges, .patches, .receipts, .inventories]
+    public static let all: Abilities = [
+        .tableChanges, .patches, .receipts, .inventories, .blindMoves,
+    ]
 }

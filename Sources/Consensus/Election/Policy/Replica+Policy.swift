@@ -28,10 +28,7 @@ extension Replica {
         let candidates = hosts.filter(\.isLive) + awaited
         var reports: Reports = reports()
         if now - maintenance.since >= blindMoves.delay(at: now) {
-            // If the host's packets still arrive here, this host will follow it and canvass nobody.
-            // The leadership could then not come back, so the host must at least have been ready.
-            let cutOff = hosts.filter { $0.isCutOff && (!$0.isHeard || isReady($0.id)) }
-            reports.cutOffCandidates = cutOff.map(\.id)
+            reports.cutOffCandidates = hosts.filter(mayTakeBlindMove).map(\.id)
         }
         return policy.move(to: candidates.map(\.id), with: reports)
     }
