@@ -25,6 +25,11 @@ news: $(DAEMON) $(VENV)/ready ## the time until all hosts know of a join, a stop
 	@Packaging/need.sh python3 serf
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/news.py $(or $(HOSTS),5 50)
 
+memory: root $(DAEMON) $(VENV)/ready ## the daemon's resident memory, beside the last release and Serf; needs root
+	@Packaging/need.sh python3 procps serf
+	@Packaging/old-release.sh last
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/memory.py
+
 lock-times: $(DAEMON) $(VENV)/ready ## the time to take a free lock and to pass a contended one, beside etcd
 	@Packaging/need.sh python3 etcd-client etcd-server
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/lock_times.py

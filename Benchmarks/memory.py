@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Measures the resident memory that `ps` shows for the daemon, beside the last release and Debian's Serf.
+
+  make bench NAME=memory
+
+It needs root, so that the daemons may lock their memory. Each figure is that of the largest process among three hosts.
+"""
+
+import collections
+import contextlib
+import pathlib
+import shutil
+import signal
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+
+from news import Serf
+
+from harness.electctl import does
+from harness.hosts import Cluster
+from harness.paths import PROGRAMS
+from harness.releases import RELEASES, unpack
+
+ROUNDS = 7
+SETTLING = 3
+
+
+def largest(processes: list[subprocess.Popen]) -> float:
+    """The resident memory of the largest process in MiB, once it has settled."""
+    time.sleep(SETTLING)
+    sizes = subprocess.check_output(["ps", "-o", "rss=", *(str(process.pid) for process in processes)])
+    return max(map(int, sizes.split())) / 1024
+
+
+def measure_electd(programs: pathlib.Path) -> tuple[float, float]:
+    with Cluster(programs, election="Lease=2s\nHeartbeat=200ms") as cluster:
+        cluster.start()
+        idle = largest([host.process for host in cluster.hosts])
+        leader = cluster.agreed()
+        survivors = cluster.others(leader)
+        epoch = leader.page().epoch
+        leader.kill()
+        does(cluster.agreed(survivors, above=epoch), "status")
+        return idle, largest([host.process for host in survivors])
+
+
+def measure_serf() -> tuple[float, float]:
+    with contextlib.closing(Serf()) as group:
+        survivors = [group.start(index, is_watched=True) for index in range(2)]
+        victim = group.start(2, is_watched=False)
+        group.known((group.join,), 2, 0)
+        idle = largest([*survivors, victim])
+        victim.kill()
+        group.known(group.gone, 2, 0)
+        return idle, largest(survivors)
+
+
+def main(directory: pathlib.Path) -> None:
+    # How the kernel has cached a file affects how much of it is mapped, so both builds run from fresh copies.
+    own = directory / "own"
+    own.mkdir()
+    for name in ("electd", "electctl"):
+        shutil.copy(f"{PROGRAMS}/{name}", own)
+    unpack(RELEASES[-1], directory)
+    rounds = collections.defaultdict(list)
+    for _ in range(ROUNDS):
+        rounds["this build"].append(measure_electd(own))
+        rounds[RELEASES[-1]].append(measure_electd(directory))
+        rounds["Serf"].append(measure_serf())
+    for name, figures in rounds.items():
+        idle, after = map(statistics.median, zip(*figures, strict=True))
+        print(f"{name:12}{idle:5.1f} MiB idle, {after:5.1f} MiB after a host has failed")
+
+
+if __name__ == "__main__":
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as temporary:
+        main(pathlib.Path(temporary))
