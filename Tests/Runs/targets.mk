@@ -21,7 +21,7 @@ lock-turns: root $(DAEMON) $(VENV)/ready ## five callers take turns with a lock 
 steady: $(DAEMON) $(VENV)/ready ## hand-overs, requests and restarts: memory and descriptors must not grow; MINUTES=60
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Tests/Runs/steady.py $(or $(MINUTES),60)
 
-hung-disk: root deb $(VENV)/ready ## in a virtual machine whose root disk hangs, the job must end in time; needs root; PACKAGE=
+hung-disk: root deb $(VENV)/ready ## in a virtual machine whose root disk hangs, the job and the leader's answer must end in time; needs root; PACKAGE=
 	@Packaging/need.sh $(GUEST_NEEDS)
 	$(PYTHON) Tests/Runs/hung_disk.py $(PACKAGE)
 
