@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The programs of Tests/Harness through which each suite runs, and the set-up of pytest."""
 
+import os
 import pathlib
 import shutil
 import subprocess
@@ -10,6 +11,7 @@ import pytest
 
 from harness.injection import injecting
 from harness.paths import ROOT
+from harness.processes import children, has_ended
 from harness.waiting import PATIENCE
 
 HARNESS = ROOT / "Tests/Harness"
@@ -33,6 +35,15 @@ def a_failed_suite_leaves_no_process():
         script = f"setsid sleep 600 >/dev/null & echo $!; {ending}"
         done = subprocess.run([HARNESS / "reap.py", "sh", "-c", script], stdout=subprocess.PIPE, timeout=PATIENCE)
         assert done.returncode == status and not pathlib.Path(f"/proc/{int(done.stdout)}").exists(), done
+
+
+def test_a_process_may_have_any_name():
+    """the harness can list processes while another suite runs one whose name is not UTF-8"""
+    script = r"printf 'odd\377) S 1\n' >/proc/$$/comm && echo renamed && read line"
+    with subprocess.Popen(["sh", "-c", script], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+        assert process.stdout.readline() == b"renamed\n"
+        assert process.pid in children(os.getpid())
+        assert not has_ended(process.pid)
 
 
 def run_pytest(directory, text, under=()):

@@ -12,6 +12,7 @@ import pytest
 
 from harness.electctl import alone, configure, does, findings, started
 from harness.hosts import LONG_LEASE
+from harness.processes import children
 from harness.waiting import PATIENCE, eventually
 
 LISTED = f"{LONG_LEASE}\n[Ready]\nProgram=run"
@@ -43,15 +44,6 @@ def terminal():
     finally:
         os.close(keyboard)
         os.close(device)
-
-
-def children(process):
-    found = []
-    for file in pathlib.Path("/proc").glob("[0-9]*/status"):
-        with contextlib.suppress(OSError):
-            if f"\nPPid:\t{process}\n" in file.read_text():
-                found.append(file.parent.name)
-    return found
 
 
 @pytest.mark.case

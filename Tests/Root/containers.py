@@ -3,7 +3,6 @@
 
 import contextlib
 import os
-import pathlib
 import signal
 import sys
 
@@ -14,7 +13,7 @@ from harness.hosts import LONG_LEASE, Cluster, free_ports
 from harness.lease_page import boottime
 from harness.machine import command, fill, memory_disk, need
 from harness.paths import PROGRAMS, ROOT
-from harness.processes import become, someone, unshared, with_proc_subset
+from harness.processes import become, children, someone, unshared, with_proc_subset
 from harness.waiting import eventually
 
 READER = """#include "lease.h"
@@ -42,14 +41,6 @@ def time_namespaces():
                 assert leads == (status == 0) == (offset == own), (own, offset, leads, text)
 
 
-def only_child(process):
-    for path in pathlib.Path("/proc").glob("[0-9]*/stat"):
-        with contextlib.suppress(OSError):
-            if int(path.read_text().rpartition(")")[2].split()[1]) == process.pid:
-                return int(path.parent.name)
-    raise OSError(f"process {process.pid} has no child")
-
-
 @pytest.mark.case
 def process_one():
     """electd and the commands that wait end on a signal as process 1"""
@@ -65,9 +56,9 @@ def process_one():
         processes = [stack.enter_context(started(host, *words, inside=inside)) for _, words in commands]
         for process, (number, words) in zip(processes, commands):
             hears(process, b"\n")
-            os.kill(only_child(process), number)
+            os.kill(children(process.pid)[0], number)
             assert result(process)[0] == 128 + number, words
-        os.kill(only_child(host.process), signal.SIGTERM)
+        os.kill(children(host.process.pid)[0], signal.SIGTERM)
         assert host.ended() == 0, host.journal
 
 

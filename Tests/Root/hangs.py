@@ -7,8 +7,8 @@ import time
 import pytest
 
 from harness.electctl import alone, does, restart, started
-from harness.faults import children
 from harness.machine import Disk
+from harness.processes import children
 from harness.waiting import eventually
 
 

@@ -11,8 +11,8 @@ import subprocess
 import pytest
 
 from harness.electctl import alone, findings, hears, started
-from harness.faults import children
 from harness.machine import need
+from harness.processes import children
 
 # Root may lock any amount, unless it gives up this capability.
 LIMITED = ["prlimit", "--memlock=0", "setpriv", "--bounding-set=-ipc_lock"]

@@ -7,7 +7,6 @@ A function returns False if its fault is not possible at the moment.
 import contextlib
 import json
 import os
-import pathlib
 import shutil
 import signal
 import subprocess
@@ -15,6 +14,7 @@ import time
 
 from harness.machine import command
 from harness.outages import NARROW
+from harness.processes import children
 
 
 def a_while(chance, longest=3.0):
@@ -234,15 +234,6 @@ def job_watcher_fails(_, host, chance):
         with contextlib.suppress(subprocess.TimeoutExpired):
             job.wait(timeout=3)
     return True
-
-
-def children(parent):
-    found = []
-    for entry in pathlib.Path("/proc").glob("[0-9]*/stat"):
-        with contextlib.suppress(OSError):
-            if int(entry.read_text().rsplit(")", 1)[1].split()[1]) == parent:
-                found.append(int(entry.parent.name))
-    return found
 
 
 FAULTS = [

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Observes processes, and starts them as another user or in other namespaces."""
 
+import contextlib
 import pathlib
 import pwd
 import re
@@ -12,9 +13,19 @@ from harness.machine import command, need
 
 def has_ended(pid):
     try:
-        return "(zombie)" in pathlib.Path(f"/proc/{pid}/status").read_text()
+        return b"(zombie)" in pathlib.Path(f"/proc/{pid}/status").read_bytes()
     except (FileNotFoundError, ProcessLookupError):
         return True
+
+
+def children(parent):
+    """The IDs of a process's children. This reads every process of the machine, whose name may contain any bytes."""
+    found = []
+    for stat in pathlib.Path("/proc").glob("[0-9]*/stat"):
+        with contextlib.suppress(OSError):
+            if int(stat.read_bytes().rpartition(b")")[2].split()[1]) == parent:
+                found.append(int(stat.parent.name))
+    return found
 
 
 def unshared(*options, setup="true"):

@@ -23,7 +23,7 @@ def _processes(machine):
     names = set()
     for pid in filter(str.isdigit, os.listdir(f"{machine}/root/proc")):
         with contextlib.suppress(OSError), open(f"{machine}/root/proc/{pid}/stat", "rb", 0) as file:
-            name, _, state = file.read(80).decode().partition("(")[2].rpartition(") ")
+            name, _, state = os.fsdecode(file.read(80)).partition("(")[2].rpartition(") ")
             # A script in /etc/init.d has the name of its service, and package scripts run it on every host.
             if not state.startswith("Z") and not os.readlink(f"{machine}/root/proc/{pid}/exe").endswith("/dash"):
                 names.add(name)
