@@ -47,8 +47,46 @@ import Testing
 
     @Test("only two stops in ten minutes are planned, and a loop earns no more")
     func limit() {
-        let delays = [0, 1, 598, 1, 300, 300]
+        let delays = [0, 1, 598, 1, 599, 600]
         #expect(delays.map { restart(after: $0) } == [true, true, false, false, false, true])
+    }
+
+    /// Lets the host lead, stop and stand by six times, and returns how many stops were planned.
+    private func countPlannedStops(leading: Int, standingBy: Int) -> Int {
+        let leadership = host.facts.leadership
+        var count = 0
+        for _ in 1...6 {
+            if restart(after: leading) { count += 1 }
+            host.change { $0.facts.leadership = .elsewhere }
+            host.pass(standingBy * 1000)
+            host.change { $0.facts.leadership = leadership }
+        }
+        return count
+    }
+
+    @Test("a slow probe on two hosts earns no more planned stops", arguments: [150, 300, 599])
+    func slowProbe(seconds: Int) {
+        #expect(countPlannedStops(leading: seconds, standingBy: seconds) == 2)
+    }
+
+    @Test(
+        "deployments with ten minutes between them stay planned",
+        arguments: [(600, 5), (5, 600)]
+    )
+    func deployments(leading: Int, standingBy: Int) {
+        #expect(countPlannedStops(leading: leading, standingBy: standingBy) == 6)
+    }
+
+    @Test("old stops from before a reboot count if no quiet time has followed them")
+    func inheritedLoop() {
+        for (age, isStop) in [(1_600, true), (1_200, false), (800, true), (400, false)] {
+            host.jobs.readiness.plannedStops.record(
+                isStop: isStop,
+                age: .seconds(age),
+                at: host.now
+            )
+        }
+        #expect(!restart())
     }
 
     @Test("the stops beyond the limit are a crash loop")
@@ -64,7 +102,7 @@ import Testing
         arguments: [(599, false), (600, true), (-5, true)]
     )
     func inherited(age: Int, isSecondPlanned: Bool) {
-        host.jobs.readiness.plannedStops.record(age: .seconds(age), at: host.now)
+        host.jobs.readiness.plannedStops.record(isStop: true, age: .seconds(age), at: host.now)
         #expect([restart(), restart()] == [true, isSecondPlanned])
     }
 

@@ -6,25 +6,34 @@ package import ElectTypes
 ///
 /// A liveness probe ends a broken program with the same signal as a deployment does. After a planned
 /// stop the job moves at once and by priority, so without a limit, two broken hosts would pass it
-/// back and forth and never try a third.
+/// back and forth and never try a third. The count starts again only after a quiet time, in which this
+/// host has had no such stop, and has neither gained nor lost the leadership.
 package struct PlannedStops {
     private static let limit = 2
-    private static let window = Span.seconds(600)
+    /// `Placement` remembers a host's turn for this long, so slower crashes cause no rotation either.
+    private static let quietTime = Span.seconds(600)
 
-    /// When each of the latest stops leaves the window.
-    private var expiries: [Instant] = []
+    private var count = 0
+    private var lastEventAt = Instant.zero
+    private var wasLeader = false
 
-    /// Counts a stop, which may be from before this daemon started. Call this for the oldest first.
-    package mutating func record(age: Span, at now: Instant) {
-        guard .zero <= age, age < Self.window else { return }
-        expiries = expiries.suffix(Self.limit - 1) + [now + (Self.window - age)]
+    /// Records a stop or a change of role, which may be from before the boot. The oldest comes first.
+    package mutating func record(isStop: Bool, age: Span = .zero, at now: Instant) {
+        guard age >= .zero else { return }
+        let time: Instant = now - age
+        if time >= lastEventAt + Self.quietTime { count = 0 }
+        if isStop { count += 1 }
+        lastEventAt = time
     }
 
-    /// Whether a stop at this time is planned. A refused stop counts too, so that a program which
-    /// stays broken gets no new allowance.
+    mutating func update(isLeader: Bool, at now: Instant) {
+        if isLeader != wasLeader { record(isStop: false, at: now) }
+        wasLeader = isLeader
+    }
+
+    /// Counts a stop, and returns whether it is planned.
     mutating func admit(at now: Instant) -> Bool {
-        let isPlanned = expiries.count { now < $0 } < Self.limit
-        record(age: .zero, at: now)
-        return isPlanned
+        record(isStop: true, at: now)
+        return count <= Self.limit
     }
 }

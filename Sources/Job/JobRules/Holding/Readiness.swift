@@ -228,6 +228,7 @@ package struct Readiness {
     mutating func update(_ facts: JobControl.Facts, staysLeader: Bool, at now: Instant) {
         expire(tolerance: staysLeader ? facts.survivableOutage : nil, at: now)
         let hasWork = staysLeader && !isBlocked && !facts.election.isOff
+        plannedStops.update(isLeader: facts.lease != nil, at: now)
         let isPlanned = hasWork && haveProgramsStoppedOnRequest && plannedStops.admit(at: now)
         let isExitFailure = hasWork && !isPlanned
         updateFailing(isExitFailure: isExitFailure)

@@ -25,8 +25,8 @@ struct History: ~Copyable {
     private var entries: [Line] = []
     var lines: [[UInt8]] { entries.map(\.json) }
     let warning: String?
-    /// The leaders that handed over in a planned stop before this process started, with Unix times.
-    let plannedStops: [(host: String, time: Int)]
+    /// The changes of leader from before this process started, with Unix times.
+    let earlierMoves: [(from: String, to: String, reason: String?, time: Int)]
     /// The entry for the most recent change of epoch; nil if the history shows no such change.
     private(set) var leaderChange: HistoryEntry?
     /// The first entry of the newest epoch, with its boot clock time if this process has added it.
@@ -55,8 +55,10 @@ struct History: ~Copyable {
         newest = found.last
         let leaderChanges = zip(found, found.dropFirst()).filter { $0.epoch != $1.epoch }
         leaderChange = leaderChanges.last?.1
-        plannedStops = leaderChanges.filter { $1.reason == MoveReason.shutdown.text }
-            .map { (host: $0.leader, time: unixSeconds(timestamp: $1.time) ?? 0) }
+        earlierMoves = leaderChanges.map { old, new in
+            let time: Int = unixSeconds(timestamp: new.time) ?? 0
+            return (from: old.leader, to: new.leader, reason: new.reason, time: time)
+        }
         let older = found.lastIndex { $0.epoch != found.last?.epoch } ?? -1
         epochStart = found[(older + 1)...].first.map { ($0, nil) }
         // Encode the entries again, which drops any keys that this release does not know.

@@ -71,9 +71,11 @@ final class JobService {
             host.control.resume(run, longestLease: longest, at: .now())
         }
         // A broken host may reboot each time that its program is stopped, which must not reset the limit.
-        for stop in node.reporter.history.plannedStops where stop.host == node.me.name {
-            let age = Span.seconds(WallClock.seconds - stop.time)
-            host.control.readiness.plannedStops.record(age: age, at: .now())
+        let name = node.me.name
+        for move in node.reporter.history.earlierMoves where move.from == name || move.to == name {
+            let isStop = move.from == name && move.reason == MoveReason.shutdown.text
+            let age = Span.seconds(WallClock.seconds - move.time)
+            host.control.readiness.plannedStops.record(isStop: isStop, age: age, at: .now())
         }
         step()
     }
