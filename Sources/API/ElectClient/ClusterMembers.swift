@@ -5,13 +5,15 @@ import Linux
 
 /// The members, with what a program needs to divide work among them.
 public struct ClusterMembers: Hashable, Sendable {
-    /// A host of the cluster. The first five properties are those of ``ClusterView/Member``.
+    /// A host of the cluster. It adds two properties to those of ``ClusterView/Member``.
     public struct Member: Hashable, Sendable {
-        public let name: String
-        public let host: String
-        public let labels: Labels
-        public let isUp: Bool
-        public let isLocal: Bool
+        fileprivate let base: ClusterView.Member
+
+        public var name: String { base.name }
+        public var host: String { base.host }
+        public var labels: Labels { base.labels }
+        public var isUp: Bool { base.isUp }
+        public var isLocal: Bool { base.isLocal }
         /// A witness only votes, and usually runs no applications.
         public let role: MemberRole
         /// Whether an operator has taken it out of service.
@@ -31,16 +33,10 @@ public struct ClusterMembers: Hashable, Sendable {
         let lease = Span.milliseconds(status.settings?.lease ?? 0)
         // On another clock than electd's, an expired list can seem to last longer than a lease.
         isCurrent = left > .zero && (status.answer.role != .unsure || left <= lease)
-        members = status.members.map { member in
-            Member(
-                name: member.name,
-                host: member.addresses.first.flatMap(AddressText.host) ?? "",
-                labels: member.labels,
-                isUp: member.up,
-                isLocal: member.name == status.selfName,
-                role: member.role,
-                isDrained: member.drained
-            )
+        var view = ClusterView()
+        view.update(status)
+        members = zip(view.members, status.members).map { base, member in
+            Member(base: base, role: member.role, isDrained: member.drained)
         }
     }
 }
