@@ -81,12 +81,12 @@ struct History: ~Copyable {
     private mutating func noteStops(in entry: HistoryEntry, after: HistoryEntry?, at now: Instant) {
         // In the decrees that this host has missed, a member may have returned and crashed.
         guard after?.decree == entry.decree &- 1 else { return stops.removeAll() }
-        guard Cause(name: entry.cause) == .down || !stops.isEmpty else { return }
-        for part in entry.change.split(separator: ",") {
-            switch MemberEvent.parse(String(part.drop { $0 == " " })) {
-            case (let name, .stopped)? where Cause(name: entry.cause) == .down: stops[name] = now
-            case (let name, let event)? where [.up, .down, .removed, .forgotten].contains(event):
-                stops[name] = nil
+        let marksDown = Cause(name: entry.cause) == .down
+        guard marksDown || !stops.isEmpty else { return }
+        for case let part? in entry.memberEvents {
+            switch part.event {
+            case .stopped where marksDown: stops[part.name] = now
+            case .up, .down, .removed, .forgotten: stops[part.name] = nil
             default: break
             }
         }
@@ -350,11 +350,18 @@ struct DecreeChange {
 }
 
 extension HistoryEntry {
+    /// The parts of `change`, which the file stores only as text; nil for a part of another kind.
+    fileprivate var memberEvents: [(name: String, event: MemberEvent)?] {
+        change.split(separator: ",").map { part in
+            MemberEvent.parse(String(part.drop { $0 == " " }))
+        }
+    }
+
     /// Whether only locks have changed. A host that repeats its lock makes no visible change.
     fileprivate func isAboutLocks(after previous: HistoryEntry?) -> Bool {
         guard epoch == previous?.epoch, cause == Cause.settings.description else { return false }
-        return change.split(separator: ",").allSatisfy { part in
-            switch MemberEvent.parse(String(part.drop { $0 == " " }))?.event {
+        return memberEvents.allSatisfy { part in
+            switch part?.event {
             case .claims, .releases: true
             default: change == DecreeChange.nothing
             }
