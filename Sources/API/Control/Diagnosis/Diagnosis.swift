@@ -59,8 +59,8 @@ package struct Diagnosis: Hashable, Sendable, Decodable, JSONWritable {
             text = main.message
             return
         }
-        let risks: [Problem] = problems.filter { $0.kind?.impact == .failover }
-        let risk: Problem? = risks.first(where: \.isFault) ?? risks.first
+        let risks = problems.filter { $0.kind?.impact == .failover }
+        let risk = risks.first(where: \.isFault) ?? risks.first
         if let risk { self.problems = [risk] + problems.filter { $0 != risk } }
         severity = risk == nil ? .ok : .warning
         let clauses = [status.runningJob, risk?.message].compactMap(\.self)
@@ -91,7 +91,7 @@ package struct Diagnosis: Hashable, Sendable, Decodable, JSONWritable {
     }
 
     package func write(to writer: inout JSONWriter) {
-        let more: [Problem] = problems.filter { !Problem.Kind.originalCodes.contains($0.code) }
+        let more = problems.filter { $0.kind.map(Problem.Kind.original.contains) != true }
         writer.object { writer in
             writer.field("severity", severity.rawValue)
             writer.field("text", text)

@@ -27,14 +27,18 @@ package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
         case unitMissing = "job-unit-missing"
         case runInterrupted = "job-run-interrupted"
         case applicant = "cluster-applicant"
-        // Add new kinds at the end, because older readers know only those above.
         case moveDelayed = "move-delayed"
         case lockHolderGone = "lock-holder-gone"
         case observerCutOff = "observer-cut-off"
 
         /// Up to release 0.8.0, a reader drops the whole diagnosis if `problems` has an unknown code.
         /// That list therefore has only these kinds, and all others are in `more_problems`.
-        static let originalCodes: [String] = allCases.prefix { $0 != .moveDelayed }.map(\.rawValue)
+        static let original: Set<Kind> = [
+            .notAdmitted, .noQuorum, .noLeader, .split, .jobCannotMove, .jobFailed, .jobStopped,
+            .jobAbsent, .jobUnknown, .jobStarting, .jobStopping, .jobOff, .voterDown,
+            .runtimeUnwritable, .paused, .notReady, .suspect, .jobNotInstalled, .noFailover,
+            .unitMissing, .runInterrupted, .applicant,
+        ]
 
         package var impact: Impact {
             switch self {
