@@ -7,7 +7,7 @@ extension DelayedMove: JSONWritable {
         let left = until.map { (max(now, Instant(nanoseconds: $0)) - now).roundedText }
         // Only the suspect host itself knows when its ten minutes end.
         let limit = cause == .suspect ? "10min" : left
-        let time: String? = limit.map { showsTimes ? "for up to \($0)" : "for a limited time" }
+        let time = limit.map { showsTimes ? "for up to \($0)" : "for a limited time" }
         return Problem(
             .moveDelayed,
             "the leadership does not move to \(to) yet, because \(explanation)",

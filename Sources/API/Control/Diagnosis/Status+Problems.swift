@@ -130,8 +130,7 @@ extension Status {
                 index.map { "'electctl replace \(name) --by \(waiting.remove(at: $0).name)'" }
                 ?? "'electctl join' on a new host"
             if stopped.contains(name) {
-                let remedy: String =
-                    "\(Problem.startRemedy(name)); if it is lost, run \(replacement)"
+                let remedy = "\(Problem.startRemedy(name)); if it is lost, run \(replacement)"
                 return Problem(.voterDown, "electd was stopped on \(name)\(risk)", remedy: remedy)
             }
             return Problem(

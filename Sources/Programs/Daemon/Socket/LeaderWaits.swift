@@ -2,7 +2,6 @@
 
 internal import Control
 internal import ElectTypes
-internal import Election
 
 extension ControlServer {
     /// The reply to WaitLeader; nil if the call must continue to wait.

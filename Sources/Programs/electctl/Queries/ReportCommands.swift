@@ -53,9 +53,7 @@ struct WatchCommand: ParsableCommand {
                         text != lastSentence
                     else { continue }
                     lastSentence = text
-                    notice.print(
-                        "\(timestamp(unixSeconds: WallClock.seconds))  \(text.printable)"
-                    )
+                    notice.print("\(timestamp(unixSeconds: WallClock.seconds))  \(text.printable)")
                 } else {
                     notice.print(notice.line)
                 }

@@ -74,7 +74,7 @@ extension Status {
         let head: [String] =
             [paint.headline(of: diagnosis)] + advice(diagnosis) + ["Cluster  \(cluster.printable)"]
         // These lines may quote a label, which must not be rewritten like advice.
-        let facts: [String] =
+        let facts =
             width == nil
             ? factsForScripts(change, outage, at: now, paint)
             : factsForPeople(change, outage, at: now, paint)
@@ -285,7 +285,7 @@ extension Status {
 
     private func state(of member: Member, at now: UInt64) -> String {
         let job: [String] = withoutJob.contains(member.name) ? ["lacks the job"] : []
-        let seen: [String] =
+        let seen =
             member.name == selfName
             ? ["this host"]
             : member.observation(at: Instant(now), hasStopped: stopped.contains(member.name))
