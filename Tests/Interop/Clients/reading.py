@@ -149,6 +149,12 @@ def move_to(cluster, host):
     eventually(f"a transfer to {host.name}", has_moved)
 
 
+def start_with_leader(cluster, leader):
+    for host in cluster.hosts:
+        host.start()
+    move_to(cluster, leader)
+
+
 @pytest.mark.case
 @pytest.mark.parametrize("daemon", ["current", pytest.param("released", marks=pytest.mark.long)])
 def every_client_follows_the_leader(cluster, commands, strangers, daemon):
@@ -209,9 +215,7 @@ def every_client_follows_the_leader(cluster, commands, strangers, daemon):
 def strangers_keep_the_leader_through_its_restart(cluster, strangers):
     """but a stop ends the leadership, and fails a single query"""
     local = cluster.hosts[0]
-    for host in cluster.hosts:
-        host.start()
-    move_to(cluster, local)
+    start_with_leader(cluster, local)
     with Readers(cluster, strangers) as readers:
         readers.expect("start", local)
         before = readers.lines()
@@ -233,9 +237,7 @@ def strangers_keep_the_leader_through_its_restart(cluster, strangers):
 def strangers_outlast_passing_trouble(cluster, commands):
     """they wait while the files are missing or empty, find a new directory, and change between socket and files"""
     local, second, _ = cluster.hosts
-    for host in cluster.hosts:
-        host.start()
-    move_to(cluster, second)
+    start_with_leader(cluster, second)
     local.socket.chmod(0o666)
     with Readers(cluster, with_pollers(behind(outside_the_group(), commands))) as readers:
         readers.expect("open socket", second)
@@ -264,9 +266,7 @@ def strangers_outlast_passing_trouble(cluster, commands):
 def queries_need_no_reply(cluster, monkeypatch):
     """the files show each change as soon as its command has returned, and also answer without a quorum"""
     local, second, third = cluster.hosts
-    for host in cluster.hosts:
-        host.start()
-    move_to(cluster, second)
+    start_with_leader(cluster, second)
     for words in ("set", "n1", "label=port=1"), ("drain", "n1"), ("set", "n3", "role=witness", "--force", "--yes"):
         before = electd.get_members().decree
         does(local, *words)
@@ -293,10 +293,8 @@ def the_advice_for_servers_works(cluster, monkeypatch):
     guide = {}
     for name in "current_leader", "my_shards":
         exec(pages.example("applications", f"import electd\n\ndef {name}"), guide)
-    for host in cluster.hosts:
-        host.start()
     leader = cluster.hosts[2]
-    move_to(cluster, leader)
+    start_with_leader(cluster, leader)
 
     def shards(host):
         monkeypatch.setenv("ELECTD_SOCKET", str(host.socket))
@@ -315,9 +313,7 @@ def the_advice_for_servers_works(cluster, monkeypatch):
 @pytest.mark.case
 def followers_outlast_a_shortage_of_descriptors(cluster, commands):
     """with none to spare, and then with each small number, so that every step of a reading fails in turn"""
-    for host in cluster.hosts:
-        host.start()
-    move_to(cluster, cluster.hosts[0])
+    start_with_leader(cluster, cluster.hosts[0])
     outside = {f"{name}-stranger": command for name, command in behind(outside_the_group(), commands).items()}
     with Readers(cluster, commands | outside) as readers:
         readers.expect("start", cluster.hosts[0])
@@ -340,9 +336,7 @@ def followers_outlast_a_shortage_of_descriptors(cluster, commands):
 def readers_need_no_unix_sockets(cluster, commands):
     """as under RestrictAddressFamilies=AF_INET; the socket has another name, so that each call tries it first"""
     local = cluster.hosts[0]
-    for host in cluster.hosts:
-        host.start()
-    move_to(cluster, local)
+    start_with_leader(cluster, local)
     restricted = ["env", f"ELECTD_SOCKET={local.runtime}/other.sock", "strace", "-Df", "-o/dev/null"]
     restricted += ["--trace=socket", "--inject=socket:error=EAFNOSUPPORT"]
     with Readers(cluster, behind(restricted, commands)) as readers:
@@ -356,9 +350,7 @@ def readers_need_no_unix_sockets(cluster, commands):
 @pytest.mark.case
 def swift_lets_a_stranger_wait_for_a_leader(cluster, commands):
     """until that host leads, or the task is cancelled"""
-    for host in cluster.hosts:
-        host.start()
-    move_to(cluster, cluster.hosts[0])
+    start_with_leader(cluster, cluster.hosts[0])
     waiters = {host: [*outside_the_group(), *commands["Swift"], "wait", host] for host in ("n1", "n2", "nobody")}
     with Readers(cluster, waiters) as readers:
         first, second, endless = readers.processes
@@ -374,9 +366,7 @@ def swift_lets_a_stranger_wait_for_a_leader(cluster, commands):
 def a_follower_that_fails_first_forgets_its_leader(cluster, commands):
     """or a program that keeps the last view would keep that leader forever"""
     local = cluster.hosts[0]
-    for host in cluster.hosts:
-        host.start()
-    move_to(cluster, local)
+    start_with_leader(cluster, local)
     refusal = cluster.directory / "refusal"
     refusal.write_text('{"error":"io.electd.PermissionDenied","parameters":{"message":"refused by the test"}}\0')
     path = local.runtime / "refusing.sock"
@@ -438,9 +428,7 @@ def publish(cluster):
 
     They name a leader for another hour, unless the arguments change keys of the status, or bytes of the page."""
     local = cluster.hosts[0]
-    for host in cluster.hosts:
-        host.start()
-    move_to(cluster, local)
+    start_with_leader(cluster, local)
     status = socket_calls.status(local)
     for host in cluster.hosts:
         host.kill()
@@ -528,9 +516,7 @@ for wanted in (
 @pytest.mark.case
 def python_gives_a_stranger_the_answers_of_the_socket(cluster):
     """for leader, status and each kind of wait_leader, on the leader and on a follower"""
-    for host in cluster.hosts:
-        host.start()
-    move_to(cluster, cluster.hosts[0])
+    start_with_leader(cluster, cluster.hosts[0])
     for host in cluster.hosts[:2]:
         variables = [f"ELECTD_SOCKET={host.socket}", f"PYTHONPATH={installing.python_package()}"]
         python = ["env", *variables, sys.executable, "-Bc", QUERIES]
@@ -561,9 +547,7 @@ def node_tells_the_time_from_whole_seconds():
 @pytest.mark.case
 def a_slow_reader_gets_the_newest_view(cluster):
     """and not one that has waited in the socket"""
-    for host in cluster.hosts:
-        host.start()
-    move_to(cluster, cluster.hosts[0])
+    start_with_leader(cluster, cluster.hosts[0])
     with contextlib.closing(electd.follow()) as views:
         assert next(views).leader.is_local
         for host in cluster.hosts[1:]:
