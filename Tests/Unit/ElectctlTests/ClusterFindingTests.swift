@@ -33,6 +33,20 @@ struct ClusterFindingTests {
         #expect(problems.map(\.kind) == [.noLeader, .split])
     }
 
+    @Test("an abandoned lock and another problem share the headline")
+    mutating func lockSharesHeadline() throws {
+        let key = "electd.lock.deploy.5f0c19a2b7e4"
+        let claim = try #require(LockClaim(key: key, value: "since=1 pid=4711", on: "db1"))
+        status.locks = [claim]
+        status.locks[0].isHolderGone = true
+        status.pausedUntil = 60_000_000_000
+        let lock = "the lock deploy is still held although its holder is gone"
+        #expect(problems.map(\.kind) == [.paused, .lockHolderGone])
+        #expect(Diagnosis(of: status, at: .zero).text == "\(problems[0].message); \(lock)")
+        status.answer.role = .unsure
+        #expect(Diagnosis(of: status, at: .zero).text == "\(problems[0].message); \(lock)")
+    }
+
     @Test("an older daemon's advice to recover is not repeated")
     mutating func olderDaemon() {
         status.answer.role = .unsure

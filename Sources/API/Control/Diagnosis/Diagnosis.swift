@@ -54,16 +54,20 @@ package struct Diagnosis: Hashable, Sendable, Decodable, JSONWritable {
 
     private init(_ problems: [Problem], in status: Status) {
         self.problems = problems
+        // An abandoned lock needs an operator, so no other problem may hide it.
+        let lock = problems.first { $0.kind == .lockHolderGone }
+        func withLock(_ problem: Problem) -> String {
+            guard let lock, lock != problem else { return problem.message }
+            return "\(problem.message); \(lock.message)"
+        }
         if let main = problems.first(where: { $0.kind?.impact == .service }) {
             severity = main.isFault || main.kind == .jobAbsent ? .fault : .warning
-            text = main.message
+            text = withLock(main)
             return
         }
-        let risks = problems.filter { $0.kind?.impact == .failover }
-        let risk = risks.first(where: \.isFault) ?? risks.first
-        if let risk { self.problems = [risk] + problems.filter { $0 != risk } }
+        let risk = problems.first { $0.kind?.impact == .failover }.map(withLock)
         severity = risk == nil ? .ok : .warning
-        let clauses = [status.runningJob, risk?.message].compactMap(\.self)
+        let clauses = [status.runningJob, risk].compactMap(\.self)
         text = clauses.isEmpty ? "the cluster is healthy" : clauses.joined(separator: ", but ")
     }
 

@@ -32,9 +32,8 @@ extension Status {
             runtimeUnwritable, pause(at: now), notReady, suspect, jobNotInstalled, noFailover,
         ]
         let groups: [[Problem]] = [
-            service.compactMap(\.self), downVoters, failover.compactMap(\.self),
-            missingUnits.map(\.problem), interruptions, newApplicants, abandonedLocks,
-            cutOffObservers,
+            service.compactMap(\.self), downVoters, failover.compactMap(\.self), abandonedLocks,
+            missingUnits.map(\.problem), interruptions, newApplicants, cutOffObservers,
             delayedMove.map { [$0.problem(at: now, showsTimes: isForReader)] } ?? [],
         ]
         return Array(groups.joined())
