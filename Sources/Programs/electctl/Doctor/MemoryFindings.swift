@@ -32,14 +32,10 @@ struct MemorySnapshot {
                     + "needs that limit too"
             )
         }
-        let locked =
-            processes.allSatisfy { $0.name == Self.daemonName }
-            ? "electd keeps the memory that it uses locked in RAM"
-            : "the job's guards are locked in RAM, in case the disk hangs"
         return Examination(
             "memory",
             summary: unlocked.isEmpty
-                ? locked
+                ? "electd keeps the memory that it uses locked in RAM"
                 : "not locked in RAM: \(unlocked.map(\.name).joined(separator: ", "))",
             findings
         )
