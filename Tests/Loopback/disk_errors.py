@@ -185,3 +185,21 @@ def ok_to_stop_tests_the_disks(fault: str) -> None:
                 tracer.terminate()
         does(leader, "ok-to-stop", "--wait")
         assert (standby.state / "record").read_bytes() == before
+
+
+@pytest.mark.case
+@pytest.mark.slow
+def a_failed_binding_is_logged(member):
+    """a daemon that cannot bind its state to the machine says so, and tries again at its exit"""
+    has_stored_id = "grep -Eq '^.{32}' /etc/machine-id && [ $(stat -fc %T /etc/machine-id) != tmpfs ]"
+    if subprocess.run(["sh", "-c", has_stored_id]).returncode:
+        pytest.skip("needs a machine ID on a disk")
+    (member.state / "machine.pending").touch()
+    obstacle = member.state / ".machine.new"
+    obstacle.mkdir()
+    member.start()
+    eventually("the warning", lambda: "cannot bind the state to this machine" in member.journal)
+    obstacle.rmdir()
+    member.process.terminate()
+    assert member.ended() == 0
+    assert [file.name for file in member.state.glob("machine*")] == ["machine"]

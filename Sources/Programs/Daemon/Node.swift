@@ -190,8 +190,9 @@ final class Node {
             warn(
                 "\(error): a test write has failed, so this host may be unable to vote; check the disk"
             )
-        // `FileWatcher` collects its own warnings.
-        case .fileCheck: break
+        // Only a pending claim throws, because `FileWatcher` collects its own warnings.
+        case .fileCheck:
+            warn("\(error): cannot bind the state to this machine, so a clone would not be refused")
         }
     }
 

@@ -9,7 +9,7 @@ public import Linux
 public enum MachineBinding {
     public static let file = "machine"
     /// Marks a directory that is to be bound as soon as the machine ID is on the disk.
-    public static let pendingFile: String = "machine.pending"
+    public static let pendingFile = "machine.pending"
     private static let source = "/etc/machine-id"
 
     /// Identifies this machine. It is a hash, because machine-id(5) asks programs not to store the
@@ -49,8 +49,8 @@ public enum MachineBinding {
     }
 
     /// Repeats a pending claim. After an error the claim is still pending, for the next call.
-    public static func retryPendingClaim(_ path: String) {
-        if hasPendingClaim(path) { try? claim(path) }
+    public static func retryPendingClaim(_ path: String) throws(SystemError) {
+        if hasPendingClaim(path) { try claim(path) }
     }
 
     /// Why electd must not start on this directory; nil if it may.

@@ -25,6 +25,7 @@ final class Server {
     private let reload: () -> Bool
     private var files: FileWatcher
     /// The state directory, if it still had to be bound to this machine when the daemon started.
+    /// Otherwise the exit does not look for a pending claim, because the disk may hang.
     private let unboundDirectory: String?
     private let timers: [Timer]
 
@@ -49,7 +50,7 @@ final class Server {
         self.manager = manager
         self.reload = reload
         self.files = FileWatcher(files, at: .now())
-        let stateDirectory: String = node.state.directory.path
+        let stateDirectory = node.state.directory.path
         unboundDirectory = MachineBinding.hasPendingClaim(stateDirectory) ? stateDirectory : nil
         timers = node.timers + [control.timer, manager.timer]
         node.control = control
@@ -88,7 +89,7 @@ final class Server {
                 node.close()
                 control.closeAll()
                 // The template of an image may be switched off right after its first boot.
-                if let unboundDirectory { MachineBinding.retryPendingClaim(unboundDirectory) }
+                if let unboundDirectory { try? MachineBinding.retryPendingClaim(unboundDirectory) }
                 return exit
             }
         }
@@ -100,9 +101,9 @@ final class Server {
         for warning in files.takeWarnings() { node.warn(warning) }
         guard let check = files.poll(at: now) else { return }
         node.writer.submit(.fileCheck) { [unboundDirectory] () throws(SystemError) in
-            // Nothing tells the daemon when a first boot has stored the machine ID.
-            if let unboundDirectory { MachineBinding.retryPendingClaim(unboundDirectory) }
             try check()
+            // Nothing tells the daemon when a first boot has stored the machine ID.
+            if let unboundDirectory { try MachineBinding.retryPendingClaim(unboundDirectory) }
         }
     }
 

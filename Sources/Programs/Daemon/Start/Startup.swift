@@ -84,7 +84,8 @@ struct Startup {
         if state.record.decided == nil, state.record.origin == .join, MachineBinding.isHostService {
             try attempt(MachineBinding.claim(configuration.stateDirectory))
         }
-        MachineBinding.retryPendingClaim(configuration.stateDirectory)
+        // If this fails, the first check of the files tries again and logs the error.
+        try? MachineBinding.retryPendingClaim(configuration.stateDirectory)
         configuration.nodeName = state.record.node.name
         logFirstLine(state.record)
         let runtime = try openRuntimeDirectory()
