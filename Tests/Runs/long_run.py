@@ -7,8 +7,9 @@
 
 1. Once a fault has ended, everything returns to normal with nobody intervening.
 2. While a client has had no service for 10 s, no host's diagnosis has the severity `ok`.
-3. An application that follows the leader under its own user never exits while its host is up.
+3. An application that follows the leader, or asks for it at each request, never exits while its host is up.
 4. Each change of leader follows a fault or a command that justifies it.
+5. No request gets a leader that is false, or that its own host has withdrawn.
 
 Moreover, the job never runs on two hosts, no lock is held twice, and each failover ends in time.
 Every few minutes one host breaks for good, and is replaced only after several more steps. The others may report a
@@ -23,7 +24,7 @@ import random
 import sys
 from collections.abc import Iterable
 
-from harness.long_run import application, outages, overlaps, plan, recovery, workload
+from harness.long_run import answers, application, outages, overlaps, plan, recovery, workload
 from harness.long_run.observers import Observers, now
 from harness.long_run.step import Step
 from harness.systemd.fleet import fleet
@@ -48,6 +49,7 @@ def perform(action: plan.Action, step: Step, observers: Observers) -> list[str]:
     violations += overlaps.since(step.began)
     violations += application.exits()
     violations += application.needless_moves(step.began, step.may_lose_leadership)
+    violations += answers.false_leaders()
 
     victims = "".join(f" on {machine.name}" for machine in step.victims)
     web = sum(end - begin for begin, end in observers.outages(workload.WEB, step.began))

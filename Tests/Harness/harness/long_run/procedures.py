@@ -6,7 +6,7 @@ import shutil
 from collections.abc import Iterator
 
 from harness import pages
-from harness.long_run import workload
+from harness.long_run import application, workload
 from harness.long_run.faults import reboot_promptly
 from harness.long_run.step import Step
 from harness.systemd import ticks
@@ -113,13 +113,16 @@ def renumber(step: Step) -> None:
 
 def reinstall(machine: Machine) -> None:
     """Gives a host an empty disk, the package, and a join token in /root/token."""
-    # The search for overlaps still needs the old host's log. Its last line may be incomplete.
-    log = machine.root / ticks.LOG.lstrip("/")
-    work = "".join(log.read_text().splitlines(keepends=True)[:-1]) if log.exists() else ""
+    # The search for overlaps and false answers still needs the old host's logs. A last line may be incomplete.
+    logs = {}
+    for path in ticks.LOG, application.log_of(application.ASKER):
+        log = machine.root / path.lstrip("/")
+        logs[path] = "".join(log.read_text().splitlines(keepends=True)[:-1]) if log.exists() else ""
     machine.remove()
     shutil.rmtree(machine.directory)
     machine.boot()
-    machine.write(ticks.LOG, work)
+    for path, text in logs.items():
+        machine.write(path, text)
     fleet.install(machine)
     machine.write("/root/token", enter(fleet.others(machine)[0], "electctl token"), mode=0o600)
 

@@ -4,7 +4,7 @@
 import time
 from collections.abc import Callable, Iterator
 
-from harness.long_run import application
+from harness.long_run import answers, application
 from harness.long_run.observers import ask, now, published_status
 from harness.long_run.step import Step
 from harness.long_run.workload import HAS_JOB, HOST_UNITS, MOVE_AFTER, QUEUE, READER_LOG, WEB
@@ -50,6 +50,8 @@ def service_symptoms(step: Step, ended: float) -> Iterator[str]:
         server = published_status(step.healthy[0]).get("leader")
     for machine in step.healthy:
         yield from reader_symptoms(machine, server)
+        if answers.last_leader(machine, ended) != server:
+            yield f"requests on {machine.name} do not get the leader {server}"
     yield from lock_symptoms(step, ended)
     for machine in step.healthy:
         yield from (f"{unit} has ended on {machine.name}" for unit in HOST_UNITS if not machine.is_active(unit))
@@ -66,7 +68,7 @@ def reader_symptoms(machine: Machine, server: str) -> Iterator[str]:
     elif name != server or ask(machine, address, WEB) != name:
         yield f"the reader on {machine.name} has the leader {name} at {address}, which does not answer"
     if application.last_leader(machine) != server:
-        yield f"the application on {machine.name} does not know that {server} leads"
+        yield f"the follower on {machine.name} does not know that {server} leads"
 
 
 def job_symptoms(step: Step, server: str, ended: float) -> Iterator[str]:
