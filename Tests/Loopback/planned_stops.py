@@ -4,9 +4,12 @@
 import asyncio
 import contextlib
 import itertools
+import json
 import shutil
 import signal
 import threading
+from datetime import datetime, timedelta
+from pathlib import Path
 
 import electd
 import electd.aio
@@ -68,7 +71,7 @@ class Ranked(Checked):
 
         return eventually("the program runs", lambda: next(filter(works, self.hosts), None))
 
-    def restart(self, host, reboots=False, number=signal.SIGTERM):
+    def restart(self, host, reboots=False, number=signal.SIGTERM, skipped_seconds=0):
         """Restarts the program, and for a reboot also electd, which loses its runtime directory."""
         before = status(host)
         self.programs[host].send_signal(number)
@@ -79,9 +82,20 @@ class Ranked(Checked):
             host.send(signal.SIGTERM)
             host.ended()
             shutil.rmtree(host.runtime)
+            backdate_history(host, skipped_seconds)
             host.start()
         self.start_program(host)
         self.wait_until_all_ready()
+
+
+def backdate_history(host, seconds):
+    """Makes the host's next daemon believe that this much more time has passed."""
+    path = Path(host.state) / "history"
+    entries = [json.loads(line) for line in path.read_text().splitlines()]
+    for entry in entries:
+        time = datetime.fromisoformat(entry["time"]) - timedelta(seconds=seconds)
+        entry["time"] = time.strftime("%Y-%m-%dT%H:%M:%SZ")
+    path.write_text("".join(json.dumps(entry) + "\n" for entry in entries))
 
 
 def last_reason(host):
@@ -141,7 +155,7 @@ def test_endless_stops_reach_the_healthy_host(reboots):
         planned = []
         while (host := cluster.worker()) is not cluster.hosts[2]:
             assert len(planned) < 6, "the job stays between n1 and n2"
-            cluster.restart(host, reboots)
+            cluster.restart(host, reboots, skipped_seconds=400)
             planned.append(last_reason(cluster.worker()) == PLANNED_STOP)
         assert planned[:4] == [True] * 4 and not any(planned[4:])
 
