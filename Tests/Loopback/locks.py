@@ -456,7 +456,7 @@ def a_killed_electctl_is_reported(host):
         said = does(host, "status")
         assert "that process is gone" in said and "unlock deploy --force" in advised(said)
         assert "the lock deploy is still held although its holder is gone" in said.splitlines()[0]
-        assert advised(said.splitlines()[1]) == ["unlock deploy --force"]
+        assert "holder is gone\nRepair   if its work has ended, run 'electctl unlock deploy --force'\n" in said
         assert "electd_locks_abandoned 1\n" in does(host, "metrics")
         assert "lock-holder-gone" in findings(host)
         assert [problem["code"] for problem in status(host)["diagnosis"]["more_problems"]] == ["lock-holder-gone"]
