@@ -130,6 +130,9 @@ func (s *supervisor) leadOnce(ctx context.Context) (isFinal bool, err error) {
 	grants := make(chan grant)
 	hold := keepHolding(s.socket, grants)
 	defer hold.close()
+	// The wait for the leadership may have used up nearly all the time that the first grant allows.
+	// So the work starts with the second one, which follows at once.
+	wasHeld := false
 	for {
 		select {
 		case <-ctx.Done():
@@ -140,7 +143,7 @@ func (s *supervisor) leadOnce(ctx context.Context) (isFinal bool, err error) {
 				return true, fmt.Errorf("electd: %w", g.err)
 			case g.state == "let_go":
 				return false, nil
-			case g.state == "held" && time.Since(g.sent) < g.workFor:
+			case wasHeld && g.state == "held" && time.Since(g.sent) < g.workFor:
 				result := s.supervise(ctx, hold, g, grants)
 				if result.hasObeyed {
 					return false, nil
@@ -150,6 +153,7 @@ func (s *supervisor) leadOnce(ctx context.Context) (isFinal bool, err error) {
 				}
 				return true, result.err
 			}
+			wasHeld = g.state == "held"
 		}
 	}
 }

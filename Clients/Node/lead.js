@@ -236,10 +236,17 @@ async function waitToLead(hold, signal) {
     return await new Promise((resolve, reject) => {
       cancel = () => resolve(undefined);
       signal.addEventListener("abort", cancel);
-      hold.on("down", (error) => isPermanent(error) && reject(error));
+      // The wait for the leadership may have used up nearly all the time that the first grant allows.
+      // So the work starts with the second one, which follows at once.
+      let wasHeld = false;
+      hold.on("down", (error) => {
+        wasHeld = false;
+        if (isPermanent(error)) reject(error);
+      });
       hold.on("reply", (reply, sent) => {
         if (reply.state !== "held") cancel();
-        else if (performance.now() < sent + reply.work_for_ms) resolve({ ...reply, sent });
+        else if (wasHeld && performance.now() < sent + reply.work_for_ms) resolve({ ...reply, sent });
+        wasHeld = reply.state === "held";
       });
     });
   } finally {

@@ -2,9 +2,12 @@
 """The clients of KeepHold. Each prints `working …` when its work starts, and `stopped` when it has ended."""
 
 import contextlib
+import json
 import os
 import signal
+import socketserver
 import subprocess
+import threading
 import time
 
 import pytest
@@ -49,3 +52,36 @@ def a_late_reply_starts_no_work():
                 seen = output.lines()[before:]
                 assert seen == [f"working under epoch {host.page().epoch}"], f"{name} says {seen}"
             transfer(leader)
+
+
+class SlowDaemon(socketserver.BaseRequestHandler):
+    """Grants a hold that is nearly used up, as after a wait for the leadership, and renews it too late."""
+
+    def handle(self):
+        replies = [(0, 300), (0.6, 600_000)]
+        with contextlib.suppress(ConnectionError):
+            while call := self.request.recv(4096):
+                if b"KeepHold" in call and replies:
+                    delay, work_for = replies.pop(0)
+                    time.sleep(delay)
+                    grant = {"state": "held", "epoch": 1, "work_for_ms": work_for, "end_within_ms": 900_000}
+                    self.request.sendall(json.dumps({"parameters": grant}).encode() + b"\0")
+
+
+@pytest.mark.case
+def a_late_reply_with_a_moment_left_starts_no_work(tmp_path):
+    """a client does not start work that it would have to stop before the second reply arrives"""
+    path = str(tmp_path / "socket")
+    seen = {}
+    with socketserver.ThreadingUnixStreamServer(path, SlowDaemon) as server, contextlib.ExitStack() as stack:
+        threading.Thread(target=server.serve_forever).start()
+        stack.callback(server.shutdown)
+        for name, command in commands(tmp_path).items():
+            names = {**os.environ, "ELECTD_SOCKET": path}
+            client = stack.enter_context(subprocess.Popen(command, env=names, stdout=subprocess.PIPE))
+            stack.callback(client.kill)
+            output = Output(client)
+            eventually(f"{name} works", output.lines)
+            time.sleep(1)
+            seen[name] = output.lines()
+    assert all(lines == ["working under epoch 1"] for lines in seen.values()), seen
