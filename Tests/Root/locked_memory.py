@@ -6,12 +6,14 @@ import mmap
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 
 import pytest
 
 from harness.electctl import alone, findings, hears, started
 from harness.machine import need
+from harness.paths import PROGRAMS
 from harness.processes import children
 
 # Root may lock any amount, unless it gives up this capability.
@@ -58,6 +60,20 @@ def on_disk(process):
     return collections.Counter(page.file for page in needed if not (page.is_resident and page.is_locked))
 
 
+@pytest.fixture
+def programs(tmp_path):
+    """The programs, with a copy of the daemon that was written one page at a time.
+
+    Depending on who has last read the original, the kernel may cache it in folios of up to 2 MiB. One fault can map a
+    whole folio, so the resident pages would not show what the daemon has used."""
+    daemon = tmp_path / "electd"
+    with open(f"{PROGRAMS}/electd", "rb") as original, daemon.open("wb", buffering=0) as copy:
+        shutil.copyfileobj(original, copy, mmap.PAGESIZE)
+    daemon.chmod(0o755)
+    (tmp_path / "electctl").symlink_to(os.path.abspath(f"{PROGRAMS}/electctl"))
+    return tmp_path
+
+
 @pytest.mark.case
 @pytest.mark.ci
 def memory_is_locked():
@@ -76,10 +92,10 @@ def memory_is_locked():
 
 @pytest.mark.case
 @pytest.mark.ci
-def locking_wastes_no_memory():
+def locking_wastes_no_memory(programs):
     """a locked process shares its constant data, and keeps neither unwind tables nor relocations in RAM"""
     need("readelf")
-    with alone() as host, started(host, "run", "--", "sh", "-c", "echo on; cat") as run:
+    with alone(programs=programs) as host, started(host, "run", "--", "sh", "-c", "echo on; cat") as run:
         hears(run, b"on")
         for process in (host.process.pid, run.pid, *children(run.pid)):
             constants, _ = within(process, ".rodata")
@@ -90,10 +106,10 @@ def locking_wastes_no_memory():
 
 @pytest.mark.case
 @pytest.mark.ci
-def daemon_locks_only_what_it_uses():
+def daemon_locks_only_what_it_uses(programs):
     """each page that the daemon uses stays in RAM, but at least a quarter of its program and libraries is not loaded"""
     need("readelf")
-    with alone() as host:
+    with alone(programs=programs) as host:
         _, needed = within(host.process.pid, *NEVER_READ)
         assert all(page.is_locked for page in needed)
         assert sum(page.is_resident for page in needed) < 0.75 * len(needed)

@@ -51,9 +51,9 @@ def restart(host):
 
 
 @contextlib.contextmanager
-def alone(inside=(), election="Lease=2s"):
+def alone(inside=(), election="Lease=2s", programs=PROGRAMS):
     """The leader of a cluster of one host."""
-    with Cluster(PROGRAMS, [f"127.0.0.1:{free_ports(1)[0]}"], [inside], election) as cluster:
+    with Cluster(programs, [f"127.0.0.1:{free_ports(1)[0]}"], [inside], election) as cluster:
         yield cluster.start()
 
 
