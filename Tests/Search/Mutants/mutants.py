@@ -15,7 +15,7 @@ from pathlib import Path
 
 from branches import branch_of
 from mutant import ListError, Mutant, read_lists
-from workshop import CORE, Workshop
+from workshop import CORE, SHELL, TESTS, Workshop
 
 ROOT = Path(__file__).resolve().parents[3]
 RULES = {f"R{number}" for number in range(1, 27)} | {"J1", "J2", "J3", "S1"}
@@ -41,12 +41,14 @@ def check_lists(mutants: list[Mutant]) -> None:
     if named != RULES:
         raise ListError(f"rules without a mutant, or mutants of no rule: {sorted(named ^ RULES)}")
     misfits = []
-    files = [*ROOT.glob("Sources/**/*.swift"), *ROOT.glob("Tests/**/*.swift"), *ROOT.glob("Tests/Loopback/*.py")]
+    built = SHELL + [target for groups in TESTS.values() for group in groups for target in group]
+    tests = [path for target in built for path in ROOT.glob(f"Tests/*/{target}/**/*.swift")]
+    files = [*ROOT.glob("Sources/**/*.swift"), *tests, *ROOT.glob("Tests/Loopback/*.py")]
     known = "\n".join([path.read_text() for path in files] + [path.name for path in ROOT.glob("Tests/Unit/**/*.txt")])
     for mutant in mutants:
         # The message of a trap is put together at run time.
         if not mutant.catcher.startswith("Fatal error") and mutant.catcher.split("::")[-1] not in known:
-            misfits.append(f"{mutant.name}: the test that should catch it is gone: {mutant.catcher}")
+            misfits.append(f"{mutant.name}: no bench has the test that should catch it: {mutant.catcher}")
         try:
             branch_of(mutant, (ROOT / mutant.file).read_text())
         except (ListError, FileNotFoundError) as error:
