@@ -345,6 +345,7 @@ struct CommandTests {
             "leader --print port", "leader --print name,", "leader --print label.",
             "leader --watch --json", "wait-leader --print name --json", "wait-leader --lost --self",
             "wait-leader --host ''", "wait-leader --host db_1", "watch --count 0", "", "key",
+            "leader --watch --timeout 1s", "members --watch --timeout 0", "status --timeout soon",
             "init", "init --member db1", "init --member db1=::1",
             "init --member db1=10.0.0.1 --member db1=10.0.0.2",
             "init --member db1=10.0.0.1 --member db2=10.0.0.1",

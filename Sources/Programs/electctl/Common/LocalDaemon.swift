@@ -15,6 +15,8 @@ struct LocalDaemon {
     let deadline: Instant
     /// How long the reply to a change may take beyond the timeout.
     var replyGrace: Span = replyTime.upperBound
+    /// When a query with `--timeout` must have all its replies. This replaces `replyTime`.
+    var queryDeadline: Instant?
 
     /// How long electd may take to reply. It gets the shorter time even after the deadline, so that
     /// a very short timeout does not hide a positive answer.
@@ -33,10 +35,15 @@ struct LocalDaemon {
     func within(_ timeout: Span?) -> LocalDaemon { LocalDaemon(at: socket, timeout: timeout) }
 
     /// For a caller that can do without the reply, and must not hang together with the daemon.
-    var briefly: LocalDaemon { within(Self.replyTime.lowerBound) }
+    var briefly: LocalDaemon {
+        var daemon = within(Self.replyTime.lowerBound)
+        daemon.queryDeadline = queryDeadline.map { min($0, daemon.deadline) }
+        return daemon
+    }
 
     private var timeForReply: Span {
-        min(max(deadline - .now(), Self.replyTime.lowerBound), Self.replyTime.upperBound)
+        if let queryDeadline { return queryDeadline - .now() }
+        return min(max(deadline - .now(), Self.replyTime.lowerBound), Self.replyTime.upperBound)
     }
 
     /// Makes a call that changes nothing. A lost connection is tried once more, because systemd
@@ -50,6 +57,7 @@ struct LocalDaemon {
     ) throws(ClientError) -> Reply {
         do throws(ClientError) {
             var electd = try Electd(socket: socket, timeout: Duration(timeForReply))
+            if queryDeadline != nil { electd.timeout = Duration(timeForReply) }
             do throws(ClientError) { return try call(&electd) } catch .disconnected {
                 electd.timeout = Duration(timeForReply)
                 return try call(&electd)

@@ -138,6 +138,34 @@ extension Failure {
 
 @Sendable func timeSpan(_ text: String) throws -> Span { try Span(timeSpan: text) }
 
+/// `--timeout`, for the queries, which wait only for the replies of electd.
+struct QueryTimeoutOption: ParsableArguments {
+    /// The time counts from the parsing, so that it covers all clusters of `--all` together.
+    @Option(
+        name: .customLong("timeout"),
+        help: ArgumentHelp(
+            "Exit with status 69 if electd has not answered in this time; 0 is never. "
+                + "Default: 5s for each reply.",
+            valueName: "time"
+        ),
+        transform: { text in
+            let timeout: Span = try timeSpan(text)
+            return timeout == .zero ? Instant.never : .now() + timeout
+        }
+    )
+    var deadline: Instant?
+
+    func daemon(at socket: String) -> LocalDaemon {
+        var daemon = LocalDaemon(at: socket)
+        daemon.queryDeadline = deadline
+        return daemon
+    }
+
+    func refuseForWatch() throws {
+        if deadline != nil { throw ValidationError("--watch cannot be combined with --timeout") }
+    }
+}
+
 /// `--timeout`, for the commands that otherwise wait forever.
 struct WaitOption: ParsableArguments {
     @Option(

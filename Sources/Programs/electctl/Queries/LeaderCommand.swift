@@ -22,6 +22,7 @@ struct LeaderCommand: ParsableCommand {
     )
 
     @OptionGroup var socket: SocketOption
+    @OptionGroup var timeout: QueryTimeoutOption
     @Flag(help: "Print a line at once and at each change; it is empty while unsure.")
     var watch = false
     @Option(name: .customLong("print"), help: LeaderFields.help, transform: LeaderFields.parse)
@@ -29,6 +30,7 @@ struct LeaderCommand: ParsableCommand {
     @Flag(help: "Print the whole reply as JSON, even if it is unsure.") var json = false
 
     func validate() throws {
+        if watch { try timeout.refuseForWatch() }
         if json, watch || fields != nil {
             throw ValidationError("--json cannot be combined with --watch or --print")
         }
@@ -36,9 +38,10 @@ struct LeaderCommand: ParsableCommand {
 
     func run() throws {
         let fields = fields ?? .name
-        guard watch else { return try printLeader(askingAt: socket.path, fields, json: json) }
+        let daemon = timeout.daemon(at: socket.path)
+        guard watch else { return try printLeader(asking: daemon, fields, json: json) }
         var last: [String?]?
-        try printLines(from: socket.daemon.follow()) { status in
+        try printLines(from: daemon.follow()) { status in
             let answer = status?.answer.role == .unsure ? nil : status?.answer
             let line = answer.map(fields.line) ?? ""
             let shown = [line, answer?.leader, answer.map { String($0.epoch) }]
@@ -63,18 +66,21 @@ struct IsLeaderCommand: ParsableCommand {
     )
 
     @OptionGroup var socket: SocketOption
+    @OptionGroup var timeout: QueryTimeoutOption
     @Flag(name: .shortAndLong, help: "Print only errors and --json.") var quiet = false
     @Flag(help: "Print the whole reply as JSON.") var json = false
 
-    func run() throws { try printRole(askingAt: socket.path, quiet: quiet, json: json) }
+    func run() throws {
+        try printRole(asking: timeout.daemon(at: socket.path), quiet: quiet, json: json)
+    }
 }
 
 private func printLeader(
-    askingAt path: String,
+    asking daemon: LocalDaemon,
     _ fields: LeaderFields = .name,
     json: Bool = false
 ) throws(Failure) {
-    let answer = try askForLeader(LocalDaemon(at: path))
+    let answer = try askForLeader(daemon)
     if json { standardOutput(answer.json) }
     guard answer.role(at: UInt64(.now())) != .unsure, answer.leader != nil else {
         throw Failure(
@@ -85,8 +91,8 @@ private func printLeader(
     if !json { standardOutput(data: [fields.line(for: answer)]) }
 }
 
-private func printRole(askingAt path: String, quiet: Bool, json: Bool = false) throws(Failure) {
-    let answer = try askForLeader(LocalDaemon(at: path))
+private func printRole(asking daemon: LocalDaemon, quiet: Bool, json: Bool = false) throws(Failure) {
+    let answer = try askForLeader(daemon)
     let role = answer.role(at: UInt64(.now()))
     if json {
         standardOutput(answer.json)
@@ -115,7 +121,7 @@ func askForLeader(_ daemon: LocalDaemon) throws(Failure) -> LeaderReply {
 }
 
 /// A fast path for the two commands that probes run every second. ArgumentParser finds options by
-/// reflection, which would take nine tenths of the time of `electctl leader`. It still parses every
+/// reflection, which would about double the processor time of `electctl leader`. It still parses every
 /// command line except exactly these forms:
 ///
 ///     leader [--socket PATH]
@@ -147,10 +153,10 @@ struct FastQuery: Equatable {
     }
 
     func run() throws(Failure) {
-        let path = socket ?? Electd.socket
+        let daemon = LocalDaemon(at: socket ?? Electd.socket)
         switch verb {
-        case .leader: try printLeader(askingAt: path)
-        case .isLeader(let quiet): try printRole(askingAt: path, quiet: quiet)
+        case .leader: try printLeader(asking: daemon)
+        case .isLeader(let quiet): try printRole(asking: daemon, quiet: quiet)
         }
     }
 }

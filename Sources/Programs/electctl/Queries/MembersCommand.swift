@@ -22,6 +22,7 @@ struct MembersCommand: ParsableCommand {
     )
 
     @OptionGroup var socket: SocketOption
+    @OptionGroup var timeout: QueryTimeoutOption
     @Flag(help: "Print only the members that are up.") var up = false
     @Flag(help: "Print only the members that are up and pass their health checks.")
     var ready = false
@@ -39,6 +40,7 @@ struct MembersCommand: ParsableCommand {
     private var isFiltered: Bool { up || ready || label != nil }
 
     func validate() throws {
+        if watch { try timeout.refuseForWatch() }
         if watch, isFiltered || json {
             throw ValidationError(
                 "--watch cannot be combined with --up, --ready, --label or --json"
@@ -51,7 +53,7 @@ struct MembersCommand: ParsableCommand {
 
     func run() throws {
         if watch { return try watchMembers(of: socket.daemon) }
-        var reply: MembersReply = try socket.daemon.read(
+        var reply: MembersReply = try timeout.daemon(at: socket.path).read(
             { electd throws(ClientError) in try electd.members() },
             orFromFiles: MembersReply.init
         )

@@ -22,12 +22,14 @@ struct StatusCommand: ParsableCommand {
     )
 
     @OptionGroup var socket: SocketOption
+    @OptionGroup var timeout: QueryTimeoutOption
     @Flag(help: "Print the status as JSON, the same as in status.json.") var json = false
 
     func run() throws {
+        let daemon = timeout.daemon(at: socket.path)
         // Fetch the history first, so that the status is fresh when it is printed.
-        let newest = json ? nil : socket.daemon.recentHistory.last
-        var status = try socket.daemon.status()
+        let newest = json ? nil : daemon.recentHistory.last
+        var status = try daemon.status()
         let now = UInt64(.now())
         if json {
             standardOutput(status.json)
