@@ -155,7 +155,8 @@ def stopped_and_removed_hosts_say_so():
             diagnosis = status["diagnosis"]
             assert f"{diagnosis['text']}; {diagnosis['problems'][0]['remedy']}" == status["text"]
             for command in ("status", "leader", "is-leader", "members", "job", "history", "transfer"):
-                assert does(host, command, status=69) == f"electctl: {status['text']}"
+                answer = "unsure\n" if command == "is-leader" else ""
+                assert does(host, command, status=69) == f"{answer}electctl: {status['text']}"
             for command in (["wait-leader"], ["job", "--wait"], ["wait-ready"]):
                 assert does(host, *command, "--timeout", "50ms", status=124).endswith(status["text"])
 

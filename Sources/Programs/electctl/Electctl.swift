@@ -33,8 +33,12 @@ struct Electctl: ParsableCommand {
         let words = normalized(Array(CommandLine.arguments.dropFirst()))
         do {
             let selection = try Selection(words)
-            try selection.apply()
             let arguments = selection.arguments
+            do { try selection.apply() } catch {
+                // This host lacks the instance, so no daemon answers.
+                (try? parseCommand(arguments) as? any LeaderQuery)?.format.printUnsure()
+                throw error
+            }
             if !selection.wantsAll, let question = FastQuery(arguments) {
                 return try question.run()
             }

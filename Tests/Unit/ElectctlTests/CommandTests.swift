@@ -45,6 +45,28 @@ struct CommandTests {
         #expect(try run("is-leader", reply) == "unsure\nexit 4\n")
     }
 
+    @Test("the answer is unsure if no daemon gives one")
+    func noAnswer() throws {
+        let directory = try TemporaryDirectory()
+        let hung = try FakeDaemon(in: directory.path) { _, _ in [] }
+        for daemon in [
+            "--socket \(directory.path)/absent", "--socket \(hung.socket) --timeout 10ms",
+            "--instance absent",
+        ] {
+            func output(_ query: String) throws -> String {
+                try electctl("\(query) \(daemon) 2>/dev/null")
+            }
+            #expect(try output("is-leader") == "unsure\nexit 69\n")
+            #expect(try output("is-leader -q") == "exit 69\n")
+            #expect(try output("is-leader >/dev/full") == "exit 69\n")
+            #expect(try output("leader") == "exit 69\n")
+            for text in try ["leader --json", "is-leader --json -q"].map(output) {
+                #expect(text.hasPrefix(#"{"role":"unsure","leader":null,"#), "\(text)")
+                #expect(text.hasSuffix("}\nexit 69\n"), "\(text)")
+            }
+        }
+    }
+
     @Test("leader prints one name, or nothing")
     func leader() throws {
         #expect(try run("leader", Samples.answer().reply()) == "db2\nexit 0\n")
@@ -334,7 +356,8 @@ struct CommandTests {
         let sentence =
             "electctl: electd is not running here: there is no \(socket); start it, or check the path of its socket\nexit 69\n"
         for command in ["leader", "is-leader", "status", "watch", "transfer"] {
-            #expect(try electctl("\(command) --socket \(socket)") == sentence)
+            let answer = command == "is-leader" ? "unsure\n" : ""
+            #expect(try electctl("\(command) --socket \(socket)") == answer + sentence)
         }
     }
 

@@ -5,9 +5,10 @@ import Control
 import ElectClient
 import ElectTypes
 import Linux
+import SystemPackage
 
 /// `electctl leader` gives scripts the name of the leader.
-struct LeaderCommand: ParsableCommand {
+struct LeaderCommand: LeaderQuery {
     static let configuration = CommandConfiguration(
         commandName: "leader",
         abstract: "Print the name of the leader.",
@@ -29,6 +30,8 @@ struct LeaderCommand: ParsableCommand {
     var fields: LeaderFields?
     @Flag(help: "Print the whole reply as JSON, even if it is unsure.") var json = false
 
+    var format: AnswerFormat { json ? .json : .nothing }
+
     func validate() throws {
         if watch { try timeout.refuseForWatch() }
         if json, watch || fields != nil {
@@ -39,7 +42,7 @@ struct LeaderCommand: ParsableCommand {
     func run() throws {
         let fields = fields ?? .name
         let daemon = timeout.daemon(at: socket.path)
-        guard watch else { return try printLeader(asking: daemon, fields, json: json) }
+        guard watch else { return try printLeader(asking: daemon, fields, as: format) }
         var last: [String?]?
         try printLines(from: daemon.follow()) { status in
             let answer = status?.answer.role == .unsure ? nil : status?.answer
@@ -52,7 +55,7 @@ struct LeaderCommand: ParsableCommand {
 }
 
 /// `electctl is-leader` gives scripts and probes this host's role as an exit status.
-struct IsLeaderCommand: ParsableCommand {
+struct IsLeaderCommand: LeaderQuery {
     static let configuration = CommandConfiguration(
         commandName: "is-leader",
         abstract: "Check whether this host leads: exit 0 yes, 3 no, 4 unsure.",
@@ -70,43 +73,73 @@ struct IsLeaderCommand: ParsableCommand {
     @Flag(name: .shortAndLong, help: "Print only errors and --json.") var quiet = false
     @Flag(help: "Print the whole reply as JSON.") var json = false
 
-    func run() throws {
-        try printRole(asking: timeout.daemon(at: socket.path), quiet: quiet, json: json)
-    }
+    var format: AnswerFormat { json ? .json : quiet ? .nothing : .role }
+
+    func run() throws { try printRole(asking: timeout.daemon(at: socket.path), as: format) }
 }
 
 private func printLeader(
     asking daemon: LocalDaemon,
     _ fields: LeaderFields = .name,
-    json: Bool = false
+    as format: AnswerFormat = .nothing
 ) throws(Failure) {
-    let answer = try askForLeader(daemon)
-    if json { standardOutput(answer.json) }
-    guard answer.role(at: UInt64(.now())) != .unsure, answer.leader != nil else {
+    let answer = try askForLeader(daemon, orPrint: format)
+    guard format.print(answer) != .unsure, answer.leader != nil else {
         throw Failure(
             .unknown,
             "this host does not know who leads; run 'electctl status' to see why"
         )
     }
-    if !json { standardOutput(data: [fields.line(for: answer)]) }
+    if format != .json { standardOutput(data: [fields.line(for: answer)]) }
 }
 
-private func printRole(asking daemon: LocalDaemon, quiet: Bool, json: Bool = false) throws(Failure) {
-    let answer = try askForLeader(daemon)
-    let role = answer.role(at: UInt64(.now()))
-    if json {
-        standardOutput(answer.json)
-    } else if !quiet {
-        standardOutput(role.rawValue)
-    }
-    switch role {
+private func printRole(asking daemon: LocalDaemon, as format: AnswerFormat) throws(Failure) {
+    let answer = try askForLeader(daemon, orPrint: format)
+    switch format.print(answer) {
     case .leader: break
     case .follower: throw Failure(.no)
     case .unsure: throw Failure(.unknown)
     }
 }
 
-func askForLeader(_ daemon: LocalDaemon) throws(Failure) -> LeaderReply {
+/// A command that prints an answer even if it fails, because jq 1.6 takes empty input for true.
+protocol LeaderQuery: ParsableCommand {
+    var format: AnswerFormat { get }
+}
+
+/// What a `LeaderQuery` prints in any case.
+enum AnswerFormat {
+    case nothing, role, json
+
+    /// Prints the answer, and returns its role, which may have expired on the way here.
+    func print(_ answer: LeaderReply) -> Role {
+        let role = answer.role(at: UInt64(.now()))
+        switch self {
+        case .nothing: break
+        case .role: standardOutput(role.rawValue)
+        case .json: standardOutput(answer.json)
+        }
+        return role
+    }
+
+    /// Ignores a failed write, which must not replace the error and the exit status that follow.
+    func printUnsure() {
+        guard self != .nothing else { return }
+        let line: [UInt8] =
+            self == .json ? LeaderReply.unsure.json : Array(Role.unsure.rawValue.utf8)
+        try? FileDescriptor.standardOutput.writeBlocking(line + [UInt8(ascii: "\n")])
+    }
+}
+
+extension LeaderReply {
+    static let unsure = LeaderReply(role: .unsure, epoch: 0, decree: 0, bootID: "", validUntil: 0)
+}
+
+/// - Parameter format: how to print `unsure` if the daemon gives no answer.
+func askForLeader(
+    _ daemon: LocalDaemon,
+    orPrint format: AnswerFormat = .nothing
+) throws(Failure) -> LeaderReply {
     do throws(ClientError) {
         return try daemon.read(
             { electd throws(ClientError) in try electd.leader() },
@@ -114,8 +147,9 @@ func askForLeader(_ daemon: LocalDaemon) throws(Failure) -> LeaderReply {
         )
     } catch .answered(.unsure) {
         // The daemon has published nothing yet.
-        return LeaderReply(role: .unsure, epoch: 0, decree: 0, bootID: "", validUntil: 0)
+        return .unsure
     } catch {
+        format.printUnsure()
         throw Failure(error)
     }
 }
@@ -156,7 +190,7 @@ struct FastQuery: Equatable {
         let daemon = LocalDaemon(at: socket ?? Electd.socket)
         switch verb {
         case .leader: try printLeader(asking: daemon)
-        case .isLeader(let quiet): try printRole(asking: daemon, quiet: quiet)
+        case .isLeader(let quiet): try printRole(asking: daemon, as: quiet ? .nothing : .role)
         }
     }
 }
