@@ -45,6 +45,13 @@ struct CommandTests {
         #expect(try run("is-leader", reply) == "unsure\nexit 4\n")
     }
 
+    @Test("--quiet hides the leader's name, but not the fields of --print")
+    func quietWithFields() throws {
+        let reply = Samples.answer().reply()
+        #expect(try run("wait-leader -q", reply) == "exit 0\n")
+        #expect(try run("wait-leader -q --print host", reply) == "10.0.0.2\nexit 0\n")
+    }
+
     @Test("the answer is unsure if no daemon gives one")
     func noAnswer() throws {
         let directory = try TemporaryDirectory()

@@ -47,7 +47,7 @@ struct WaitLeaderCommand: ParsableCommand {
     var minValidity: Span = .zero
     @Option(name: .customLong("print"), help: LeaderFields.help, transform: LeaderFields.parse)
     var fields: LeaderFields?
-    @Flag(name: .shortAndLong, help: "Print only errors and --json.") var quiet = false
+    @Flag(name: .shortAndLong, help: "Print only errors, --print and --json.") var quiet = false
     @Flag(help: "Print the whole reply as JSON.") var json = false
 
     func validate() throws {
@@ -94,7 +94,7 @@ struct WaitLeaderCommand: ParsableCommand {
         let answer = try answer(to: wait, until: daemon.deadline)
         if json {
             standardOutput(answer.json)
-        } else if !quiet {
+        } else if !quiet || fields != nil {
             standardOutput(data: [(fields ?? .name).line(for: answer)])
         }
     }
