@@ -158,6 +158,11 @@ void clinux_kill_children(void) {
     }
 }
 
+int clinux_is_ignored(int number) {
+    struct sigaction action;
+    return sigaction(number, NULL, &action) == 0 && action.sa_handler == SIG_IGN;
+}
+
 static void exit_by(int number) { _exit(128 + number); }
 
 void clinux_exit_on_signals(void) {

@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import CLinux
 internal import Glibc
 
 /// Sends signals, and sets how this process reacts to them. `SignalSource` receives them in a loop.
 package enum Signals {
     /// A negative `process` is a process group. Ignores errors, because it may have just ended.
     package static func send(_ number: Int32, to process: Int32) { kill(process, number) }
+
+    /// Whether a signal is ignored, as under nohup(1). signalfd(2) would still report it.
+    package static func isIgnored(_ number: Int32) -> Bool { clinux_is_ignored(number) != 0 }
 
     /// Undoes a handler, or an "ignore" that this process has inherited from its parent.
     package static func restoreDefault(_ number: Int32) { signal(number, SIG_DFL) }

@@ -215,6 +215,9 @@ void clinux_kill_children(void);
 // Makes SIGTERM, SIGINT and SIGQUIT end this process, with 128 plus the signal.
 void clinux_exit_on_signals(void);
 
+/// Returns 1 if the action of this signal is SIG_IGN, which Swift cannot compare with a handler.
+int clinux_is_ignored(int number);
+
 // CLOCK_BOOTTIME, inline. Unlike CLOCK_MONOTONIC it counts time in suspend.
 static inline int64_t clinux_boot_time(void) {
     struct timespec now;

@@ -10,13 +10,6 @@ func rawCommandArguments(count: Int) -> [[CChar]] {
     Array(CurrentProcess.rawArguments.suffix(count))
 }
 
-/// Whether the parent wants a signal ignored, as nohup(1) does. signalfd(2) would still report it.
-func isIgnored(signal number: Int32) -> Bool {
-    let status = HostProbe.file("/proc/self/status") ?? ""
-    let ignored = HostProbe.value("SigIgn", in: status).flatMap { UInt64($0, radix: 16) } ?? 0
-    return ignored >> UInt64(number - 1) & 1 == 1
-}
-
 /// Ends this process by a signal that it has intercepted. An exit status would not do: bash
 /// continues a script after Ctrl-C unless its child has died of SIGINT.
 func die(of number: Int32) -> Never {

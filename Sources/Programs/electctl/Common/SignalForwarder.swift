@@ -48,7 +48,7 @@ final class SignalForwarder {
 
     /// Whether this signal would have ended electctl if it had not been intercepted.
     func interrupts(_ signal: Int32) -> Bool {
-        !harmless.contains(signal) && !isIgnored(signal: signal)
+        !harmless.contains(signal) && !Signals.isIgnored(signal)
     }
 
     /// The first request to end that has arrived while no command ran.
@@ -98,7 +98,7 @@ final class SignalForwarder {
         while true {
             sleep()
             while let received = try next() {
-                if isIgnored(signal: received.signal) { continue }
+                if Signals.isIgnored(received.signal) { continue }
                 let wasSent = forward(received, to: process)
                 if (wasSent && !isResizeOrResume(received)) || interrupts(received.signal) {
                     disturbances.insert(received.signal)

@@ -235,7 +235,7 @@ struct RunCommand: WrapperCommand {
         }
         supervisor.readiness = readiness
         supervisor.scheduledRun = scheduledRun
-        if forever { supervisor.exitSignals = [SIGINT, SIGTERM].filter { !isIgnored(signal: $0) } }
+        if forever { supervisor.exitSignals = [SIGINT, SIGTERM].filter { !Signals.isIgnored($0) } }
         return try supervisor.run()
     }
 }
