@@ -15,8 +15,12 @@ protocol WrapperCommand: ParsableCommand {
 
 extension Electctl {
     /// The options whose next argument is their value, and therefore not the name of a command.
-    private static let optionsWithValue = [
-        "--socket", "--config", "--state-dir", "--timeout", "--grace", "--as", "--instance",
+    /// Asking the parser would slow every command down, so a test compares this list with it.
+    static let optionsWithValue: [String] = [
+        "--above", "--address", "--after", "--as", "--by", "--config", "--count", "--for",
+        "--forget-after", "--grace", "--host", "--hosts", "--instance", "--interface", "--keep",
+        "--label", "--member", "--min-validity", "--name", "--port", "--print", "--program",
+        "--role", "--socket", "--state-dir", "--timeout", "--to", "--token-file", "-n",
     ]
 
     static func normalized(_ arguments: [String]) -> [String] {

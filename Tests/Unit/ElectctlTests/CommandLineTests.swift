@@ -53,6 +53,8 @@ struct ArgumentTests {
             ("--json --socket=a key rotate file", "key rotate --json --socket=a file"),
             ("--socket a run --as web echo -n -- hi", "run --socket a --as web -- echo -n -- hi"),
             ("run --no-wait -- echo", "run --no-wait -- echo"),
+            ("--print host leader", "leader --print host"),
+            ("-n 3 history", "history -n 3"),
             ("run --help", "run --help"),
             ("--socket", "--socket"),
         ]
@@ -60,6 +62,33 @@ struct ArgumentTests {
     func rewriting(typed: String, parsed: String) {
         let arguments = Electctl.normalized(typed.components(separatedBy: " "))
         #expect(arguments.joined(separator: " ") == parsed)
+    }
+
+    /// A command, as the parser describes it.
+    private struct Help: Decodable {
+        struct Argument: Decodable {
+            var kind: String
+            var names: [[String: String]]?
+        }
+
+        var arguments: [Argument]?
+        var subcommands: [Help]?
+
+        func names(of kind: String) -> Set<String> {
+            let own = (arguments ?? []).filter { $0.kind == kind }.flatMap { $0.names ?? [] }
+            let typed = own.map { ($0["kind"] == "long" ? "--" : "-") + $0["name", default: ""] }
+            return Set(typed + (subcommands ?? []).flatMap { $0.names(of: kind) })
+        }
+    }
+
+    @Test("exactly the parser's options with a value are known to take one")
+    func optionsWithValue() throws {
+        struct Dump: Decodable { var command: Help }
+        let text = try electctl("--experimental-dump-help").dropLast("exit 0\n".count)
+        let help = try JSONDecoder().decode(Dump.self, from: Data(text.utf8)).command
+        let options = help.names(of: "option").union(["--instance"])
+        #expect(options.symmetricDifference(Electctl.optionsWithValue) == [])
+        #expect(options.intersection(help.names(of: "flag")) == [])
     }
 
     @Test(
