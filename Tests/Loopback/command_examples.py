@@ -76,7 +76,6 @@ def creates_and_joins():
 
 
 @pytest.mark.case
-@pytest.mark.example("electctl.1", "epoch=")
 @pytest.mark.example("electd-status.5", "import json")
 def outlives_a_crashed_leader():
     """--after waits for the successor of a crashed leader, whose status file has then expired by /proc/uptime"""
@@ -84,7 +83,7 @@ def outlives_a_crashed_leader():
     assert db4.does(reader) == "None\n", "without a file"
     db1.leads()
     eventually("the file names the leader", lambda: db1.does(reader) == "db1\n")
-    with running(db2, "set -x\n" + example("epoch=")) as waiter:
+    with running(db2, f"set -x; electctl wait-leader --after {status(db1)['epoch']}") as waiter:
         assert any("--after" in line for line in waiter.stderr)
         db1.stop()
         assert waiter.communicate(timeout=PATIENCE)[0] in ("db2\n", "db3\n")

@@ -67,7 +67,7 @@ def watch_ends_with_its_reader():
 
 
 @pytest.mark.case
-@pytest.mark.example("electctl.1", "#!/bin/bash")
+@pytest.mark.example("electctl.1", "#!/bin/bash\ntrap ")
 def loop_stops_once_when_renewals_stop():
     """the manual's loop does not start again on the rest of a lease, and --watch prints an empty line at its end"""
     with Cluster(PROGRAMS, election="Lease=4s\nHeartbeat=100ms") as cluster:

@@ -56,6 +56,6 @@ def script(host: Host, text: str, inside: Sequence[str] = ()) -> Iterator[Output
 
 def work_loop() -> str:
     """The manual's loop with --self and --lost, which prints `start` and `stop`."""
-    loop = example("electctl.1", "#!/bin/bash")
+    loop = example("electctl.1", "#!/bin/bash\ntrap ")
     work = "start-the-work() { echo start; }\nstop-the-work() { echo stop; }\n"
     return f"exec bash -c {shlex.quote(work + loop)}"

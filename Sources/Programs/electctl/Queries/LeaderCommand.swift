@@ -18,7 +18,10 @@ struct LeaderCommand: LeaderQuery {
             Examples:
               electctl leader --print host
               electctl leader --watch --print host,label.port |
-                  while read -r host port; do ...; done
+                  while read -r host port; do
+                      [ -n "$host" ] || continue    # the leader is unknown
+                      echo "the leader is at $host, port $port"
+                  done
             """
     )
 
