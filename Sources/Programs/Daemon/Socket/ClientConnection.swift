@@ -178,8 +178,8 @@ final class ClientConnection {
 
     private static let blanks = " \t\r\n".utf8
 
-    /// Queues bytes for the next `flush`. Returns false if more than `most` would wait.
-    func queue(_ bytes: [UInt8], upTo most: Int) -> Bool {
+    /// Buffers bytes for the next `flush`. Returns false if more than `most` would wait.
+    func buffer(_ bytes: [UInt8], upTo most: Int) -> Bool {
         guard output.count - sent + bytes.count <= most else { return false }
         output += bytes
         return true
@@ -187,8 +187,8 @@ final class ClientConnection {
 
     /// Sends the bytes, and buffers what the socket does not accept. Returns false if the
     /// connection must be closed, because the program is gone or has left too much unread.
-    func enqueue(_ bytes: [UInt8], upTo most: Int = outputMax, at now: Instant) -> Bool {
-        if hasOutput { return queue(bytes, upTo: most) }
+    func send(_ bytes: [UInt8], upTo most: Int = outputMax, at now: Instant) -> Bool {
+        if hasOutput { return buffer(bytes, upTo: most) }
         var done = 0
         while done < bytes.count {
             switch stream.send(bytes, from: done) {

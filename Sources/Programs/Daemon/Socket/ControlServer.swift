@@ -306,13 +306,13 @@ final class ControlServer {
         // Defer the reply once this turn's time is used up, so that an event for many programs does
         // not delay heartbeats.
         if now >= turnEnds, !connection.hasOutput {
-            _ = connection.queue(bytes, upTo: .max)
+            _ = connection.buffer(bytes, upTo: .max)
             return backlog(for: connection).replies.append(connection.token)
         }
         // Divide the buffer limit among the connections, which bounds their total memory.
         let share = Self.outputMax / max(1, connections.count)
         let limit = max(1 << 16, min(ClientConnection.outputMax, share))
-        guard connection.enqueue(bytes, upTo: limit, at: now) else { return close(connection) }
+        guard connection.send(bytes, upTo: limit, at: now) else { return close(connection) }
         updateInterest(connection)
     }
 
@@ -351,7 +351,7 @@ extension ControlServer {
                 let connection = ClientConnection(token: nextToken, user: user, stream: stream)
                 nextToken += 1
                 if let objection = objection(to: connection) {
-                    _ = connection.enqueue(ControlError.busy(objection).reply(), at: .now())
+                    _ = connection.send(ControlError.busy(objection).reply(), at: .now())
                     continue
                 }
                 try watch(connection, in: count < Self.directConnections ? poller : crowd ?? poller)
