@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Real daemons keep a program running through deployments and rollbacks. `pytest -s` shows the times."""
 
+import os
+import signal
 import time
 
 import pytest
@@ -11,7 +13,7 @@ from harness.waiting import eventually
 
 
 def start_app(cluster, host):
-    return cluster.run(host, f"touch {host.directory}/epoch-$ELECTD_EPOCH; exec sleep 600", "--as", "app")
+    return cluster.run(host, f"echo $$ >{host.directory}/epoch-$ELECTD_EPOCH; exec sleep 600", "--as", "app")
 
 
 def await_app(cluster, epoch):
@@ -53,7 +55,9 @@ def ten_deployments():
             print(f"  deployment: {time.monotonic() - began:.2f} s")
         assert not any("just recovered" in host.journal for host in cluster.hosts)
         began = time.monotonic()
-        apps[leader].terminate()
+        # SIGTERM for electctl would be a planned stop, so let the program itself crash.
+        program = eventually("the program has noted its ID", (leader.directory / f"epoch-{epoch}").read_text)
+        os.kill(int(program), signal.SIGKILL)
         assert await_app(cluster, epoch + 1) is not leader
         print(f"  failover: {time.monotonic() - began:.2f} s")
 

@@ -92,20 +92,26 @@ extension ProcessTests {
             #expect(try host.waitForLeader().leader == "n1", "the doctor did no harm")
         }
 
-        @Test("a daemon that does not answer is found by its lock and socket")
-        func hanging() throws {
+        @Test(
+            "a daemon that hangs, or has another socket, is found by its lock",
+            arguments: [true, false]
+        )
+        func silent(hangs: Bool) throws {
             let cluster = try Cluster(["n1"])
             _ = try cluster.startAll()
             let host = cluster.hosts[0]
-            let missing = try host.run(
+            if hangs { host.program?.send(SIGSTOP) }
+            defer { host.program?.send(SIGCONT) }
+            let socket = "\(host.runtime)/\(hangs ? "electd.sock" : "other")"
+            let doctor = try host.run(
                 "electctl",
-                ["doctor", "--config", host.configuration, "--socket", "\(host.runtime)/other"]
+                ["doctor", "--config", host.configuration, "--socket", socket]
             )
-            #expect(missing.status == 69, "\(missing.text)")
+            #expect(doctor.status == 69, "\(doctor.text)")
             let process = try #require(host.program?.pid)
             #expect(
-                missing.text.contains("fault: process \(process) uses \(host.state)"),
-                "\(missing.text)"
+                doctor.text.contains("fault: process \(process) uses \(host.state)"),
+                "\(doctor.text)"
             )
         }
     }
