@@ -97,6 +97,31 @@ struct StatusTests {
         expectSame(page: try manual.keys(of: "outage"), code: try keys(outage))
     }
 
+    @Test("the decoder reads each key of status.json")
+    func decoding() throws {
+        var status = status
+        status.members[1] = member
+        let decoded = try JSONDecoder().decode(Status.self, from: Data(status.json))
+        expectSame(page: Set(try object(decoded).keys), code: try keys(status))
+        // Compare the JSON, because it divides the problems into two lists, which loses their order.
+        #expect(decoded.json == status.json)
+    }
+
+    @Test("each key of status.json is in its Varlink type")
+    func varlink() throws {
+        let lines = try Page("Sources/API/Control/io.electd.varlink").lines
+        let interface = lines.map { $0.prefix { $0 != "#" } }.joined()
+        let samples: KeyValuePairs<String, any JSONWritable> = [
+            "Status": status, "Member": member, "Job": job, "Outage": outage,
+        ]
+        for (type, sample) in samples {
+            let start = try #require(interface.firstRange(of: "type \(type) (")).upperBound
+            let fields = interface[start...].prefix { $0 != ")" }.split(separator: ",")
+            let names = fields.map { String($0.drop { $0 == " " }.prefix { $0 != ":" }) }
+            expectSame(page: Set(names), code: try keys(sample), "\(type)")
+        }
+    }
+
     @Test("each variable of status.env has its row")
     func environment() throws {
         let lines = String(decoding: status.environment, as: UTF8.self).split(separator: "\n")
