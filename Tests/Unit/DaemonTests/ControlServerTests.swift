@@ -45,7 +45,7 @@ struct ControlServerTests {
         for caller in callers { try caller.send(calls, settling: false) }
         // One call of any client fills a turn.
         var counts = [0, 0, 0]
-        while counts.reduce(0, +) < 4 {
+        for _ in 0..<1_000 where counts.reduce(0, +) < 4 {
             try server.turn()
             let more = try callers.map { try $0.replies(settling: false).count }
             #expect(more.reduce(0, +) <= 1)
@@ -304,8 +304,8 @@ struct ControlServerTests {
         let caller = try server.connect()
         let calls = (0..<2_000).flatMap { _ in Call(.getStatus).bytes() }
         var sent = 0
-        while case let taken = try caller.send(calls), taken > 0 { sent += taken }
-        #expect(sent < 8 << 20, "\(sent) bytes of calls were taken")
+        while sent < 8 << 20, case let taken = try caller.send(calls), taken > 0 { sent += taken }
+        try #require(sent < 8 << 20, "\(sent) bytes of calls were taken")
         let deadline = try #require(server.control?.deadline)
         server.control?.expire(at: deadline + Span(nanoseconds: -1))
         #expect(server.control?.count == 1)

@@ -25,8 +25,8 @@ final class SocketUnderTest: ControlHost {
     private(set) var lastForce = false
     private(set) var wasPatient = false
     private(set) var abandoned: [RequestID] = []
-    /// The replica's answer to a command that is abandoned.
-    var outcomeSoFar = Outcome.noLeader
+    /// The replica's answer to a command that is abandoned; nil if it gives none.
+    var outcomeSoFar: Outcome? = .noLeader
     private(set) var lastID = RequestID(0)
     var sequence: UInt64 = 12
     /// Whether this host is about to give up leadership.
@@ -99,9 +99,16 @@ final class SocketUnderTest: ControlHost {
         try control?.start()
     }
 
+    /// Ends a test that would otherwise hang.
+    private struct ServerNeverRests: Error {}
+
     /// Runs turns of the loop until nothing is left to do.
     func settle() throws {
-        while try turn() {}
+        var turns = 0
+        while try turn() {
+            turns += 1
+            if turns == 100_000 { throw ServerNeverRests() }
+        }
     }
 
     /// One turn of the loop. Returns whether there was anything to do.
@@ -126,8 +133,10 @@ final class SocketUnderTest: ControlHost {
 
     /// How long it takes to make a status.
     var statusTakes = Span.zero
+    private(set) var statusCalls = 0
 
     func status(at now: Instant) -> Status {
+        statusCalls += 1
         let end = Instant.now() + statusTakes
         while .now() < end {}
         var status = FakeElectd.Samples.status(answer, sequence: sequence)
@@ -148,7 +157,7 @@ final class SocketUnderTest: ControlHost {
             wasPatient = retriesIfPostponed
         case .abandon(let id):
             abandoned.append(id)
-            control?.answered(id, outcomeSoFar)
+            if let outcomeSoFar { control?.answered(id, outcomeSoFar) }
         default: Issue.record("the socket asks for \(request)")
         }
     }
