@@ -3,6 +3,7 @@
 import Election
 import GoldenFile
 import Paxos
+import Testing
 
 /// A single host. The test plays everything around it: its clock, its disk, and all other hosts.
 ///
@@ -23,6 +24,9 @@ struct LoneHost {
         case held
     }
 
+    /// How many steps are nested. A loop of requests and replies would overflow the stack.
+    private var depth = 0
+
     /// When the process began.
     static let start = Instant(nanoseconds: 1_000_000_000)
 
@@ -31,7 +35,7 @@ struct LoneHost {
     /// The cluster in the messages of the other hosts.
     var cluster: ClusterID?
     private let disk: Disk
-    private let others: Others
+    private var others: Others
     /// Everything that its steps have returned so far.
     private(set) var sent: [Envelope] = []
     private(set) var records: [Record] = []
@@ -86,6 +90,12 @@ struct LoneHost {
         for envelope in effects.messages { storedBefore[envelope.number] = stored }
         if case .quick = disk {
             for record in effects.records { step(.stored(record.id)) }
+        }
+        depth += 1
+        defer { depth -= 1 }
+        if depth > 40 {
+            Issue.record("the host keeps sending requests, although no time passes")
+            others = { _, _ in nil }
         }
         for envelope in effects.messages {
             guard let reply = others(envelope.to, envelope.message.body) else { continue }
