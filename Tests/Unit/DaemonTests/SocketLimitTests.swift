@@ -63,6 +63,24 @@ struct ReplyLimitTests {
         #expect(try #require(counts.max()) <= ControlServer.callsPerTurn.each + 1)
     }
 
+    @Test("a client that sends faster than it is served has to wait")
+    func flood() throws {
+        let call = Call(.getLeader, oneway: true).bytes()
+        let calls = Array(repeatElement(call, count: 100).joined())
+        let turns = 200
+        var sent = 0
+        for turn in 0...turns {
+            while case let taken = try caller.send(calls, settling: false), taken > 0 {
+                // The first calls only fill the buffer of the kernel.
+                if turn > 0 { sent += taken }
+            }
+            try server.turn()
+        }
+        let served = turns * ControlServer.callsPerTurn.all * call.count
+        #expect(sent < served + 2 * FrameSplitter.requestLimit)
+        #expect(control.count == 1)
+    }
+
     @Test(
         "the more clients there are, the less each may leave unread, down to 64 KiB",
         arguments: [(1, 256), (512, 128), (1100, 64)]

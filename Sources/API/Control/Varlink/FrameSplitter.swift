@@ -21,6 +21,9 @@ public struct FrameSplitter {
     /// Whether all bytes have been returned as messages.
     public var isEmpty: Bool { start == bytes.count }
 
+    /// Whether so many bytes wait that `next` returns a message or fails, without further input.
+    package var isFull: Bool { bytes.count - start > limit }
+
     /// The first byte that has not been returned; nil if there is none.
     public var first: UInt8? { isEmpty ? nil : bytes[start] }
 
@@ -41,7 +44,7 @@ public struct FrameSplitter {
     public mutating func next() throws(ControlError) -> [UInt8]? {
         guard let end = bytes[searched...].firstIndex(of: 0) else {
             searched = bytes.count
-            if bytes.count - start > limit { throw tooLong }
+            if isFull { throw tooLong }
             return nil
         }
         if end - start > limit { throw tooLong }

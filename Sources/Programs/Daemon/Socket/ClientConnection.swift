@@ -111,6 +111,8 @@ final class ClientConnection {
     var mayReceive: Bool { splitter.isEmpty || isIdle }
 
     func receive(with buffer: inout [UInt8]) -> SocketResult {
+        // A read can bring many more calls than a turn serves, so let the sender wait.
+        if splitter.isFull { return .wouldBlock }
         let received = stream.receive(into: &buffer)
         if case .bytes(let count) = received { append(buffer[..<count]) }
         return received
