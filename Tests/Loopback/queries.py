@@ -19,7 +19,7 @@ USUAL_LIMIT = 5
 
 def seconds_until_failure(host, *words):
     began = time.monotonic()
-    assert "does not answer" in does(host, *words, status=69)
+    does(host, *words, status=69)
     return time.monotonic() - began
 
 
@@ -32,6 +32,13 @@ def test_timeout_may_be_below_a_second():
             assert seconds_until_failure(host, *words) >= 0.1
             # A busy machine may delay any single run.
             eventually(f"{query} ends early", lambda words=words: seconds_until_failure(host, *words) < 1)
+
+
+def test_daemon_is_not_blamed_unless_asked():
+    """the time may be over before a daemon's turn, as with --all after a hung one"""
+    with alone(election=LONG_LEASE) as host:
+        said = does(host, "is-leader", "--timeout", "1us", status=69)
+        assert said == "unsure\nelectctl: the timeout ended before this daemon could be asked"
 
 
 @pytest.mark.slow

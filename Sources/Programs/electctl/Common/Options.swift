@@ -155,7 +155,15 @@ struct QueryTimeoutOption: ParsableArguments {
     )
     var deadline: Instant?
 
-    func daemon(at socket: String) -> LocalDaemon {
+    func daemon(
+        at socket: String,
+        orPrint format: AnswerFormat = .nothing
+    ) throws(Failure) -> LocalDaemon {
+        // Do not blame this daemon if the daemon of another cluster has used the time up.
+        if let deadline, deadline <= .now() {
+            format.printUnsure()
+            throw Failure(.unreachable, "the timeout ended before this daemon could be asked")
+        }
         var daemon = LocalDaemon(at: socket)
         daemon.queryDeadline = deadline
         return daemon

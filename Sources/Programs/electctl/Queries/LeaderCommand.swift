@@ -44,7 +44,7 @@ struct LeaderCommand: LeaderQuery {
 
     func run() throws {
         let fields = fields ?? .name
-        let daemon = timeout.daemon(at: socket.path)
+        let daemon = try timeout.daemon(at: socket.path, orPrint: format)
         guard watch else { return try printLeader(asking: daemon, fields, as: format) }
         var last: [String?]?
         try printLines(from: daemon.follow()) { status in
@@ -78,7 +78,9 @@ struct IsLeaderCommand: LeaderQuery {
 
     var format: AnswerFormat { json ? .json : quiet ? .nothing : .role }
 
-    func run() throws { try printRole(asking: timeout.daemon(at: socket.path), as: format) }
+    func run() throws {
+        try printRole(asking: timeout.daemon(at: socket.path, orPrint: format), as: format)
+    }
 }
 
 private func printLeader(

@@ -26,7 +26,7 @@ struct StatusCommand: ParsableCommand {
     @Flag(help: "Print the status as JSON, the same as in status.json.") var json = false
 
     func run() throws {
-        let daemon = timeout.daemon(at: socket.path)
+        let daemon = try timeout.daemon(at: socket.path)
         // Fetch the history first, so that the status is fresh when it is printed.
         let newest = json ? nil : daemon.recentHistory.last
         var status = try daemon.status()
