@@ -2,7 +2,7 @@
 "use strict";
 
 const { performance } = require("node:perf_hooks");
-const timers = require("node:timers/promises");
+const { scheduler } = require("node:timers/promises");
 const { isDeepStrictEqual } = require("node:util");
 const { boottime } = require("./clock.js");
 const { currentStatus, lastStatus, publicStatus } = require("./files.js");
@@ -22,14 +22,15 @@ const FORBIDDEN_RETRY_MS = 5000;
 /** @type {typeof import("./index").getView} */
 const getView = async (options = {}) => {
   // A loop over this call must not starve the event loop, which may be about to abort the signal.
-  await timers.setImmediate();
+  // Unlike setImmediate, this function is not replaced by the fake timers of an application's tests.
+  await scheduler.yield();
   if (options.signal?.aborted) throw Object(options.signal).reason;
   return viewOf(currentStatus(socketPath(options)) ?? (await askForStatus(options)));
 };
 
 /** @type {typeof import("./index").getMembers} */
 const getMembers = async (options = {}) => {
-  await timers.setImmediate();
+  await scheduler.yield();
   if (options.signal?.aborted) throw Object(options.signal).reason;
   const status = currentStatus(socketPath(options));
   if (status) {
