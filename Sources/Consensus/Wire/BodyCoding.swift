@@ -221,6 +221,7 @@ extension Ack {
         if let tableVersion { row.put(Tag.tableVersion, number: tableVersion) }
         if isRecovering { row.put(Tag.recovering, true) }
         if isSuspect { row.put(Tag.suspect, true) }
+        for node in alsoReady { row.put(Tag.alsoReady, node) }
     }
 
     init(from row: inout FieldReader) throws(FieldError) {
@@ -239,6 +240,7 @@ extension Ack {
         tableVersion = try row.optional(Tag.tableVersion)?.boundedNumber()
         isRecovering = try row.optional(Tag.recovering)?.flag() ?? false
         isSuspect = try row.optional(Tag.suspect)?.flag() ?? false
+        alsoReady = try row.list(Tag.alsoReady, atMost: memberLimit, Field.node)
     }
 }
 
@@ -325,6 +327,7 @@ extension Canvass {
     func encode(into row: inout FieldWriter) {
         if let list { row.put(Tag.list, list) }
         for name in names { row.put(Tag.listed, name) }
+        if canRunJob { row.put(Tag.canRunJob, true) }
     }
 
     init(from row: inout FieldReader) throws(FieldError) {
@@ -332,6 +335,7 @@ extension Canvass {
             list: try row.optional(Tag.list)?.digest(),
             names: try row.list(Tag.listed, atMost: memberLimit, Field.hostName)
         )
+        canRunJob = try row.optional(Tag.canRunJob)?.flag() ?? false
     }
 }
 

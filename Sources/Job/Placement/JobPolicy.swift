@@ -70,8 +70,8 @@ public struct JobPolicy: LeaderPolicy {
         return move ?? blindMove(reports)
     }
 
-    /// The last resort for a job that is down: the move that would be due if the hosts that this
-    /// leader cannot reach were ready.
+    /// The last resort for a job that is down: a move to a host that this leader cannot reach. Its
+    /// offer to run the job overrides its last direct report.
     private func blindMove(_ reports: Reports) -> Move? {
         guard idleTime.isOutage(at: reports.now) else { return nil }
         var hosts: [HostReport] = reports.hosts

@@ -69,12 +69,14 @@ import Testing
         #expect(releases == 0)
     }
 
-    @Test("a standby of an older release gets no blind move, because it would never hand back")
-    func olderStandby() throws {
-        cutOffStandby()
-        let index = try #require(stage["n1"].replica?.peers.firstIndex { $0.id.name == "n2" })
-        stage["n1"].replica?.peers[index].abilities.remove(.blindMoves)
-        stopProgram(on: "n1", for: "10s")
+    @Test(
+        "a leader stays if the standby has become unable to run the job since the cut",
+        arguments: ["unready n2", "nounits n2"]
+    )
+    func unableStandby(change: String) {
+        stage.run("founded n1 n2 n3:witness lease=2s", "units n1 n2", "advance 1s")
+        stage.run("partition n1 | n2", "advance 14s", change)
+        stopProgram(on: "n1", for: "12s")
         #expect(releases == 0)
     }
 
@@ -85,10 +87,12 @@ import Testing
         #expect(stage.leader == "n3" && stage.newest?.cause != .expired)
     }
 
-    @Test("a standby gets its turn although its last report was that it is not ready")
+    @Test("a standby gets its turn as soon as it becomes ready during the cut")
     func outdatedReport() {
         stage.run("founded n1 n2 n3:witness", "unready n2", "advance 1s", "partition n1 | n2")
         stopProgram(on: "n1", for: "7s")
+        #expect(releases == 0)
+        stage.run("ready n2", "advance 2s")
         #expect(stage.leader == "n2")
     }
 
@@ -111,10 +115,19 @@ import Testing
     func backOff() {
         cutOffStandby()
         stopProgram(on: "n1", for: "10s")
+        // Both hosts only wait after their failures, so they keep offering to run the job.
+        for host in stage.hosts { stage.updateJob(host) { $0.isRecovering = true } }
         stopProgram(on: "n2", for: "30s")
         #expect(stage.leader == "n1" && releases == 2)
         stage.run("advance 15s")
         #expect(stage.leader == "n2" && releases == 3)
+    }
+
+    @Test("a standby that offers to run the job but receives nothing is tried only now and then")
+    func offerOfDeafStandby() {
+        stage.run("founded n1 n2 n3:witness lease=2s", "cut *>n2", "advance 14s")
+        stopProgram(on: "n1", for: "35s")
+        #expect(stage.leader == "n1" && releases == 1)
     }
 
     @Test("the back-off doubles from 30 s to five minutes, and is forgotten after half an hour")

@@ -104,6 +104,7 @@ extension Layout {
         93: Line("recovering", .number),
         94: Line("suspect", .number),
         95: Line("can write", .number),
+        96: Line("can run job", .number), 97: Line("also ready", .node),
         86: Line("changed since", .number), 87: Line("table entry", .opaque),
         90: Line("topic", .number), 91: Line("list version", .number), 92: Line("item", .row(item)),
     ])

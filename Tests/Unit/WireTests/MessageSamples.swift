@@ -99,6 +99,12 @@ struct MessageSample: CustomTestStringConvertible {
         samples.append(MessageSample("ack-recovering", "db2 waits after a failure.", .ack(ack)))
         ack.isSuspect = true
         samples.append(MessageSample("ack-suspect", "db2 is also suspect.", .ack(ack)))
+        ack.alsoHears = [Sample.db3]
+        ack.alsoReady = [Sample.db3]
+        samples.append(MessageSample("ack-also-ready", "db2 passes on db3's offer.", .ack(ack)))
+        var offer = Canvass()
+        offer.canRunJob = true
+        samples.append(MessageSample("canvass-offer", "db3 can run the job.", .canvass(offer)))
         for index in samples.indices { samples[index].message.abilities = .tableChanges }
         return samples
     }

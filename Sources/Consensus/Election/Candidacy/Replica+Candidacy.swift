@@ -112,12 +112,18 @@ extension Replica {
         learner.decided?.leader == me ? nil : pauseEnd(at: lastStep)
     }
 
+    private var canvassRequest: Canvass {
+        var request: Canvass = founding.canvassRequest
+        request.canRunJob = mayStand && canRunJob
+        return request
+    }
+
     mutating func canvass(at now: Instant) {
         if phase == .resting { emit(.canvassing(slot: voter.slot)) }
         phase = .canvassing(Canvassing(slot: voter.slot, since: now))
         candidate.contactRetry.asked(next: now + settings.contactInterval)
         for node in electorate where node != me {
-            ask(node, .canvass, .canvass(founding.canvassRequest), at: now)
+            ask(node, .canvass, .canvass(canvassRequest), at: now)
         }
     }
 
@@ -355,7 +361,7 @@ extension Replica {
     mutating func retryContact(at now: Instant) {
         candidate.contactRetry.asked(next: now + settings.contactInterval)
         for node in contactTargets where node != me && !isAsking(node, .canvass) {
-            ask(node, .canvass, .canvass(founding.canvassRequest), at: now)
+            ask(node, .canvass, .canvass(canvassRequest), at: now)
         }
         canvassNextObserver()
     }
@@ -369,7 +375,7 @@ extension Replica {
         let others = Array(observers.split { $0.id == me }.reversed().joined())
         guard phase != .departing, !others.isEmpty else { return }
         let other = candidate.contactRetry.next(of: others)
-        if !isAsking(other, .canvass) { send(to: other, .canvass(founding.canvassRequest)) }
+        if !isAsking(other, .canvass) { send(to: other, .canvass(canvassRequest)) }
     }
 
     /// The nodes that `retryContact` canvasses, normally the voters. A departing host asks all

@@ -5,8 +5,8 @@ import Paxos
 /// The back-off for moves to a host that only the other voters can reach.
 ///
 /// No decree may name such a successor (R21, successor), so the leader releases the voters and lets
-/// them elect it. The move is *blind*, because the leader cannot know whether that host is ready. If
-/// it is not, the leadership comes back, so the back-off has to outlast epochs.
+/// them elect it. That fails if the successor can send but not receive. The leadership then comes
+/// back, so the back-off has to outlast epochs.
 struct BlindMoves: Hashable, Sendable {
     private var lastDelay: Span = .zero
     private var forgottenAt: Instant = .zero
@@ -21,13 +21,24 @@ struct BlindMoves: Hashable, Sendable {
 }
 
 extension Replica {
-    /// Leaves out the hosts that would keep the leadership although they cannot run the job.
-    func mayTakeBlindMove(_ host: HostHealth) -> Bool {
-        guard host.isCutOff, let peer = peer(host.id) else { return false }
-        let isOlderRelease = peer.liveness.heardAt != nil && !peer.abilities.contains(.blindMoves)
-        // If the host's packets still arrive here, this host will follow it and canvass nobody.
-        // The leadership could then not come back, so the host must at least have been ready.
-        return !isOlderRelease && (!host.isHeard || isReady(host.id))
+    /// Whether this host offers to take over a job that is down. The wait after an earlier failure is
+    /// no obstacle, because it protects only a job that runs.
+    var canRunJob: Bool {
+        let lacksUnits: Bool = report.local.hasJob == false && jobExists
+        return learner.decided != nil && !lacksUnits
+            && (report.isReady || report.local.isRecovering)
+    }
+
+    /// Whether the node has made that offer in a canvass that is still current.
+    func offersToRunJob(_ node: NodeID, at now: Instant) -> Bool {
+        peer(node)?.offeredToRunAt.map { now - $0 <= settings.contactWindow } ?? false
+    }
+
+    /// Whether the host is cut off from this leader, and another voter has passed its offer on.
+    func mayTakeBlindMove(_ host: HostHealth, at now: Instant) -> Bool {
+        guard host.isCutOff else { return false }
+        let voters: [NodeID] = hosts(hearing: host.id, at: now).filter(electorate.contains)
+        return voters.contains { peer($0)?.alsoReady.contains(host.id) == true }
     }
 
     /// Completes a blind move once the job has ended, unless a successor answers after all.

@@ -38,7 +38,7 @@ extension Replica {
     }
 
     /// Only a recent ack counts, because a host that has stopped sending acks keeps its last list.
-    private func hosts(hearing node: NodeID, at now: Instant) -> [NodeID] {
+    func hosts(hearing node: NodeID, at now: Instant) -> [NodeID] {
         peers.filter { peer in
             guard let answeredAt = peer.heartbeatHistory.answeredAt else { return false }
             return now - answeredAt <= settings.livenessWindow && peer.alsoHears.contains(node)

@@ -16,10 +16,7 @@ public struct Abilities: OptionSet, Hashable, Sendable {
     public static let receipts = Abilities(rawValue: 4)
     /// `InventoryUpdate` and its acknowledgement.
     public static let inventories = Abilities(rawValue: 8)
-    /// The host hands the leadership back across a broken path; see `BlindMoves`.
-    public static let blindMoves = Abilities(rawValue: 16)
+    // 16 is retired: a leader of release 0.9.0 would give way to this host even if it is not ready.
 
-    public static let all: Abilities = [
-        .tableChanges, .patches, .receipts, .inventories, .blindMoves,
-    ]
+    public static let all: Abilities = [.tableChanges, .patches, .receipts, .inventories]
 }

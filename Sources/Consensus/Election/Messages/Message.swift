@@ -144,6 +144,8 @@ public struct Canvass: Hashable, Sendable {
     public var list: Digest?
     /// The sorted names of the initial members, so that a mismatch can be shown to operators.
     public var names: [String]
+    /// Whether the sender offers to take over a job that is down; see `BlindMoves`.
+    public var canRunJob: Bool = false
 
     public init(list: Digest? = nil, names: [String] = []) {
         self.list = list
@@ -357,6 +359,8 @@ public struct Ack: Hashable, Sendable {
     /// Members that the sender still hears, although the decree marks them as down. The leader must
     /// not give their names to new identities.
     public var alsoHears: [NodeID]
+    /// The members in `alsoHears` that offer to run the job.
+    public var alsoReady: [NodeID] = []
     /// The source address of the leader's messages, if the decree does not list it. The leader
     /// needs this report, because a host cannot see the address under which others hear it.
     public var leaderAddress: String?

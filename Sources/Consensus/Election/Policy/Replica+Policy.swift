@@ -28,7 +28,7 @@ extension Replica {
         let candidates = hosts.filter(\.isLive) + awaited
         var reports: Reports = reports()
         if now - maintenance.since >= blindMoves.delay(at: now) {
-            reports.cutOffCandidates = hosts.filter(mayTakeBlindMove).map(\.id)
+            reports.cutOffCandidates = hosts.filter { mayTakeBlindMove($0, at: now) }.map(\.id)
         }
         return policy.move(to: candidates.map(\.id), with: reports)
     }

@@ -15,7 +15,7 @@ public struct Reports: Sendable {
     package let hosts: [HostReport]
     /// Whether any member reports leader units, even one that is not in `hosts`.
     package let jobExists: Bool
-    /// The hosts to which this leader may make a blind move now. Their reports are outdated.
+    /// The hosts that may take a blind move now. Their entries in `hosts` are outdated.
     package var cutOffCandidates: [NodeID] = []
 }
 

@@ -141,6 +141,7 @@ extension Replica {
             isReady: report.isReady,
             hasJob: report.local.hasJob
         )
+        ack.alsoReady = ack.alsoHears.filter { offersToRunJob($0, at: now) }
         ack.isRecovering = report.local.isRecovering
         ack.isSuspect = misses.isSuspect(at: now)
         ack.tableVersion = heardTable.version(under: heartbeat.ballot)
@@ -198,6 +199,7 @@ extension Replica {
     /// Tells a candidate whether this host would vote for it. The reply promises nothing, so
     /// nothing is written (R19, canvass).
     mutating func handleCanvass(_ canvass: Canvass, from node: NodeID, at now: Instant) {
+        withPeer(node) { $0.offeredToRunAt = canvass.canRunJob ? now : nil }
         let serves: Bool
         let wait = voter.voterGuard.waitOfProposer(node, promised: voter.promised, at: now)
         let blank = founding.blank(own.member)

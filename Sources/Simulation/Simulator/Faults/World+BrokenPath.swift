@@ -29,7 +29,7 @@ extension World {
     private func standbyForBrokenPath(from leader: Int) -> Int? {
         let moves: Bool = setup.usesUnits ? setup.moveAfter > .zero : setup.has(.program)
         let hasNeighbour: Bool = setup.has(.sidecar) || setup.members.contains(JobSetup.promotion)
-        let able = ableHosts.map(\.index).filter { abilities(of: $0).contains(.blindMoves) }
+        let able = ableHosts.map(\.index).filter { abilities(of: $0) == .all }
         guard moves, !hasNeighbour, !plan.has(.ripple), able.contains(leader),
             let quorum = history.newest?.quorum,
             hosts.count(where: { !$0.staysDown && quorum.contains($0.node) }) > quorum.needed
