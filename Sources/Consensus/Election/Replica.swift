@@ -23,7 +23,7 @@ public struct Replica<Hash: DigestFunction, Policy: LeaderPolicy>: Hashable, Sen
     var leader = Leader()
     var misses = MissedRenewals()
     var handover = Handover.idle
-    var blindMoves = BlindMoves()
+    var indirectMoves = IndirectMoves()
     var founding = Founding()
     var peers: [Peer] = []
     var heardLeader: HeardLeader?

@@ -67,12 +67,12 @@ public struct JobPolicy: LeaderPolicy {
         let move = placement(reports).move(from: leaderReport(reports), among: candidates)
         let runs = reports.own.state?.runs ?? []
         if priorityWait.delays(move, for: runs, at: reports.now) { return nil }
-        return move ?? blindMove(reports)
+        return move ?? indirectMove(reports)
     }
 
     /// The last resort for a job that is down: a move to a host that this leader cannot reach. Its
     /// offer to run the job overrides its last direct report.
-    private func blindMove(_ reports: Reports) -> Move? {
+    private func indirectMove(_ reports: Reports) -> Move? {
         guard idleTime.isOutage(at: reports.now) else { return nil }
         var hosts: [HostReport] = reports.hosts
         for index in hosts.indices where reports.cutOffCandidates.contains(hosts[index].id) {
@@ -81,7 +81,7 @@ public struct JobPolicy: LeaderPolicy {
         }
         var move: Move? = Placement(me: reports.me, hosts: hosts, jobExists: reports.jobExists)
             .move(from: leaderReport(reports), among: reports.cutOffCandidates)
-        move?.isBlind = true
+        move?.isIndirect = true
         return move
     }
 

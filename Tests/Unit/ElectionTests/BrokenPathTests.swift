@@ -104,14 +104,14 @@ import Testing
         #expect(stage.leader == (wasReady ? "n2" : "n1"))
     }
 
-    @Test("a successor whose disk hangs does not hold a blind move up")
+    @Test("a successor whose disk hangs does not hold an indirect move up")
     func hungSuccessor() {
         stage.run("founded n1 n2 n3 n4:witness n5:witness", "disk n3 slow", "partition n1 | n2")
         stopProgram(on: "n1", for: "7s")
         #expect(stage.leader == "n2")
     }
 
-    @Test("the back-off of blind moves outlasts an epoch")
+    @Test("the back-off of indirect moves outlasts an epoch")
     func backOff() {
         cutOffStandby()
         stopProgram(on: "n1", for: "10s")
@@ -132,7 +132,7 @@ import Testing
 
     @Test("the back-off doubles from 30 s to five minutes, and is forgotten after half an hour")
     func delays() {
-        var moves = BlindMoves()
+        var moves = IndirectMoves()
         for seconds: Int64 in [0, 30, 60, 120, 240, 300, 300] {
             #expect(moves.delay(at: .zero) == .seconds(seconds))
             moves.record(at: .zero)

@@ -24,8 +24,8 @@ extension Replica {
             awaitSuccessorOrStay(by: decided, at: now)
             return false
         }
-        // A blind move has no decree, so `releaseForBlindMove` completes it.
-        guard !move.isBlind, !leader.isHeld, !awaitsAcksAfterMiss(by: decided, at: now) else {
+        // An indirect move has no decree, so `releaseForIndirectMove` completes it.
+        guard !move.isIndirect, !leader.isHeld, !awaitsAcksAfterMiss(by: decided, at: now) else {
             endJob(for: move, deadline: nil, at: now)
             return false
         }

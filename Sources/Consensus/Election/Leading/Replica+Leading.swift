@@ -67,7 +67,7 @@ extension Replica {
         }
         // Moves are not checked during a proposal, which may be stuck.
         if isProposing { abandonOverdueMove(at: now) }
-        if !isProposing, releaseForBlindMove(at: now) { return }
+        if !isProposing, releaseForIndirectMove(at: now) { return }
         if !isProposing, let next = nextDecree(at: now) { propose(next, at: now) }
         if leader.restarting != nil { leader.announceGrace(leaseEnd: leaseEnd(at: now), at: now) }
         if sendsHeartbeats, leader.nextHeartbeat <= now { sendHeartbeats(at: now) }

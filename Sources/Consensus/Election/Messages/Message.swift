@@ -144,7 +144,7 @@ public struct Canvass: Hashable, Sendable {
     public var list: Digest?
     /// The sorted names of the initial members, so that a mismatch can be shown to operators.
     public var names: [String]
-    /// Whether the sender offers to take over a job that is down; see `BlindMoves`.
+    /// Whether the sender offers to take over a job that is down; see `IndirectMoves`.
     public var canRunJob: Bool = false
 
     public init(list: Digest? = nil, names: [String] = []) {

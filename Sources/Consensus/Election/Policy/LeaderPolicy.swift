@@ -71,8 +71,8 @@ public struct Move: Hashable, Sendable {
 
     public let successor: NodeID
     public let reason: MoveReason
-    /// Whether only the other voters can reach the successor; see `BlindMoves`.
-    package var isBlind = false
+    /// Whether only the other voters can reach the successor; see `IndirectMoves`.
+    package var isIndirect = false
 
     public init(successor: NodeID, reason: MoveReason) {
         self.successor = successor

@@ -27,8 +27,8 @@ extension Replica {
         let awaited = hosts.filter { !$0.isLive && !$0.isCutOff && isAwaited($0) }
         let candidates = hosts.filter(\.isLive) + awaited
         var reports: Reports = reports()
-        if now - maintenance.since >= blindMoves.delay(at: now) {
-            reports.cutOffCandidates = hosts.filter { mayTakeBlindMove($0, at: now) }.map(\.id)
+        if now - maintenance.since >= indirectMoves.delay(at: now) {
+            reports.cutOffCandidates = hosts.filter { mayTakeIndirectMove($0, at: now) }.map(\.id)
         }
         return policy.move(to: candidates.map(\.id), with: reports)
     }

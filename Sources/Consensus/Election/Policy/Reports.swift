@@ -15,7 +15,7 @@ public struct Reports: Sendable {
     package let hosts: [HostReport]
     /// Whether any member reports leader units, even one that is not in `hosts`.
     package let jobExists: Bool
-    /// The hosts that may take a blind move now. Their entries in `hosts` are outdated.
+    /// The hosts that may take an indirect move now. Their entries in `hosts` are outdated.
     package var cutOffCandidates: [NodeID] = []
 }
 

@@ -7,11 +7,11 @@ import Paxos
 /// No decree may name such a successor (R21, successor), so the leader releases the voters and lets
 /// them elect it. That fails if the successor can send but not receive. The leadership then comes
 /// back, so the back-off has to outlast epochs.
-struct BlindMoves: Hashable, Sendable {
+struct IndirectMoves: Hashable, Sendable {
     private var lastDelay: Span = .zero
     private var forgottenAt: Instant = .zero
 
-    /// For how long this host must have led before its next blind move.
+    /// For how long this host must have led before its next indirect move.
     func delay(at now: Instant) -> Span { now < forgottenAt ? lastDelay : .zero }
 
     mutating func record(at now: Instant) {
@@ -35,20 +35,20 @@ extension Replica {
     }
 
     /// Whether the host is cut off from this leader, and another voter has passed its offer on.
-    func mayTakeBlindMove(_ host: HostHealth, at now: Instant) -> Bool {
+    func mayTakeIndirectMove(_ host: HostHealth, at now: Instant) -> Bool {
         guard host.isCutOff else { return false }
         let voters: [NodeID] = hosts(hearing: host.id, at: now).filter(electorate.contains)
         return voters.contains { peer($0)?.alsoReady.contains(host.id) == true }
     }
 
-    /// Completes a blind move once the job has ended, unless a successor answers after all.
-    mutating func releaseForBlindMove(at now: Instant) -> Bool {
+    /// Completes an indirect move once the job has ended, unless a successor answers after all.
+    mutating func releaseForIndirectMove(at now: Instant) -> Bool {
         guard handover.waiters.contains(.leader), !leader.isHeld, let decided = learner.decided
         else { return false }
         let mayWait = now < confirmationDeadline
         let move = dueMove(by: decided, awaiting: { mayWait && $0.isReportFresh }, at: now)
-        guard let move, move.isBlind else { return false }
-        blindMoves.record(at: now)
+        guard let move, move.isIndirect else { return false }
+        indirectMoves.record(at: now)
         release(to: move.successor, at: now)
         publishing.setCeaseReason(.gaveWay)
         // The successor misses the Release, so it needs up to a lease to find the voters free, and
