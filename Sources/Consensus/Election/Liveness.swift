@@ -6,7 +6,7 @@
 ///     answering   the peer has replied to this host, so the network works in both directions
 ///     reporting   the reply also said which decree is on its disk, so it could take over
 ///
-/// A peer that has announced a clean stop counts as none of these, until its next run is heard.
+/// A peer that has announced a clean stop counts as none of these, until it is known to be back.
 /// Liveness is only a hint, and no grant or promise depends on it.
 struct Liveness: Hashable, Sendable {
     private(set) var heardAt: Instant?
@@ -101,6 +101,8 @@ struct Liveness: Hashable, Sendable {
             aliveAt = now
             // A canvass that it missed in an earlier election says nothing about the next one.
             unansweredSince = nil
+            // A leader that has missed the stop would have noticed the silence by now.
+            if let stoppedAt, now - stoppedAt > window * 2 { restarted() }
         } else if silentSince == nil, let last = aliveAt {
             // The leader has just noticed the silence, unless this host was out of touch itself.
             aliveAt = now - last <= window ? max(now - window, heardAt ?? .zero) : nil
@@ -110,6 +112,8 @@ struct Liveness: Hashable, Sendable {
     }
 
     mutating func recordAgreedStatus(isUp: Bool, at now: Instant) {
+        // The peer's next run may be unable to reach this host, and to say itself that it is back.
+        if isUp, let stoppedAt, let downSince, stoppedAt <= downSince { restarted() }
         downSince = isUp ? nil : downSince ?? now
     }
 
