@@ -133,7 +133,7 @@ struct JobTests {
         #expect(!lines().contains { $0.hasPrefix("Wait") })
         for index in status.members.indices { status.members[index].up = false }
         status.answer.role = .follower
-        #expect(lines().contains { $0.hasPrefix("Wait") && $0.contains("reach the leader") })
+        #expect(lines().contains { $0.hasPrefix("Repair") && $0.contains("reach the leader") })
         #expect(lines().contains { $0.contains("up to 32 times down-after") })
         status.readyAt = UInt64(now + .seconds(252))
         status.readyCommand = "reboot"

@@ -30,6 +30,7 @@ package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
         case moveDelayed = "move-delayed"
         case lockHolderGone = "lock-holder-gone"
         case observerCutOff = "observer-cut-off"
+        case countsAsDown = "counts-as-down"
 
         /// Up to release 0.8.0, a reader drops the whole diagnosis if `problems` has an unknown code.
         /// That list therefore has only these kinds, and all others are in `more_problems`.
@@ -46,7 +47,7 @@ package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
                 .jobStopped, .jobAbsent, .jobUnknown, .jobStarting, .jobStopping, .jobOff:
                 .service
             case .voterDown, .paused, .notReady, .jobNotInstalled, .noFailover: .failover
-            case .runtimeUnwritable, .suspect, .lockHolderGone: .failover
+            case .runtimeUnwritable, .suspect, .lockHolderGone, .countsAsDown: .failover
             case .unitMissing, .runInterrupted, .moveDelayed, .applicant: .information
             case .observerCutOff: .information
             }

@@ -16,10 +16,16 @@ extension Status {
         members.contains { $0.name == selfName && !$0.reachable }
     }
 
+    /// This host's entry, if the cluster has marked it as down. Every start passes through that state.
+    package var ownEntryIfDown: Member? {
+        members.first { $0.name == selfName && $0.condition == .returning }
+    }
+
     /// How many hosts may fail, whichever they are: a majority and a leader must remain.
     package var spare: Int {
         let leaders = members.count { $0.mayLead && $0.condition == .answering }
-        return max(0, min(quorum.reachable - quorum.needed, leaders - 1))
+        let ownLostVote: Int = ownEntryIfDown.map { $0.role == .observer ? 0 : 1 } ?? 0
+        return max(0, min(quorum.reachable - ownLostVote - quorum.needed, leaders - 1))
     }
 
     func problems(at now: Instant, noLeader: Problem?, isForReader: Bool) -> [Problem] {
@@ -29,7 +35,8 @@ extension Status {
         }
         let service = [notAdmitted, split, jobProblem(at: now, showsTimes: isForReader)]
         let failover = [
-            runtimeUnwritable, pause(at: now), notReady, suspect, jobNotInstalled, noFailover,
+            runtimeUnwritable, countsAsDown, pause(at: now), notReady, suspect, jobNotInstalled,
+            noFailover,
         ]
         let groups: [[Problem]] = [
             service.compactMap(\.self), downVoters, failover.compactMap(\.self), abandonedLocks,
@@ -151,6 +158,20 @@ extension Status {
             kind,
             "the network path between \(selfName) and \(names.listed) is broken\(risk)",
             remedy: "check the routes and firewalls; another voter still hears \(names.listed)"
+        )
+    }
+
+    private var countsAsDown: Problem? {
+        guard ownEntryIfDown != nil, answer.role == .follower, let leader = answer.leader else {
+            return nil
+        }
+        // The status does not say whether the leader hears this host, so name both causes.
+        return Problem(
+            .countsAsDown,
+            "this host counts as down",
+            remedy: "if this lasts, check that packets from \(selfName) reach the leader "
+                + "\(leader); after repeated outages, a host stays down for up to 32 times "
+                + "down-after, or until 'systemctl restart electd'"
         )
     }
 

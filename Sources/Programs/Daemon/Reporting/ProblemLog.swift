@@ -49,7 +49,8 @@ struct ProblemLog {
             Key(kind: problem.kind, subject: [problem.message])
         // These are either routine, or have an event of their own.
         case .noLeader, .jobStarting, .jobStopping, .voterDown, .paused, .notReady,
-            .jobNotInstalled, .noFailover, .runtimeUnwritable, .moveDelayed, .observerCutOff, nil:
+            .jobNotInstalled, .noFailover, .runtimeUnwritable, .moveDelayed, .observerCutOff,
+            .countsAsDown, nil:
             nil
         }
     }

@@ -17,7 +17,7 @@ extension Problem {
     var group: String {
         switch kind {
         case nil: "leader"
-        case .noQuorum, .observerCutOff: "ways"
+        case .noQuorum, .observerCutOff, .countsAsDown: "ways"
         case .lockHolderGone: "locks"
         case .notReady, .runtimeUnwritable, .suspect: "ready"
         case .notAdmitted, .noLeader, .split, .voterDown, .paused, .noFailover, .applicant: "leader"

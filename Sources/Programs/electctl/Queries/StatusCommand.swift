@@ -205,28 +205,19 @@ extension Status {
 
     /// The line about a wait that keeps this host from taking over a job that runs.
     private func wait(at now: UInt64) -> [String] {
-        if let readyAt, let readyCommand = readyCommand?.printable {
-            // The wait protects only a job that works. For one that fails, the hosts take turns.
-            let mayBeTried =
-                answer.role == .follower && pausedUntil <= now
-                && members.contains { $0.name == selfName && $0.mayLead }
-            let left = "\(brief(max(readyAt, now), minus: now)) more"
-            let length =
-                switch mayBeTried ? job?.kind : nil {
-                case .failed: "only for its turn, if the leader gives up and no host is ready"
-                case .starting: "\(left), or only for its turn if this start fails"
-                default: left
-                }
-            return ["Wait     \(length); if the cause is repaired, '\(readyCommand)' ends the wait"]
-        }
-        let isMarkedDown = members.contains { $0.name == selfName && $0.condition == .returning }
-        guard isMarkedDown, answer.role(at: now) == .follower else { return [] }
-        // The status does not say whether the leader hears this host, so name both causes.
-        return [
-            "Wait     this host counts as down; check that its packets reach the leader",
-            "         after repeated outages it waits for up to 32 times down-after, "
-                + "or until 'systemctl restart electd'",
-        ]
+        guard let readyAt, let readyCommand = readyCommand?.printable else { return [] }
+        // The wait protects only a job that works. For one that fails, the hosts take turns.
+        let mayBeTried =
+            answer.role == .follower && pausedUntil <= now
+            && members.contains { $0.name == selfName && $0.mayLead }
+        let left = "\(brief(max(readyAt, now), minus: now)) more"
+        let length =
+            switch mayBeTried ? job?.kind : nil {
+            case .failed: "only for its turn, if the leader gives up and no host is ready"
+            case .starting: "\(left), or only for its turn if this start fails"
+            default: left
+            }
+        return ["Wait     \(length); if the cause is repaired, '\(readyCommand)' ends the wait"]
     }
 
     /// The advice for the problem in the headline, and then the other problems with theirs.

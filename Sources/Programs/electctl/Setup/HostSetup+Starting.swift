@@ -91,11 +91,11 @@ extension HostState {
 }
 
 extension Status {
-    /// Whether the count of voters will stay as it is: no promotion is due, and each voter that is
-    /// up has been heard.
+    /// Whether the count of voters will stay as it is: no promotion is due, this host is up, and
+    /// each voter that is up has been heard.
     fileprivate func isSettled(_ state: HostState) -> Bool {
         guard let cluster = state.cluster, cluster.slot == answer.decree else { return false }
-        return !cluster.expectsPromotion
+        return !cluster.expectsPromotion && ownEntryIfDown == nil
             && quorum.reachable >= members.count { $0.up && $0.role != .observer }
     }
 
