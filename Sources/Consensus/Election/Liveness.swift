@@ -25,6 +25,8 @@ struct Liveness: Hashable, Sendable {
     private(set) var downSince: Instant?
     /// Whether the peer answers the leader, according to the leader's last heartbeat.
     private(set) var answersLeader = false
+    /// Since when this follower has kept hearing the peer, although the leader has not.
+    private var heardOnlyHereSince: Instant?
 
     // Questions.
 
@@ -47,6 +49,13 @@ struct Liveness: Hashable, Sendable {
     /// arrive, although it has not replied to this host for longer than `span`.
     func isDeaf(for span: Span, at now: Instant) -> Bool {
         guard let heardAt, let since = unansweredSince ?? repliedAt else { return false }
+        return heardAt - since > span && isHeard(within: span, at: now)
+    }
+
+    /// Whether this follower keeps hearing a peer that does not answer the leader. That must have
+    /// lasted for a while, because a host that has just died or returned looks the same.
+    func isCutOffFromLeader(for span: Span, at now: Instant) -> Bool {
+        guard let heardAt, let since = heardOnlyHereSince else { return false }
         return heardAt - since > span && isHeard(within: span, at: now)
     }
 
@@ -111,6 +120,11 @@ struct Liveness: Hashable, Sendable {
         if isHeard { silentSince = nil } else { missedHeartbeats(at: now) }
     }
 
+    mutating func compareWithLeader(window: Span, at now: Instant) {
+        let isHeardOnlyHere: Bool = !answersLeader && isHeard(within: window, at: now)
+        heardOnlyHereSince = isHeardOnlyHere ? heardOnlyHereSince ?? now : nil
+    }
+
     mutating func recordAgreedStatus(isUp: Bool, at now: Instant) {
         // The peer's next run may be unable to reach this host, and to say itself that it is back.
         if isUp, let stoppedAt, let downSince, stoppedAt <= downSince { restarted() }
@@ -128,6 +142,7 @@ struct Liveness: Hashable, Sendable {
 
     mutating func forgetIncidentals() {
         aliveAt = nil
+        heardOnlyHereSince = nil
         silentSince = nil
         downSince = nil
         stoppedAt = nil

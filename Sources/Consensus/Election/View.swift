@@ -33,7 +33,7 @@ public struct View: Hashable, Sendable {
         /// Whether the member's messages arrive here, although it does not receive this host's
         /// messages.
         public var isDeaf = false
-        /// Whether this host leads and cannot reach the member, although another voter hears it.
+        /// Whether the leader cannot reach the member, although another host hears it.
         package var isCutOff = false
         public var isOfOtherCluster = false
         /// Whether this is a silent voter whose host has returned under a new identity.
@@ -73,6 +73,10 @@ extension Replica {
                 !follows && liveness.ignoresCanvass(for: settings.lease, at: now)
             return liveness.isHeard(within: window, at: now) && !isUnanswered
         }
+        func isBehindBrokenPath(_ peer: Peer) -> Bool {
+            if leads { return isCutOff(peer, at: now) }
+            return follows && peer.liveness.isCutOffFromLeader(for: settings.contactWindow, at: now)
+        }
         return View(
             decree: held,
             needed: held?.quorum.needed ?? 0,
@@ -80,11 +84,12 @@ extension Replica {
             members: (held?.state.members ?? []).map { member in
                 let peer = peer(member.id)
                 let answers = isReachable(member.id)
+                let isCutOff: Bool = !member.isUp && peer.map(isBehindBrokenPath) == true
                 return View.MemberReachability(
                     id: member.id,
                     isReachable: answers,
                     isDeaf: !answers && peer?.liveness.isDeaf(for: window, at: now) ?? false,
-                    isCutOff: leads && peer.map { isCutOff($0, at: now) } ?? false,
+                    isCutOff: isCutOff,
                     isOfOtherCluster: peer?.isOfOtherCluster ?? false,
                     hasLostState: !answers && member.role.votes && hasNamesake(member.id, at: now),
                     heardAt: peer?.liveness.heardAt,

@@ -202,6 +202,16 @@ struct StatusReportTests {
         )
     }
 
+    @Test("a joining host names the leader that it cannot reach")
+    mutating func joiningBehindBrokenPath() {
+        var joining: View = view(decree, reachable: 1)
+        joining.refusal = ""
+        joining.members[1].isReachable = false
+        let text = report.status(answer(.unsure, decree), joining, sequence: 0, at: .zero).text
+        #expect(text.contains("the leader db2 does not answer"))
+        #expect(text.contains("firewalls between db1 and db2"))
+    }
+
     @Test("the leader names the broken path to a voter or an observer", arguments: [true, false])
     mutating func brokenPath(votes: Bool) {
         var state: ClusterState = Samples.decree().state

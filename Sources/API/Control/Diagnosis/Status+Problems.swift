@@ -154,10 +154,13 @@ extension Status {
 
     private func brokenPath(_ kind: Problem.Kind, to names: [String], risk: String = "") -> Problem
     {
-        Problem(
+        let path: String = "between \(answer.leader ?? selfName) and \(names.listed)"
+        let listener: String = answer.role == .leader ? "another voter" : "this host"
+        return Problem(
             kind,
-            "the network path between \(selfName) and \(names.listed) is broken\(risk)",
-            remedy: "check the routes and firewalls; another voter still hears \(names.listed)"
+            "the network path \(path) is broken\(risk)",
+            remedy: "check the routes and firewalls \(path); "
+                + "\(listener) still hears \(names.listed)"
         )
     }
 

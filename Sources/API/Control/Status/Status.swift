@@ -104,7 +104,7 @@ public struct Status: Hashable, Sendable, Decodable {
     package var withoutState: [String] = []
     /// The silent members from whose addresses packets with another cluster key arrive.
     package var withOtherKey: [String] = []
-    /// The members that this leader cannot reach, although another voter hears them.
+    /// The members that the leader cannot reach, although another host hears them.
     package var cutOff: [String] = []
     /// The members that have stopped cleanly, and have not been heard since.
     package var stopped: [String] = []

@@ -33,7 +33,8 @@ struct NoLeader {
             let isLeftBehind = refusal.isEmpty && !recovered.isEmpty
             self =
                 isLeftBehind
-                ? .leftBehind(by: recovered, "this host is not a member yet") : .joining(refusal)
+                ? .leftBehind(by: recovered, "this host is not a member yet")
+                : .joining(host, refusal, view)
         } else if view.abstains, !recovered.isEmpty {
             self = .leftBehind(by: recovered, "not voting")
         } else if let left = view.pauseLeft, state.leader.name != host {
@@ -46,7 +47,7 @@ struct NoLeader {
                 remedy: "if it is down, start it, or run 'electctl resume'"
             )
         } else if view.reachable >= view.needed {
-            self = .withQuorum(view, state)
+            self = .withQuorum(host, view, state)
         } else if recovered.isEmpty {
             self = .withoutQuorum(view, state, obstacle)
         } else {
@@ -96,13 +97,15 @@ struct NoLeader {
         )
     }
 
-    private static func joining(_ refusal: String) -> NoLeader {
-        NoLeader(
-            .notMember,
-            "this host is not a member, and asks to join: "
-                + (refusal.isEmpty ? "no leader has answered" : refusal),
-            remedy: "see 'electctl status' on a member"
-        )
+    private static func joining(_ host: String, _ refusal: String, _ view: View) -> NoLeader {
+        var reason: String = refusal.isEmpty ? "no leader has answered" : refusal
+        var remedy: String = "see 'electctl status' on a member"
+        if refusal.isEmpty, let leader = view.silentLeader, leader != host {
+            reason = "the leader \(leader) does not answer"
+            remedy = "check the routes and firewalls between \(host) and \(leader), and \(remedy)"
+        }
+        let message: String = "this host is not a member, and asks to join: \(reason)"
+        return NoLeader(.notMember, message, remedy: remedy)
     }
 
     private static func leftBehind(by recovered: [String], _ state: String) -> NoLeader {
@@ -113,15 +116,18 @@ struct NoLeader {
         )
     }
 
-    private static func withQuorum(_ view: View, _ state: ClusterState) -> NoLeader {
+    private static func withQuorum(_ host: String, _ view: View, _ state: ClusterState) -> NoLeader
+    {
         let reachable = view.members.filter(\.isReachable).map(\.id)
         let candidates = state.members.filter(\.mayLead).map(\.id)
         guard !candidates.isEmpty, !candidates.contains(where: reachable.contains) else {
+            let ends: String = view.silentLeader.map { "\(host) and \($0)" } ?? "the voters"
             return NoLeader(
                 .electing,
                 "this host knows no leader at the moment",
-                caveat: "either an election is under way, or this host is cut off from the leader",
-                remedy: "if this lasts, run 'electctl status' on the other voters"
+                caveat: "either an election is under way, or a network path is broken",
+                remedy: "if this lasts, run 'electctl status' on the other voters, and check the "
+                    + "routes and firewalls between \(ends)"
             )
         }
         return NoLeader(
@@ -177,6 +183,14 @@ struct NoLeader {
                 ? Problem.startRemedy(names.listed)
                 : "check with 'electctl status' there, then start them or repair the network"
         )
+        // A voter whose packets arrive is running, so it needs neither a start nor a recovery.
+        guard oneWay.isEmpty else {
+            let others: [String] = names.filter { !oneWay.contains($0) }
+            explanation.problem.remedy =
+                "check the routes and firewalls from this host to \(oneWay.listed)"
+                + (others.isEmpty ? "" : "; also \(Problem.startRemedy(others.listed))")
+            return explanation
+        }
         explanation.problem.lastResort =
             "only if \(names.subject("is", "are")) powered off and cannot be started, see 'electctl "
             + "recover --help'; recovering while they run causes split brain, with two leaders"
@@ -186,6 +200,11 @@ struct NoLeader {
 
 extension View {
     var withoutState: [String] { members.filter(\.hasLostState).map(\.id.name) }
+
+    /// The leader of the newest decree, if it does not answer and is not known to have stopped.
+    fileprivate var silentLeader: String? {
+        members.first { $0.id == decree?.leader && !$0.isReachable && !$0.hasStopped }?.id.name
+    }
 
     fileprivate var lostStateClause: String {
         withoutState.subject("has returned without its", "have returned without their")
