@@ -18,6 +18,7 @@ public struct View: Hashable, Sendable {
     public var activity: String
     public var pauseLeft: Span?
     public var applicants: [String] = []
+    package var namesakes: [Namesake] = []
     /// Why this host's request to join was last refused. Empty if it has not been refused, and nil
     /// if this host is not asking to join.
     public var refusal: String?
@@ -36,7 +37,7 @@ public struct View: Hashable, Sendable {
         /// Whether the leader cannot reach the member, although another host hears it.
         package var isCutOff = false
         public var isOfOtherCluster = false
-        /// Whether this is a silent voter whose host has returned under a new identity.
+        /// Whether this is a silent voter whose name another identity uses, as after a lost disk.
         package var hasLostState = false
         public var heardAt: Instant?
         /// The last sign of life of a member that is not reachable, if this host knows its time.
@@ -91,7 +92,8 @@ extension Replica {
                     isDeaf: !answers && peer?.liveness.isDeaf(for: window, at: now) ?? false,
                     isCutOff: isCutOff,
                     isOfOtherCluster: peer?.isOfOtherCluster ?? false,
-                    hasLostState: !answers && member.role.votes && hasNamesake(member.id, at: now),
+                    hasLostState: !answers && !isCutOff && member.role.votes
+                        && hasNamesake(member.id, at: now),
                     heardAt: peer?.liveness.heardAt,
                     silentSince: answers ? nil : peer?.liveness.aliveAt,
                     roundTrip: peer?.roundTrip.smoothed,
@@ -105,6 +107,7 @@ extension Replica {
             activity: activity(at: now),
             pauseLeft: pauseEnd(at: now).map { $0 - now },
             applicants: applicants(at: now),
+            namesakes: leads ? namesakes(at: now) : [],
             refusal: isJoining ? joining.refusal.text : nil,
             abstains: recovery.abstains
         )

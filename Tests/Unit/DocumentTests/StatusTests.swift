@@ -83,6 +83,7 @@ struct StatusTests {
         status.cutOff = ["db3"]
         status.stopped = ["db3"]
         status.applicants = ["db4"]
+        status.nameConflicts = [NameConflict(name: "db1", address: nil, replacesAfter: 300_000)]
         status.diagnosis = Diagnosis(of: status, at: .zero)
         return status
     }

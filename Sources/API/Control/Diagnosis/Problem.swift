@@ -31,6 +31,7 @@ package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
         case lockHolderGone = "lock-holder-gone"
         case observerCutOff = "observer-cut-off"
         case countsAsDown = "counts-as-down"
+        case nameConflict = "name-conflict"
 
         /// Up to release 0.8.0, a reader drops the whole diagnosis if `problems` has an unknown code.
         /// That list therefore has only these kinds, and all others are in `more_problems`.
@@ -48,6 +49,7 @@ package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
                 .service
             case .voterDown, .paused, .notReady, .jobNotInstalled, .noFailover: .failover
             case .runtimeUnwritable, .suspect, .lockHolderGone, .countsAsDown: .failover
+            case .nameConflict: .failover
             case .unitMissing, .runInterrupted, .moveDelayed, .applicant: .information
             case .observerCutOff: .information
             }

@@ -40,6 +40,7 @@ extension Status {
         ]
         let groups: [[Problem]] = [
             service.compactMap(\.self), downVoters, failover.compactMap(\.self), abandonedLocks,
+            nameConflicts.map(\.problem),
             missingUnits.map(\.problem), interruptions, newApplicants, cutOffObservers,
             delayedMove.map { [$0.problem(at: now, showsTimes: isForReader)] } ?? [],
         ]
@@ -122,8 +123,10 @@ extension Status {
         return down.map { voter in
             let name = voter.name
             if applicants.contains(name) || withoutState.contains(name) {
-                let message = "\(name) has lost its state and cannot vote\(risk)"
-                let remedy = Problem.notAdmitted(name).remedy
+                let message = "\(name) is down, and another host asks for its name\(risk)"
+                let remedy: String =
+                    Problem.notAdmitted(name).remedy
+                    + "; otherwise stop the other host, and start \(name) with its disk"
                 return Problem(.voterDown, isFault: true, message, remedy: remedy)
             }
             if withOtherKey.contains(name) {

@@ -100,7 +100,8 @@ public struct Status: Hashable, Sendable, Decodable {
     package var locks: [LockClaim] = []
     /// The hosts that wait for an operator to admit them.
     package var applicants: [String] = []
-    /// The voters whose hosts have returned without their state, and so cannot vote.
+    package var nameConflicts: [NameConflict] = []
+    /// The silent voters whose names other identities use, as after the loss of a disk.
     package var withoutState: [String] = []
     /// The silent members from whose addresses packets with another cluster key arrive.
     package var withOtherKey: [String] = []
@@ -185,6 +186,8 @@ public struct Status: Hashable, Sendable, Decodable {
         lastOutage = try object.decodeIfPresent(Outage.self, forKey: .lastOutage)
         locks = try object.decodeIfPresent([LockClaim].self, forKey: .locks) ?? []
         applicants = try object.decodeIfPresent([String].self, forKey: .applicants) ?? []
+        nameConflicts =
+            try object.decodeIfPresent([NameConflict].self, forKey: .nameConflicts) ?? []
         withoutState = try object.decodeIfPresent([String].self, forKey: .withoutState) ?? []
         withOtherKey = try object.decodeIfPresent([String].self, forKey: .withOtherKey) ?? []
         cutOff = try object.decodeIfPresent([String].self, forKey: .cutOff) ?? []
@@ -217,6 +220,7 @@ public struct Status: Hashable, Sendable, Decodable {
         case job, runs, locks, applicants, diagnosis
         case interruptedRuns = "interrupted_runs"
         case isSuspect = "suspect"
+        case nameConflicts = "name_conflicts"
         case withoutState = "without_state"
         case cutOff = "cut_off"
         case withOtherKey = "with_other_key"
@@ -292,6 +296,7 @@ extension Status: JSONWritable {
             if let lastOutage { writer.field("last_outage", lastOutage.write) }
             if !locks.isEmpty { writer.field("locks", locks) }
             if !applicants.isEmpty { writer.field("applicants", applicants) }
+            if !nameConflicts.isEmpty { writer.field("name_conflicts", nameConflicts) }
             if !withoutState.isEmpty { writer.field("without_state", withoutState) }
             if !withOtherKey.isEmpty { writer.field("with_other_key", withOtherKey) }
             if !cutOff.isEmpty { writer.field("cut_off", cutOff) }

@@ -32,6 +32,7 @@ struct Maintenance: Hashable, Sendable {
     var pendingMove: PendingMove?
     private(set) var joiners: [Joiner] = []
     private(set) var applicants: [Applicant] = []
+    private(set) var namesakes: [Namesake] = []
     /// The send times of the heartbeats that may still be answered, the newest last.
     private var sendTimes: [Instant] = []
     private var heartbeatCount: UInt64 = 0
@@ -151,6 +152,13 @@ struct Maintenance: Hashable, Sendable {
         applicants.removeAll { $0.id.name == node.name || now - $0.askedAt > Self.joinTimeout }
         applicants.append(Applicant(id: node, askedAt: now))
         if applicants.count > Heartbeat.applicantLimit { applicants.removeFirst() }
+    }
+
+    mutating func recordNamesake(_ node: NodeID, wait: Span?, at now: Instant) {
+        let since: Instant = namesakes.first { $0.id == node }?.since ?? now
+        namesakes.removeAll { $0.id == node }
+        namesakes.append(Namesake(id: node, wait: wait, since: since, askedAt: now))
+        if namesakes.count > Heartbeat.applicantLimit { namesakes.removeFirst() }
     }
 
     /// Remembers when a regular heartbeat was sent, so that acks can be matched to it for `wait`.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Paxos
+package import Paxos
 
 // How a host becomes a member. It keeps asking the leader, whose decision depends on the host's
 // name:
@@ -73,6 +73,15 @@ extension Join {
 /// A host that waits until an operator admits it.
 struct Applicant: Hashable, Sendable {
     let id: NodeID
+    let askedAt: Instant
+}
+
+/// A host that was refused because its name is in use.
+package struct Namesake: Hashable, Sendable {
+    package let id: NodeID
+    /// How long the member must be down before this host replaces it; nil if that needs a command.
+    package let wait: Span?
+    let since: Instant
     let askedAt: Instant
 }
 
@@ -205,6 +214,9 @@ extension Replica {
             return refuseJoin(of: node, objection, at: now)
         }
         let old = decided.state.member(named: node.name)
+        if let old, !isAbsent(old, at: now) {
+            return refuseName(of: old, to: join.member, in: decided.state, at: now)
+        }
         maintenance.recordJoin(join, replacing: old?.id, at: now)
         guard let old else { return }
         if replacesAutomatically, !isReserved(old, from: join.member, in: decided.state) {
@@ -221,6 +233,36 @@ extension Replica {
                     + command,
             at: now
         )
+    }
+
+    private mutating func refuseName(
+        of old: MemberEntry,
+        to new: MemberEntry,
+        in state: ClusterState,
+        at now: Instant
+    ) {
+        // The member has returned, so its reservation must begin anew when it next goes down.
+        if old.isUp { maintenance.dropJoiner(new.id) }
+        let wait: Span =
+            isReserved(old, from: new, in: state) ? own.limits.nameReservationTime : .zero
+        maintenance.recordNamesake(new.id, wait: replacesAutomatically ? wait : nil, at: now)
+        let reason: String =
+            "the name \(old.id) is in use by a host with another key; give this one "
+            + "another Name=, or stop the other and wait until it is down"
+        refuseJoin(of: new.id, reason, at: now)
+    }
+
+    /// The hosts that ask for the name of a living member. That member must have been heard since
+    /// the first request, because a host that has just lost its disk is refused in the same way.
+    func namesakes(at now: Instant) -> [Namesake] {
+        maintenance.namesakes.filter { namesake in
+            guard now - namesake.askedAt <= Maintenance.joinTimeout, !isMember(namesake.id),
+                let old = learner.decided?.state.member(named: namesake.id.name)
+            else { return false }
+            let window: Span = min(now - namesake.since, settings.livenessWindow)
+            return isHeard(old.id, within: window, at: now)
+                || peer(old.id).map { isCutOff($0, at: now) } == true
+        }.sorted { $0.since < $1.since }
     }
 
     /// Whether a new identity must wait before it replaces the member of the same name, in case the
@@ -252,13 +294,7 @@ extension Replica {
                 "\(name) has the key of \(other.id), so its state directory is a copy of that one; "
                 + "move it away on \(name), and start electd there: it makes a key of its own"
         }
-        if let old = state.member(named: name) {
-            guard isAbsent(old, at: now) else {
-                return "the name \(name) is in use by a host with another key; give this one "
-                    + "another Name=, or stop the other and wait until it is down"
-            }
-            return nil
-        }
+        if state.member(named: name) != nil { return nil }
         if isUnannounced(name, in: state) {
             return "\(name) was not announced; run 'electctl add \(name)' on a member"
         }

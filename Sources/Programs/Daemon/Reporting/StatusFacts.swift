@@ -45,6 +45,7 @@ struct StatusFacts {
     var leaderChange: HistoryEntry?
     var withoutNewKey: [String] = []
     var withOtherKey: [NodeID] = []
+    var namesakeAddresses: [NodeID: SocketAddress] = [:]
     var runtimeError: String?
     /// The records of this host's claims, by their keys.
     var lockRecords: [String: LockRecord.State] = [:]
@@ -88,6 +89,13 @@ extension Status {
             locks[index].isHolderGone = facts.lockRecords[claim.key].map { $0 == .abandoned }
         }
         applicants = view.applicants
+        nameConflicts = view.namesakes.map { host in
+            NameConflict(
+                name: host.id.name,
+                address: facts.namesakeAddresses[host.id]?.description,
+                replacesAfter: host.wait.map { UInt32(clamping: $0.wholeMilliseconds) }
+            )
+        }
         inOtherCluster = view.members.filter(\.isOfOtherCluster).map(\.id.name)
         withoutState = view.withoutState
         withOtherKey = view.members.filter { !$0.isReachable && facts.withOtherKey.contains($0.id) }

@@ -6,6 +6,7 @@ internal import Control
 internal import Election
 internal import Linux
 internal import Paxos
+internal import Session
 
 extension Node: ControlHost {
     var name: String { me.name }
@@ -32,6 +33,9 @@ extension Node: ControlHost {
         facts.leaderChange = reporter.history.leaderChange
         facts.withoutNewKey = withoutNewKey(of: view.decree?.state.members ?? [])
         facts.withOtherKey = network.membersWithOtherKey(at: now)
+        for host in view.namesakes {
+            facts.namesakeAddresses[host.id] = network.sessions.endpoints(of: host.id.key).last
+        }
         facts.runtimeError = publisher.writeFailure
         facts.isSuspect = replica.inspect { $0.isSuspect(at: now) }
         for (claim, state) in lockCleanup.claims { facts.lockRecords[claim.key] = state }
