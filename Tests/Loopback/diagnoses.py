@@ -17,7 +17,7 @@ from fnmatch import fnmatchcase
 import pytest
 
 from harness.electctl import does, restart, started
-from harness.hosts import LONG_LEASE, Cluster, free_ports
+from harness.hosts import LONG_LEASE, Cluster, Host, free_ports
 from harness.paths import PROGRAMS
 from harness.switch_files import ADDRESS, attended, write
 from harness.waiting import eventually
@@ -211,6 +211,25 @@ def a_lost_disk():
         assert "firewall" not in check(cluster, "a standby has lost its disk")
         command(db2, "replace db3 --by db3")
         await_line(db3, "the job runs on db1")
+
+
+@pytest.mark.case
+@pytest.mark.slow
+def a_mistaken_name() -> None:
+    """the leader gives the address of a host that asks for a living member's name, in a remark"""
+    with Cluster(PROGRAMS, election=LONG_LEASE, names=NAMES) as cluster:
+        leader = cluster.start()
+        name = cluster.others(leader)[0].name
+        stranger = Host("stranger", cluster.directory, f"127.0.0.1:{free_ports(1)[0]}", PROGRAMS)
+        stranger.name = name
+        stranger.write_configuration()
+        stranger.configuration.write_text(f"{stranger.configuration.read_text()}[Cluster]\nJoin={leader.endpoint}\n")
+        cluster.hosts.append(stranger)
+        stranger.start()
+        message = f"the host at {stranger.endpoint} asks to join as {name}, although that member is running"
+        await_line(leader, message)
+        assert f"it will replace {name} once {name} has been down for 5min" in does(leader, "status")
+        assert f"remark: {message}" in leader.electctl("doctor", "--config", leader.configuration)[1]
 
 
 @pytest.mark.case

@@ -171,3 +171,20 @@ def all_daemons_dead():
             changed = {key for key, value in before.items() if type(after[key]) is not type(value)}
             assert changed == {"leader", "leader_address"}
             assert all(old.keys() <= new.keys() for old, new in zip(before["members"], after["members"]))
+
+
+@pytest.mark.case
+def a_broken_path_to_the_leader() -> None:
+    """the member and the third voter name the path, whether it is broken in one direction or in both"""
+    with Network(3, 4) as network, Cluster(PROGRAMS, network.endpoints, network.inside, EXPIRING_LEASE) as cluster:
+        leader = cluster.start()
+        third, member = cluster.others(leader)
+        near, far = (cluster.hosts.index(host) for host in (leader, member))
+        broken = f"the network path between {leader.name} and {member.name} is broken"
+
+        network.filter(near, "input", f"ip saddr {network.addresses[far]} drop")
+        all_say([member], "^this host counts as down")
+        says(third, [], f"^remark: {broken}", None, f"doctor --config {third.configuration}")
+
+        network.filter(far, "input", f"ip saddr {network.addresses[near]} drop")
+        all_say([leader, third], f"^{broken}")

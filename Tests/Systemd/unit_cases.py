@@ -6,7 +6,7 @@ import time
 import pytest
 
 from harness.systemd import ticks
-from harness.systemd.fleet import everywhere, fleet, page
+from harness.systemd.fleet import everywhere, fleet, page, status
 from harness.systemd.jobs import WANTED, handing_over, runs_on
 from harness.systemd.releases import earlier_release
 from harness.systemd.units import (
@@ -314,3 +314,27 @@ def daemon_that_a_kill_leaves_down():
         leader.run("sh", "-c", "kill $(systemctl show -P MainPID on-failure always)", check=True)
         prints(leader, "systemctl show -P NRestarts always", "1")
         doctor_says(leader, "on-failure.service is inactive: stopped")
+
+
+@pytest.mark.case
+def failed_unit_crosses_a_broken_path() -> None:
+    """units that fail on the leader move to the only standby, although only the third voter hears it"""
+    fails = "ExecStartPre=/usr/bin/test ! -e /run/broken\n"
+    files = {
+        "work.service": ticks.unit("work", WANTED, service=fails),
+        "job.service.d/fails.conf": f"[Service]\n{fails}",
+    }
+    with installed(files, switch="MoveAfter=2s") as leader:
+        standby, third = fleet.others(leader)
+        wait_until_ticking(leader, "work")
+        epoch = page(leader).epoch
+        try:
+            everywhere(f"electctl drain {third.name} && ip route add blackhole {standby.address}", [leader])
+            everywhere(f"ip route add blackhole {leader.address}", [standby])
+            eventually("the leader notices the cut", lambda: status(leader).get("cut_off") == [standby.name])
+            everywhere("touch /run/broken; systemctl kill -s KILL job work", [leader])
+            assert fleet.agreed([standby, third], above=epoch) is standby
+            wait_until_ticking(standby, "work")
+        finally:
+            everywhere("ip route flush type blackhole; rm -f /run/broken")
+            eventually("the drain ends", lambda: third.run("electctl", "undrain", third.name).returncode == 0)
