@@ -22,7 +22,10 @@ import electd
 import electd.aio
 from electd import _files, _page, _view
 
-TABLE = json.loads((Path(__file__).parents[2] / "readers.json").read_text())
+try:
+    TABLE = json.loads((Path(__file__).parent / "../../readers.json").read_text())
+except FileNotFoundError:
+    pytest.skip("the table is only in electd's source tree", allow_module_level=True)
 BOOT_ID = Path("/proc/sys/kernel/random/boot_id").read_text().strip()
 
 
