@@ -392,7 +392,7 @@ let tests: [Target] = [
         dependencies: [
             "Config", "Daemon", "StateStore", "RecordFormat", "Session", "Control", "ElectClient",
             "FakeElectd", "GoldenFile", "ElectTypes", "Election", "JobRules", "Linux", "Paxos",
-            system,
+            "Scenarios", system,
         ]
     ),
     unitTests(
