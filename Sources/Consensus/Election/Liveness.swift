@@ -25,7 +25,7 @@ struct Liveness: Hashable, Sendable {
     private(set) var downSince: Instant?
     /// Whether the peer answers the leader, according to the leader's last heartbeat.
     private(set) var answersLeader = false
-    /// Since when this follower has kept hearing the peer, although the leader has not.
+    /// When this run of the peer was first heard while it was down and did not answer the leader.
     private var heardOnlyHereSince: Instant?
 
     // Questions.
@@ -76,6 +76,7 @@ struct Liveness: Hashable, Sendable {
     mutating func heard(at now: Instant) {
         heardAt = now
         aliveAt = now
+        if downSince != nil, !answersLeader { heardOnlyHereSince = heardOnlyHereSince ?? now }
     }
 
     /// Returns whether it is time to report that the peer belongs to another cluster.
@@ -100,7 +101,10 @@ struct Liveness: Hashable, Sendable {
         repliedAt = nil
     }
 
-    mutating func restarted() { stoppedAt = nil }
+    mutating func restarted() {
+        stoppedAt = nil
+        heardOnlyHereSince = nil
+    }
 
     mutating func missedHeartbeats(at now: Instant) { silentSince = silentSince ?? now }
 
@@ -108,6 +112,7 @@ struct Liveness: Hashable, Sendable {
     mutating func describedByLeader(isHeard: Bool, window: Span, at now: Instant) {
         if isHeard {
             aliveAt = now
+            heardOnlyHereSince = nil
             // A canvass that it missed in an earlier election says nothing about the next one.
             unansweredSince = nil
             // A leader that has missed the stop would have noticed the silence by now.
@@ -118,11 +123,6 @@ struct Liveness: Hashable, Sendable {
         }
         answersLeader = isHeard
         if isHeard { silentSince = nil } else { missedHeartbeats(at: now) }
-    }
-
-    mutating func compareWithLeader(window: Span, at now: Instant) {
-        let isHeardOnlyHere: Bool = !answersLeader && isHeard(within: window, at: now)
-        heardOnlyHereSince = isHeardOnlyHere ? heardOnlyHereSince ?? now : nil
     }
 
     mutating func recordAgreedStatus(isUp: Bool, at now: Instant) {

@@ -135,6 +135,14 @@ extension Problem {
         }
     }
 
+    @Test("a follower names the path to a member that it hears only now and then")
+    func occasionalCanvass() throws {
+        for _ in 1...2 {
+            stage.run("heal", "cut n3>n1", "advance 12s", "cut n1>n3", "advance 3s")
+        }
+        #expect(try stage.daemonStatus(on: "n2").cutOff == ["n3"])
+    }
+
     @Test("a rolling restart shows no broken path at any moment", arguments: ["stop", "crash"])
     func rollingRestart(end: String) throws {
         for name in names {

@@ -184,14 +184,12 @@ extension Replica {
         }
         let window = settings.livenessWindow
         let heardSince = now - window
-        let contactWindow: Span = settings.contactWindow
         for (member, entry) in zip(members, table) {
             if member.id == me {
                 checkForRollback(told: entry.writeNumber, by: node)
             } else {
                 withPeer(member.id) {
                     $0.described(by: entry, of: heartbeat, window: window, at: now)
-                    $0.liveness.compareWithLeader(window: contactWindow, at: now)
                     if entry.isHeard { $0.seenInCluster(at: heardSince) }
                 }
             }

@@ -121,7 +121,9 @@ struct NoLeader {
         let reachable = view.members.filter(\.isReachable).map(\.id)
         let candidates = state.members.filter(\.mayLead).map(\.id)
         guard !candidates.isEmpty, !candidates.contains(where: reachable.contains) else {
-            let ends: String = view.silentLeader.map { "\(host) and \($0)" } ?? "the voters"
+            let hub: String = reachable.contains(state.leader) ? state.leader.name : "each voter"
+            let ends: String =
+                view.silentLeader.map { "\(host) and \($0)" } ?? "\(hub) and the other members"
             return NoLeader(
                 .electing,
                 "this host knows no leader at the moment",
