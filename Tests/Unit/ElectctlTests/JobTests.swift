@@ -107,6 +107,7 @@ struct JobTests {
         func faults(on host: String, isActive: Bool) -> [Bool]? {
             let status = status(JobState(.running)) {
                 $0.selfName = host
+                $0.members[2].up = true
                 $0.missingUnits = [MissingUnit(unit: "a.service", hosts: ["db1", "db2"])]
             }
             #expect(problems(status).map(\.isFault) == [false])
