@@ -93,6 +93,13 @@ struct CallTests {
         )
     }
 
+    @Test("an empty array stands for no parameters")
+    func emptyArray() throws {
+        #expect(
+            try decode(#"{"method":"io.electd.GetLeader","parameters":[]}"#) == Call(.getLeader)
+        )
+    }
+
     @Test("a repeated message is parsed once")
     func cached() throws {
         var decoder = CallDecoder()
@@ -127,7 +134,10 @@ struct CallTests {
             (#"{"method":"io.electd.Watch"}"#, .expectedMore),
             (#"{"method":"io.electd.GetLeader","upgrade":true}"#, .invalidParameter("upgrade")),
             (#"{"method":"io.electd.GetLeader","parameters":{"a":1}}"#, .invalidParameter("a")),
-            (#"{"method":"io.electd.GetLeader","parameters":[]}"#, .invalidParameter("parameters")),
+            (
+                #"{"method":"io.electd.WaitLeader","parameters":["self"]}"#,
+                .invalidParameter("parameters")
+            ),
             (
                 #"{"method":"io.electd.WaitLeader","parameters":{"timeot_ms":1}}"#,
                 .invalidParameter("timeot_ms")

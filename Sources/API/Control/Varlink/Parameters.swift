@@ -28,8 +28,10 @@ private struct Parameters {
         let top: KeyedDecodingContainer<Key>
         do {
             top = try JSONDecoder().decode(Object.self, from: message).fields
-            fields = try top.decodeIfPresent(Object.self, forKey: Key(stringValue: "parameters"))?
-                .fields
+            let key = Key(stringValue: "parameters")
+            // PHP encodes an empty map as an empty array.
+            let isEmptyArray: Bool = (try? top.nestedUnkeyedContainer(forKey: key).isAtEnd) == true
+            fields = isEmptyArray ? nil : try top.decodeIfPresent(Object.self, forKey: key)?.fields
         } catch {
             throw .invalidParameter("parameters")
         }
