@@ -63,6 +63,17 @@ struct PublishingTests {
         #expect(try host.files().answer.validUntil == host.node.leader(at: .now()).validUntil)
     }
 
+    @Test("files that call a current list outdated are replaced before their refresh is due")
+    func currentListAtOnce() throws {
+        let host = try leader()
+        while host.node.status(at: .now()).membersUntil == 0 { try host.turn() }
+        var inherited = try host.files()
+        inherited.membersUntil = 0
+        _ = host.node.publisher.write(inherited, at: .now())
+        host.node.finishTurn()
+        #expect(try #require(host.files().membersUntil) > UInt64(.now()))
+    }
+
     @Test("a host that hears nobody wakes up before the time by which it has promised a refresh")
     func refreshWhileUnsure() throws {
         let host = try NodeUnderTest("db2")

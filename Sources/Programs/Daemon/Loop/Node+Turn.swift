@@ -15,6 +15,7 @@ extension Node {
         releaseEndedLocks(at: .now())
         let now = Instant.now()
         if publisher.refreshAt(lease) <= now { writeFiles(at: now) }
+        publishCurrentMembers(at: now)
         for notice in network.dueNotices(at: now) { warn(notice) }
         if let due = reporter.successorDue, due <= now {
             reporter.successorDue = nil

@@ -62,6 +62,13 @@ extension Node {
         connect(at: now)
     }
 
+    /// Rewrites files that call a current list of members outdated. The heartbeat that confirms the
+    /// list need not change the answer, as when a restarted leader has inherited its lease.
+    func publishCurrentMembers(at now: Instant) {
+        guard publisher.membersUntil <= now else { return }
+        if now < replica.inspect({ $0.membersUntil }) { writeFiles(at: now) }
+    }
+
     func writeFiles(at now: Instant) {
         reporter.counters.recordAnswer(publisher.published.standing, at: now)
         checkLocks(at: now)

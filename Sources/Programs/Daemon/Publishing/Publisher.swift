@@ -16,6 +16,8 @@ struct Publisher: ~Copyable {
     private(set) var writtenAt = Instant.zero
     private var renewedAt = Instant.zero
     private var filesWrittenAt = Instant.zero
+    /// Until when the files call their list of members current.
+    private(set) var membersUntil: Instant = .zero
     private var lastWriteError: SystemError?
     /// Whether the files could be neither written nor removed.
     private var hasOutdatedFiles = false
@@ -89,6 +91,7 @@ struct Publisher: ~Copyable {
     /// logged once.
     mutating func write(_ status: Status, at now: Instant) -> SystemError? {
         filesWrittenAt = now
+        membersUntil = Instant(status.membersUntil ?? 0)
         // An unchanged status is not written again, and so would not show that writing works.
         if lastWriteError != nil { files = StatusFile() }
         do throws(SystemError) {
