@@ -200,7 +200,7 @@ def _own_clock() -> tuple[int, int | None]:
     """Returns the inode of the time namespace and, if it is known, its offset as a word of the page."""
     try:
         namespace = os.stat("/proc/self/ns/time").st_ino
-    except FileNotFoundError:
+    except (FileNotFoundError, PermissionError):
         return 0, 0
     # The file shows the namespace of this process's children.
     if os.stat("/proc/self/ns/time_for_children").st_ino == namespace:
