@@ -14,9 +14,7 @@ import (
 // A server asks at each request, and treats an error as an unknown leader.
 func ExampleGetView() {
 	http.HandleFunc("/leader", func(w http.ResponseWriter, r *http.Request) {
-		ctx, cancel := context.WithTimeout(r.Context(), 200*time.Millisecond)
-		defer cancel()
-		view, err := electd.GetView(ctx)
+		view, err := electd.GetView(r.Context(), electd.Wait(time.Second))
 		if err != nil || view.Leader == nil {
 			http.Error(w, "the leader is unknown", http.StatusServiceUnavailable)
 			return

@@ -32,7 +32,7 @@ func GetMembers(ctx context.Context, options ...Option) (MemberList, error) {
 			return list, nil
 		}
 	}
-	s, err := askForStatus(ctx, path)
+	s, err := askForStatus(ctx, path, replyTimeout)
 	return s.memberList(), err
 }
 

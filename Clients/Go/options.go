@@ -6,7 +6,10 @@
 // electd-socket(7) has the whole contract.
 package electd
 
-import "os"
+import (
+	"os"
+	"time"
+)
 
 // An Option changes the behaviour of a call.
 type Option func(*settings)
@@ -14,6 +17,15 @@ type Option func(*settings)
 // Socket names electd's socket. The default is $ELECTD_SOCKET, or else /run/electd/electd.sock.
 func Socket(path string) Option {
 	return func(s *settings) { s.socket = path }
+}
+
+// Wait lets [GetView] keep asking for this long while the leader is unknown or electd is absent.
+// One second is usually enough for a transfer or a restart. Other calls ignore the option.
+//
+// A process waits only once per outage: the time counts from its first miss, until a call finds a
+// leader. After that time, calls return or fail without waiting, so a retry loop must sleep.
+func Wait(limit time.Duration) Option {
+	return func(s *settings) { s.wait = limit }
 }
 
 // OnOverrun replaces the exit of the process when the work does not stop in time.
@@ -24,6 +36,7 @@ func OnOverrun(callback func(epoch uint64)) Option {
 
 type settings struct {
 	socket    string
+	wait      time.Duration
 	onOverrun func(epoch uint64)
 }
 

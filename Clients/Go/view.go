@@ -39,18 +39,28 @@ type View struct {
 // GetView returns the leader and the members. Any user may call it, and a server can do so at each
 // request, because it usually reads only electd's status files. If those have expired, it asks electd,
 // and fails if that is not running, or has not replied after 5 s or when ctx ends.
+// With [Wait], it waits for a leader first.
 func GetView(ctx context.Context, options ...Option) (View, error) {
-	path := settingsOf(options).socket
-	if s, isCurrent := currentStatus(path); isCurrent && ctx.Err() == nil {
-		return s.view(), nil
+	settings := settingsOf(options)
+	s, isCurrent := currentStatus(settings.socket)
+	var err error
+	switch {
+	case ctx.Err() != nil:
+		return View{}, noAnswer(settings.socket, ctx.Err())
+	case settings.wait > 0 && (!isCurrent || s.Leader == ""):
+		s, err = waitForLeader(ctx, settings.socket, settings.wait)
+	case !isCurrent:
+		s, err = askForStatus(ctx, settings.socket, replyTimeout)
 	}
-	s, err := askForStatus(ctx, path)
+	if s.Leader != "" {
+		noteLeader(settings.socket)
+	}
 	return s.view(), err
 }
 
 // askForStatus asks the socket, or reads the status files if the socket is forbidden.
-func askForStatus(ctx context.Context, path string) (status, error) {
-	ctx, cancel := context.WithTimeout(ctx, replyTimeout)
+func askForStatus(ctx context.Context, path string, timeout time.Duration) (status, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var reply struct{ Status status }
 	err := connect(ctx, path, func(_ context.Context, c *connection) error {
@@ -65,7 +75,11 @@ func askForStatus(ctx context.Context, path string) (status, error) {
 	if ctx.Err() != nil {
 		err = ctx.Err()
 	}
-	return status{}, fmt.Errorf("electd: no answer from %s: %w", path, err)
+	return status{}, noAnswer(path, err)
+}
+
+func noAnswer(path string, err error) error {
+	return fmt.Errorf("electd: no answer from %s: %w", path, err)
 }
 
 // Follow calls onChange with the leader and the members, at once and then at each change. If

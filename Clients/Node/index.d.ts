@@ -48,8 +48,12 @@ export interface ViewOptions {
  * Returns the leader and the members. Any user may call it, and a server can do so at each request,
  * because it usually reads only electd's status files. If those have expired, it asks electd, and rejects
  * if that is not running, or has not replied after `timeout` milliseconds, which is 5000 by default.
+ *
+ * While the leader is unknown or electd is absent, the call keeps asking for up to `wait` milliseconds.
+ * 1000 is usually enough for a transfer or a restart. A process waits only once per outage: the time counts
+ * from its first miss, until a call finds a leader. A retry loop must therefore sleep.
  */
-export function getView(options?: ViewOptions & { timeout?: number }): Promise<View>;
+export function getView(options?: ViewOptions & { timeout?: number; wait?: number }): Promise<View>;
 
 /** Returns the members for a program that divides work among them. It asks in the same way as `getView`. */
 export function getMembers(options?: ViewOptions & { timeout?: number }): Promise<MemberList>;

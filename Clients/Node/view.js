@@ -8,6 +8,7 @@ const { boottime } = require("./clock.js");
 const { currentStatus, lastStatus, publicStatus } = require("./files.js");
 const { Link, RECONNECT_MS, isForbidden, isPermanent, sleep, socketPath } = require("./link.js");
 const { log } = require("./log.js");
+const { noteLeader, waitForLeader } = require("./wait.js");
 
 const REPLY_TIMEOUT_MS = 5000;
 const SHORTEST_REFRESH_MS = 20;
@@ -25,7 +26,18 @@ const getView = async (options = {}) => {
   // Unlike setImmediate, this function is not replaced by the fake timers of an application's tests.
   await scheduler.yield();
   if (options.signal?.aborted) throw Object(options.signal).reason;
-  return viewOf(currentStatus(socketPath(options)) ?? (await askForStatus(options)));
+  const { signal, wait = 0 } = options;
+  const socket = socketPath(options);
+  let status = currentStatus(socket);
+  if (wait > 0 && !status?.leader) {
+    status = await waitForLeader(socket, Number(wait), signal, async (replyTime) => {
+      const timeout = Math.min(options.timeout ?? REPLY_TIMEOUT_MS, replyTime);
+      return currentStatus(socket) ?? askForStatus({ socket, signal, timeout });
+    });
+  }
+  const view = viewOf(status ?? (await askForStatus(options)));
+  if (view.leader) noteLeader(socket);
+  return view;
 };
 
 /** @type {typeof import("./index").getMembers} */

@@ -3,8 +3,8 @@
 
     import electd
 
-    leader = electd.get_view().leader   # its name, host and labels, or None
-    for view in electd.follow(): ...    # the leader and the members, at each change
+    view = electd.get_view(wait=1)      # the leader or None, the epoch and the members
+    for view in electd.follow(): ...    # the same, at each change
     electd.lead(work, program="app")    # runs work(epoch, stop) only on the leader
 
 Any user may call `get_view`, `get_members`, `follow`, `leader`, `status` and `wait_leader`, which can read the
@@ -47,6 +47,7 @@ from ._calls import (
 from ._current import current_members, current_view
 from ._files import ask_or_read
 from ._page import now
+from ._query import needs_wait, noted, wait_for_view
 from ._supervisor import Supervisor, leave_at_sigterm
 from ._view import Follower, Member, MemberDetail, MemberList, View, members_of, view_of
 from ._wait import LeaderWait
@@ -132,12 +133,20 @@ def _leader(reply: Dict[str, Any]) -> Leader:
     )
 
 
-def get_view(*, socket: _Path = None, timeout: float = 5) -> View:
+def get_view(*, socket: _Path = None, timeout: float = 5, wait: float = 0) -> View:
     """Returns the leader and the members. It usually reads only two files, so a server can call it at each request.
 
     Raises `Unreachable` if electd has stopped, or if its last answer has expired and it does not reply.
+
+    While the leader is unknown or electd is absent, the call keeps asking for up to `wait` seconds, and `timeout`
+    limits each reply. One second is usually enough for a transfer or a restart. A process waits only once per outage:
+    the time counts from its first miss, until a call finds a leader. A retry loop must therefore sleep.
     """
-    return current_view(_socket_path(socket)) or view_of(status(socket=socket, timeout=timeout))
+    path = _socket_path(socket)
+    view = current_view(path)
+    if needs_wait(view, wait):
+        view = run(wait_for_view(path, timeout, wait))
+    return noted(path, view or view_of(status(socket=socket, timeout=timeout)))
 
 
 def get_members(*, socket: _Path = None, timeout: float = 5) -> MemberList:

@@ -14,6 +14,7 @@ from . import Event, Leader, Notice, _Holder, _leader, _Path, _set_ready, _socke
 from ._calls import Steps, T
 from ._current import current_members, current_view
 from ._files import ask_or_read
+from ._query import needs_wait, noted, wait_for_view
 from ._supervisor import Supervisor
 from ._tasks import TaskRunner, wait_despite_cancellation
 from ._view import Follower, MemberList, View, members_of, view_of
@@ -22,11 +23,15 @@ __all__ = ["Hold", "follow", "get_members", "get_view", "leader", "leading", "se
 __all__ += ["wait_leader", "watch"]
 
 
-async def get_view(*, socket: _Path = None, timeout: float = 5) -> View:
+async def get_view(*, socket: _Path = None, timeout: float = 5, wait: float = 0) -> View:
     """See `electd.get_view`."""
     # A loop over this call must not starve other tasks, and must notice its cancellation.
     await asyncio.sleep(0)
-    return current_view(_socket_path(socket)) or view_of(await status(socket=socket, timeout=timeout))
+    path = _socket_path(socket)
+    view = current_view(path)
+    if needs_wait(view, wait):
+        view = await _run(wait_for_view(path, timeout, wait))
+    return noted(path, view or view_of(await status(socket=socket, timeout=timeout)))
 
 
 async def get_members(*, socket: _Path = None, timeout: float = 5) -> MemberList:

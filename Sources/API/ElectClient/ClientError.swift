@@ -71,6 +71,15 @@ public enum ClientError: Error, Hashable, Sendable, CustomStringConvertible {
         return errno == .permissionDenied || errno == .addressFamilyNotSupported
     }
 
+    /// Whether repeating a query is useless without an operator's help.
+    var isPermanent: Bool {
+        switch self {
+        case .unreachable: isForbidden
+        case .disconnected, .silent, .answered(.busy), .answered(.unsure): false
+        case .answered: true
+        }
+    }
+
     /// The exit status for a program whose only call failed with this error.
     public var exitCode: ExitCode {
         switch self {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Control
+import Linux
 
 extension Electd {
     /// Asks once who leads and who the members are. Any user may ask.
@@ -20,8 +21,54 @@ extension Electd {
         let socket = socket ?? Electd.socket
         var status = PublicFiles(beside: socket).currentStatus()
         if status == nil { status = try await ask(socket, timeout: timeout) }
+        return makeView(of: status, from: socket)
+    }
+
+    /// Asks like ``view(socket:timeout:)``, but waits while the leader is unknown or electd is
+    /// absent. One second is usually enough for a transfer or a restart.
+    ///
+    /// A process waits only once per outage: the time counts from its first miss, until a call finds
+    /// a leader. After that time, calls return or throw without waiting, so a retry loop must sleep.
+    ///
+    /// - Parameters:
+    ///   - socket: the path of electd's socket, or nil for ``socket``.
+    ///   - timeout: the longest time to wait for each reply.
+    ///   - wait: the longest time to wait for a leader.
+    @_disfavoredOverload  // Otherwise `let query = Electd.view` would be ambiguous.
+    public static func view(
+        socket: String? = nil,
+        timeout: Duration = .seconds(5),
+        wait: Duration
+    ) async throws -> ClusterView {
+        guard wait > .zero else { return try await view(socket: socket, timeout: timeout) }
+        try Task.checkCancellation()
+        let socket: String = socket ?? Electd.socket
+        let first = makeView(of: PublicFiles(beside: socket).currentStatus(), from: socket)
+        if first.leader != nil { return first }
+
+        let end: Instant = Outages.shared.noteMiss(on: socket, at: .now()) + Span(wait)
+        var left: Duration { Duration(end - .now()) }
+        while true {
+            do {
+                let replyTime: Duration = min(timeout, max(left, shortestReplyTime))
+                let latest: ClusterView = try await view(socket: socket, timeout: replyTime)
+                if latest.leader != nil || left <= .zero { return latest }
+            } catch let error as ClientError {
+                if error.isPermanent || left <= .zero { throw error }
+            }
+            _ = Outages.shared.noteMiss(on: socket, at: .now())
+            try await Task.sleep(for: min(pollInterval, left))
+        }
+    }
+
+    private static let pollInterval: Duration = .milliseconds(20)
+    private static let shortestReplyTime: Duration = .milliseconds(200)
+
+    /// Makes the result of a query, and ends the outage if it names a leader.
+    private static func makeView(of status: Status?, from socket: String) -> ClusterView {
         var view = ClusterView()
         view.update(status?.withdrawnIfExpired())
+        if view.leader != nil { Outages.shared.noteLeader(on: socket) }
         return view
     }
 
