@@ -4,7 +4,7 @@
   make bench NAME=queries AGAINST=CHECKOUT
 
 The programs take turns, and each round gives the median of its calls. The files of the large cluster are imitated, so
-there is no daemon to ask inside the group.
+there is no daemon to ask inside the group. A query with `wait` is compared with this checkout's query without it.
 """
 
 import contextlib
@@ -29,13 +29,13 @@ from harness.processes import outside_the_group
 ROUNDS = 21
 CALLS = 200
 MANY_CALLS = 100_000
-SOURCES = TEST_PROGRAMS / "asker"
 SWIFT_MODULES = ["ElectClient", "Control", "ElectTypes", "Linux", "CLinux", "SystemPackage", "CSystem"]
 
 Command = list[str | Path]
 
 
 def build(tree: Path, directory: Path) -> dict[str, Command]:
+    sources = tree / TEST_PROGRAMS.relative_to(ROOT) / "asker"
     shutil.copytree(tree / "Clients/Node", directory / "node_modules/electd")
     release = tree / ".build/release"
     objects = [file for module in SWIFT_MODULES for file in release.glob(f"{module}.build/**/*.o")]
@@ -43,11 +43,11 @@ def build(tree: Path, directory: Path) -> dict[str, Command]:
     imports = [f"-I{tree / folder}" for folder in (".build/release/Modules", *headers)]
     swift = subprocess.check_output([ROOT / "Packaging/swift.sh"], text=True).strip()
     compiler = [f"{swift}c", "-O", "-static-stdlib", *imports]
-    subprocess.check_call([*compiler, "-o", directory / "swift", SOURCES / "main.swift", *objects])
+    subprocess.check_call([*compiler, "-o", directory / "swift", sources / "main.swift", *objects])
     return {
-        "Python": ["env", f"PYTHONPATH={tree}/Clients/Python", sys.executable, "-B", SOURCES / "main.py"],
-        "Go": installing.go_program(directory / "go", SOURCES / "main.go", package=tree / "Clients/Go"),
-        "Node": ["node", shutil.copy(SOURCES / "main.mjs", directory)],
+        "Python": ["env", f"PYTHONPATH={tree}/Clients/Python", sys.executable, "-B", sources / "main.py"],
+        "Go": installing.go_program(directory / "go", sources / "main.go", package=tree / "Clients/Go"),
+        "Node": ["node", shutil.copy(sources / "main.mjs", directory)],
         "Swift": [directory / "swift"],
     }
 
@@ -84,7 +84,7 @@ def compare(ours: Command, theirs: Command, socket: Path) -> str:
     with started(ours, socket) as new, started(theirs, socket) as old:
         rounds = [(microseconds(new, CALLS), microseconds(old, CALLS)) for _ in range(ROUNDS)]
     now, before = map(statistics.median, zip(*rounds))
-    return f"{now:.1f} µs instead of {before:.0f} µs, {before / now:.1f} times as fast"
+    return f"{now:.1f} µs instead of {before:.1f} µs, {now / before:.2f} times as long"
 
 
 def leftovers(command: Command, host: Host) -> str:
@@ -112,6 +112,7 @@ def main(other: Path) -> None:
             for language in ours:
                 for name, (user, socket) in situations.items():
                     print(f"{language}, {name}:", compare(user + ours[language], user + theirs[language], socket))
+                print(f"{language}, with wait:", compare([*ours[language], "1"], ours[language], host.socket))
                 print(f"{language}, {MANY_CALLS:,} calls:", leftovers(ours[language], host), flush=True)
 
 

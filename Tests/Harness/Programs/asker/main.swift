@@ -7,10 +7,14 @@ import Glibc
 
 /// Runs outside the main actor, like the handlers of a server.
 @concurrent func median(of count: Int) async throws -> Duration {
+    let wait = CommandLine.arguments.dropFirst().first.flatMap { Int($0) }
     var times: [Duration] = []
     for _ in 0..<count {
         let began = ContinuousClock.now
-        let view = try await Electd.view()
+        let view =
+            if let wait { try await Electd.view(wait: .seconds(wait)) } else {
+                try await Electd.view()
+            }
         precondition(view.leader != nil)
         times.append(.now - began)
     }
