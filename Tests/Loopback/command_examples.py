@@ -94,6 +94,20 @@ def outlives_a_crashed_leader():
 
 
 @pytest.mark.case
+@pytest.mark.example("electd-status.5", "import json")
+def the_file_reader_needs_a_clock(tmp_path):
+    """it names no leader if /proc/uptime is hidden, empty, zero or far behind"""
+    source = pages.example("electd-status.5", "import json")
+    reader = {}
+    exec(source.replace('"/proc/', f'"{tmp_path}/').replace('"/run/electd/', f'"{tmp_path}/'), reader)
+    for uptime, expiry, leader in (None, 9, None), ("", 9, None), ("0", 9, None), ("8", 900, None), ("8", 9, "db1"):
+        (tmp_path / "status.json").write_text(json.dumps({"leader": "db1", "valid_until_boottime_ns": expiry * 10**9}))
+        if uptime is not None:
+            (tmp_path / "uptime").write_text(uptime)
+        assert reader["leader"]() == leader, uptime
+
+
+@pytest.mark.case
 @pytest.mark.example("electctl.1", "electctl set ", "electctl transfer ", "electctl history ")
 def sets_and_transfers():
     """set changes a member and the lease, and history shows a transfer"""

@@ -276,13 +276,14 @@ def batch_job_in_swift():
 
 
 @pytest.mark.case
-@pytest.mark.example("ElectClient.md", "import ElectClient\n\nfor try await")
+@pytest.mark.example("ElectClient.md", "import ElectClient\n\nprint(")
 def follows_the_leader_in_swift():
     """the loop on ElectClient's first page prints the host of each leader"""
-    source = text("ElectClient.md", "import ElectClient\n\nfor try await")
+    source = text("ElectClient.md", "import ElectClient\n\nprint(")
     program = str(swift_program.build(source, world_.directory / "follow", PROGRAMS))
     process = world.begin(hosts[2].words("timeout", "60", "stdbuf", "-oL", program), stdout=subprocess.PIPE)
     try:
+        assert process.stdout.readline() == "3 members\n"
         for host in (hosts[1], hosts[0]):
             host.leads()
             address = host.does("electctl leader --print host").strip()

@@ -47,6 +47,18 @@ def each_call_gets_its_reply():
 
 
 @pytest.mark.case
+@pytest.mark.example("electd-socket.7", "printf ")
+def the_first_example_waits():
+    """without a leader, it gets TimedOut, although socat has closed its side of the connection"""
+    with Cluster(PROGRAMS) as cluster:
+        cluster.prepare()
+        host = cluster.hosts[0]
+        host.start()
+        line = pages.example("electd-socket.7", "printf ").replace("/run/electd/electd.sock", str(host.socket))
+        eventually("a timeout", lambda: '"error":"io.electd.TimedOut"' in subprocess.getoutput(line))
+
+
+@pytest.mark.case
 def the_end_outlasts_a_crash():
     """after a crash of electd, a hand-over still waits for the time that KeepHold has allowed"""
     with Cluster(PROGRAMS, [f"127.0.0.1:{port}" for port in free_ports(3)], election="Lease=6s") as cluster:

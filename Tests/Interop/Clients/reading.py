@@ -33,7 +33,7 @@ from harness.electctl import does
 from harness.hosts import Cluster, free_ports
 from harness.machine import memory_disk
 from harness.paths import PROGRAMS, TEST_PROGRAMS
-from harness.processes import outside_the_group, unshared, with_proc_subset
+from harness.processes import outside_the_group, someone, unshared, with_proc_subset
 from harness.waiting import PATIENCE, eventually
 
 LEASE = 3
@@ -287,27 +287,68 @@ def queries_need_no_reply(cluster, monkeypatch):
 
 
 @pytest.mark.case
-@pytest.mark.example("applications", "import electd\n\ndef current_leader", "import electd\n\ndef my_shards")
-def the_advice_for_servers_works(cluster, monkeypatch):
-    """a server forgets a dead daemon's leader, and no shard goes to a witness or a drained host"""
+@pytest.mark.example("applications", "import electd\n\ndef current_view")
+def the_recipe_for_servers_works(cluster):
+    """it writes under its own epoch even if a transfer follows the query, and forgets a dead daemon's leader"""
+    guide = {"write": lambda _, epoch: epoch, "forward": lambda _, host: host, "unavailable": lambda _: None}
+    exec(pages.example("applications", "import electd\n\ndef current_view"), guide)
+    local, second, _ = cluster.hosts
+    start_with_leader(cluster, local)
+    epoch = local.page().epoch
+    get_view = electd.get_view
+
+    def overtaken(**options):
+        view = get_view(**options)
+        move_to(cluster, second)
+        return view
+
+    with mock.patch("electd.get_view", overtaken):
+        assert guide["handle"]("request") == epoch
+    assert guide["handle"]("request") == "127.0.0.2"
+    local.kill()
+    eventually("an unknown leader", lambda: guide["handle"]("request") is None)
+
+
+@pytest.mark.case
+@pytest.mark.example("applications", "import hashlib")
+def the_recipe_for_shards_works(cluster, monkeypatch):
+    """the shares are even, only those of a host that goes are moved, and a witness or a drained host gets none"""
     guide = {}
-    for name in "current_leader", "my_shards":
-        exec(pages.example("applications", f"import electd\n\ndef {name}"), guide)
+    exec(pages.example("applications", "import hashlib"), guide)
     leader = cluster.hosts[2]
     start_with_leader(cluster, leader)
+    everything = list(range(600))
 
     def shards(host):
         monkeypatch.setenv("ELECTD_SOCKET", str(host.socket))
-        return guide["my_shards"](3)[1]
+        return guide["my_shards"](len(everything))[1]
 
-    eventually("equal shares", lambda: list(map(shards, cluster.hosts)) == [[0], [1], [2]])
-    for words in ("drain", "n1"), ("set", "n2", "role=witness", "--force", "--yes"):
-        does(leader, *words)
-    eventually("one worker", lambda: list(map(shards, cluster.hosts)) == [[], [], [0, 1, 2]])
-    assert guide["current_leader"]().is_local
+    def division(hosts):
+        shares = list(map(shards, hosts))
+        return all(shares) and sorted(sum(shares, [])) == everything and list(map(set, shares))
+
+    before = eventually("three workers", lambda: division(cluster.hosts))
+    assert all(170 < len(share) < 230 for share in before)
+    does(leader, "drain", "n1")
+    after = eventually("two workers", lambda: division(cluster.hosts[1:]))
+    assert all(old < new for old, new in zip(before[1:], after))
+    does(leader, "set", "n2", "role=witness", "--force", "--yes")
+    eventually("one worker", lambda: list(map(shards, cluster.hosts)) == [[], [], everything])
     leader.kill()
-    eventually("an unknown leader", lambda: guide["current_leader"]() is None)
-    assert shards(leader) == []
+    eventually("no work", lambda: shards(leader) == [])
+
+
+@pytest.mark.case
+def python_needs_no_proc(cluster):
+    """as under InaccessiblePaths=/proc, for a user outside the group"""
+    hidden = unshared("--mount", setup="mount -t tmpfs -o mode=0 none /proc")
+    # The module is loaded first, because the other user may be unable to read it.
+    script = f"import electd, os; os.setgroups([]); os.setgid({someone().pw_gid}); os.setuid({someone().pw_uid})\n"
+    script += "print(electd.get_view(wait=10).leader.name)"
+    python = ["env", f"PYTHONPATH={installing.python_package()}", sys.executable, "-Bc", script]
+    with memory_disk(cluster.hosts[0].runtime, size=1 << 20):
+        start_with_leader(cluster, cluster.hosts[0])
+        assert ask_once({"Python": [*hidden, *python]}) == {("n1", 0)}
 
 
 @pytest.mark.case
@@ -647,7 +688,7 @@ def a_reply_that_expires_in_the_socket_is_replaced(cluster, commands):
 
 
 GO_MAIN = """package main
-import ("context"; "electd"; "fmt")
+import ("context"; "electd"; "fmt"; "time")
 func main() { panic(example(context.Background())) }
 func example(ctx context.Context) error {
 """
