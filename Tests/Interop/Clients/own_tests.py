@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs the tests in each library's own folder. Swift's are part of `make test`."""
 
+import shutil
 import sys
+from pathlib import Path
 
 import pytest
 
@@ -28,3 +30,19 @@ def the_packages_contain_no_tests() -> None:
     """because those need the table in the source tree"""
     for installed in installing.python_package(), installing.node_project() / "node_modules/electd":
         assert not list(installed.rglob("*readers*"))
+
+
+@pytest.mark.case
+def pytest_passes_in_the_source_package(tmp_path: Path) -> None:
+    """although it lacks the table"""
+    shutil.copytree(ROOT / "Clients/Python", tmp_path / "source")
+    build = "from setuptools import build_meta; build_meta.build_sdist('..')"
+    installing.run(f"'{sys.executable}' -c \"{build}\"", tmp_path / "source")
+    installing.run(f"tar -xf electd-*.tar.gz; cd electd-*/; {COMMANDS['Python']}", tmp_path)
+
+
+@pytest.mark.case
+def each_library_has_the_licence() -> None:
+    """because users copy or install it without the rest of the tree"""
+    for folder in ROOT / "Clients/Python", ROOT / "Clients/Go", installing.node_project() / "node_modules/electd":
+        assert (folder / "LICENSE").read_text() == (ROOT / "LICENSE").read_text()
