@@ -81,7 +81,9 @@ def microseconds(asker: subprocess.Popen[str], calls: int) -> float:
 
 
 def compare(ours: Command, theirs: Command, socket: Path) -> str:
-    with started(ours, socket) as new, started(theirs, socket) as old:
+    # Both programs get the same core, because those of a virtual machine can differ in speed.
+    pinned: Command = ["taskset", "--cpu-list", str(min(os.sched_getaffinity(0)))]
+    with started(pinned + ours, socket) as new, started(pinned + theirs, socket) as old:
         rounds = [(microseconds(new, CALLS), microseconds(old, CALLS)) for _ in range(ROUNDS)]
     now, before = map(statistics.median, zip(*rounds))
     return f"{now:.1f} µs instead of {before:.1f} µs, {now / before:.2f} times as long"
