@@ -10,8 +10,9 @@ const SHORTEST_REPLY_TIME_MS = 200;
 // After this time without a query, a leader may have come and gone unnoticed.
 const FORGET_AFTER_MS = 60000;
 
-// Fake timers may later replace this function, and the wait would then never end.
+// Fake timers may later replace these functions, and the wait would then never end.
 const realSleep = scheduler.wait.bind(scheduler);
+const realNow = performance.now.bind(performance);
 
 /**
  * Since when this process has found no leader at each socket. If each query waited for its whole time,
@@ -28,8 +29,8 @@ const outages = new Map();
  * @param {(replyTime: number) => Promise<import("./files.js").Status>} ask
  */
 async function waitForLeader(socket, wait, signal, ask) {
-  const end = noteMiss(socket, performance.now()) + wait;
-  const left = () => Math.max(0, end - performance.now());
+  const end = noteMiss(socket, realNow()) + wait;
+  const left = () => Math.max(0, end - realNow());
   while (!signal?.aborted) {
     try {
       const status = await ask(Math.max(left(), SHORTEST_REPLY_TIME_MS));
@@ -37,8 +38,9 @@ async function waitForLeader(socket, wait, signal, ask) {
     } catch (error) {
       if (isPermanent(Object(error)) || left() === 0) throw error;
     }
-    noteMiss(socket, performance.now());
-    await realSleep(Math.min(POLL_MS, left()), { signal }).catch(() => null);
+    noteMiss(socket, realNow());
+    // This short sleep ignores the signal, because Node warns if many requests listen to the same one.
+    await realSleep(Math.min(POLL_MS, left()));
   }
   throw Object(signal).reason;
 }

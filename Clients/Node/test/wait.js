@@ -42,6 +42,14 @@ test("a cancellation ends the wait", async () => {
   await assert.rejects(getView(options), /cancelled/);
 });
 
+test("a wait leaves the event loop free, even with a null signal and a frozen clock", { timeout: LONG }, async (t) => {
+  t.mock.method(performance, "now", () => 0);
+  let hasFired = false;
+  setTimeout(() => (hasFired = true), 1);
+  await assert.rejects(getView({ socket: "/nonexistent/frozen.sock", wait: 500, signal: null }));
+  assert.ok(hasFired);
+});
+
 test("a miss is forgotten after a minute without queries, and concerns only its socket", () => {
   for (const [socket, second, began] of [["a", 1, 1], ["b", 2, 2], ["a", 60, 1], ["a", 119, 1], ["a", 179, 179]]) {
     assert.equal(noteMiss(socket, second * 1000), began * 1000);
