@@ -92,6 +92,9 @@ struct TokenTests {
         #expect(status.outcome.contains("not fault-tolerant yet"))
         status.quorum.reachable = 3
         #expect(status.outcome == "db1 is a voter of prod-db: 1 of 3 hosts may fail")
+        var returning = status
+        returning.members[0].up = false
+        #expect(returning.outcome.contains("but counts as down"))
         status.members[0].role = .witness
         #expect(status.outcome.contains("not fault-tolerant yet"))
     }

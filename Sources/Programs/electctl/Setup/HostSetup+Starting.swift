@@ -91,11 +91,11 @@ extension HostState {
 }
 
 extension Status {
-    /// Whether the count of voters will stay as it is: no promotion is due, this host is up, and
-    /// each voter that is up has been heard.
+    /// Whether the count of voters will stay as it is: no promotion is due, and each voter that is
+    /// up has been heard.
     fileprivate func isSettled(_ state: HostState) -> Bool {
         guard let cluster = state.cluster, cluster.slot == answer.decree else { return false }
-        return !cluster.expectsPromotion && ownEntryIfDown == nil
+        return !cluster.expectsPromotion
             && quorum.reachable >= members.count { $0.up && $0.role != .observer }
     }
 
@@ -115,6 +115,7 @@ extension Status {
         let role = members.first { $0.name == selfName }?.role ?? .observer
         let place =
             "\(selfName) is \(role == .observer ? "an" : "a") \(role.rawValue) of \(cluster)"
+        if ownEntryIfDown != nil { return "\(place), but counts as down; see 'electctl status'" }
         if spare > 0 { return "\(place): \(spare) of \(quorum.voters) hosts may fail" }
         let advice =
             switch members.count {
