@@ -32,7 +32,7 @@ WORDS = {
     "block": "firewall|allow UDP|repair (the|its|that) network",
     "MTU": "MTU",
     "key": "(has|uses) another cluster key|keys differ",
-    "state": "without (its|their) state|asks for its name|has a new identity",
+    "state": "asks? for (its|their) name|has a new identity",
     "membership": "electctl leave|on more hosts",
 }
 

@@ -176,7 +176,7 @@ struct NoLeader {
         let direction =
             oneWay.isEmpty
             ? "" : " (packets from \(oneWay.listed) arrive, but this host's are lost)"
-        let lost = view.withoutState.isEmpty ? "" : ", and \(view.lostStateClause)"
+        let lost = view.withoutState.isEmpty ? "" : "; \(view.lostStateClause)"
         var explanation = NoLeader(
             .noQuorum,
             "no quorum on this host: \(names.subject("does", "do")) not answer\(direction)\(lost)",
@@ -209,7 +209,9 @@ extension View {
     }
 
     fileprivate var lostStateClause: String {
-        withoutState.subject("has returned without its", "have returned without their")
-            + " state and cannot vote"
+        withoutState.subject(
+            "is down, and another host asks for its name",
+            "are down, and other hosts ask for their names"
+        )
     }
 }
