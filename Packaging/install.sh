@@ -38,6 +38,7 @@ files() { # PART
         echo ../../libexec/electd/electctl /usr/lib/electd/electctl
         into /usr/bin electctl
         into /usr/lib/electd services.sh
+        into /usr/libexec/electd online.sh
         into "$units" systemd/*.service systemd/*.socket systemd/*.target
         into /usr/lib/systemd/system-generators systemd/electd-generator
         into /usr/lib/systemd/catalog systemd/electd.catalog
