@@ -91,12 +91,19 @@ remove() {
     done
 }
 
-# The units of a part that start at the boot.
+# The units of a part that start at the boot. electd.service starts its helpers, which must not be listed here:
+# they may be masked, and systemctl would then enable none of the units.
 boot_units() { # PART
     case $1 in
-    electd) echo electd.socket electd.service electd-switch.service && ./services.sh instances ;;
+    electd) echo electd.socket electd.service && ./services.sh instances ;;
     electd-http) echo electd-http.service ;;
     esac
+}
+
+# Whether a package owns the first file of a part.
+is_packaged() { # PART
+    first=$(files "$1" | sed -n '1s/.* //p')
+    { dpkg-query -S "$first" || rpm -qf "$first"; } >/dev/null 2>&1
 }
 
 has_services() { [ -z "$root" ] && [ -n "$(boot_units "$1")" ] && command -v systemctl >/dev/null; } # PART
@@ -149,6 +156,8 @@ uninstall_part() { # PART
     if has_services "$1"; then
         if [ "$1" = electd ]; then /usr/lib/electd/services.sh removing; else live_systemctl stop $(boot_units "$1"); fi
         systemctl --quiet disable $(boot_units "$1")
+        # Releases up to 0.9.0 enabled this helper too.
+        [ "$1" != electd ] || systemctl --quiet disable electd-switch.service
     fi
     remove <"$lists/$1.files"
     printf '%s\n' "/usr/lib/electd/$1.new" "/usr/lib/electd/$1.files" | remove
@@ -169,13 +178,12 @@ elif [ "${1:-}" = --uninstall ]; then
 fi
 
 [ -n "$root" ] || [ "$(id -u)" -eq 0 ] || fail "cannot $verb as this user; run it as root"
-if [ -z "$root" ] && { dpkg-query -S /usr/sbin/electd || rpm -qf /usr/sbin/electd; } >/dev/null 2>&1; then
-    fail "cannot $verb, because a package has installed electd; use the package manager"
-fi
 [ -n "$parts" ] || fail "cannot uninstall, because this script has installed nothing here"
 for part in $parts; do
     case " $all " in *" $part "*) ;; *) fail "there is no part '$part'; use --uninstall, or any of: $all" ;; esac
-    if [ $verb = uninstall ]; then
+    if [ -z "$root" ] && is_packaged "$part"; then
+        fail "cannot $verb $part, because a package has installed it; use the package manager"
+    elif [ $verb = uninstall ]; then
         [ -e "$lists/$part.files" ] || fail "cannot uninstall $part, because this script has not installed it"
     else
         for source in $(files "$part" | cut -d' ' -f1 | grep -v '^\.\./'); do

@@ -3,7 +3,8 @@
 # Packs what `make build` has built. Run `make rpm`.
 
 %{!?top: %global top %{getenv:PWD}}
-%global units electd.service electd.socket electd-switch.service
+# electd.service starts its helpers. If a masked one were listed here, systemctl would enable none of the units.
+%global units electd.service electd.socket
 %global debug_package %{nil}
 
 Name:           electd
@@ -53,7 +54,8 @@ sed -i 's|^/etc/|%%config(noreplace) &|' electd.files
 %preun
 if [ "$1" -eq 0 ]; then
     /usr/lib/electd/services.sh removing || :
-    systemctl --no-reload disable %{units} electd-switch-root.socket $(/usr/lib/electd/services.sh instances) || :
+    systemctl --no-reload disable %{units} electd-switch.service electd-switch-root.socket \
+        $(/usr/lib/electd/services.sh instances) || :
 fi
 
 %postun

@@ -2,6 +2,7 @@
 """The tar file and the RPM package are installed, upgraded and removed."""
 
 import re
+import shutil
 
 import pytest
 
@@ -11,6 +12,8 @@ from harness.systemd.setting_up import UNITS, follow_readme, fresh_hosts, job_be
 from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(60)
+
+HTTP_STAND_IN = "#!/bin/sh\nsystemd-notify --ready\nexec sleep 1d\n"
 
 
 def newest(pattern, target):
@@ -25,8 +28,17 @@ def does(machine, script):
     return machine.run("sh", "-ec", f"cd /root; {script}", check=True)
 
 
+def add_http(machine):
+    """Installs and removes electd-http with the tar file's script. A stand-in spares us the program's long build."""
+    shutil.copy(newest("electd-*.tar.gz", "tar"), machine.root / "root/http.tar.gz")
+    does(machine, "mkdir -p http; tar xf http.tar.gz -C http --strip-components 1")
+    machine.write("/root/http/electd-http", HTTP_STAND_IN, mode=0o755)
+    does(machine, "http/install.sh electd-http; systemctl is-active electd-http; systemctl is-enabled electd-http")
+    does(machine, "http/install.sh --uninstall electd-http; test ! -e /usr/sbin/electd-http; electctl wait-leader")
+
+
 def whole_life(file, install, upgrade, remove):
-    """Follows README.md, upgrades all hosts, and then removes electd from the leader and installs it again."""
+    """Follows README.md, upgrades all hosts, removes electd from the leader, and installs it with masked helpers."""
     with fresh_hosts(file, install) as (db1, db2, db3):
         try:
             follow_readme()
@@ -49,9 +61,14 @@ def whole_life(file, install, upgrade, remove):
             db1.run("systemctl", "start", "one-job")
             assert not db1.is_active("one-job"), "the job has lost its gate"
 
-            does(db1, f"{install}; systemctl start electd")
+            does(db1, "systemctl mask electd-switch electd-guard")
+            does(db1, f"{install}; systemctl is-enabled electd; systemctl start electd")
             eventually("db1 is a member again", lambda: status(db1).get("role") == "follower")
+            add_http(db1)
+            does(db1, f"{upgrade}; {remove}")
+            assert not does(db1, "find /etc/systemd/system/multi-user.target.wants -name 'electd*'").stdout
         finally:
+            does(db1, "systemctl unmask electd-switch electd-guard")
             # Only the Debian package has a script that deletes the state.
             purge = (ROOT / "Packaging/debian/electd.postrm").read_text()
             for machine in fleet.machines:
