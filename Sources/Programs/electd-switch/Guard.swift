@@ -29,7 +29,8 @@ struct Guard: ~Copyable {
     /// That matters after the host has been suspended: systemd's watchdog, which also sends SIGTERM,
     /// then expires together with the lease.
     mutating func run() throws(SystemError) {
-        let signals = try SignalSource([SIGTERM])
+        // The watchdog of a masked unit sends SIGABRT instead.
+        let signals = try SignalSource([SIGTERM, SIGABRT])
         var timer = try BootTimer()
         let notifier = Notifier()
         let switchDirectoryChanges = DirectoryChanges(SwitchFile.directory(runtime: runtime))

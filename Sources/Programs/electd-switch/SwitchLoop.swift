@@ -52,7 +52,10 @@ struct SwitchLoop: ~Copyable {
         let target = target ?? instance.target(.leader)
         let runtime = configuration.runtimeDirectory
         let files = try SwitchDirectory(runtime: runtime)
-        let signals = try SignalSource([SIGTERM, SIGINT, SIGUSR1])
+        // Once the unit is masked, systemd ignores its notifications and forgets its settings. The
+        // watchdog then sends SIGABRT, and no restart follows, so the gate must close as at a stop.
+        // A real abort(3) still ends the process, because it unblocks the signal.
+        let signals = try SignalSource([SIGTERM, SIGINT, SIGABRT, SIGUSR1])
         self.runtime = runtime
         self.files = files
         self.signals = signals
