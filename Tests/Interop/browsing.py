@@ -92,11 +92,13 @@ def the_page_shows_each_outage():
         colours = {shows("healthy", f"{host.name} leads", "is healthy", ["leads", "up", "up"], "Every link")}
         assert "does not run" not in one.text("#hosts"), "a cluster without a job has a warning"
         third.kill()
-        eventually("since when", lambda: "Down for" in one.text("#hosts"))
+        eventually("the history says since when", lambda: f"{third.name} down" in one.text("#past"))
+        eventually("the card of that host", lambda: one.text("#hosts .down .small") == "Run 'electctl doctor' there.")
         colours.add(shows("down", f"{host.name} leads", "no other host may", ["down", "leads", "up"], "Dotted"))
         second.kill()
         colours.add(shows("no-quorum", "No leader known here", "no quorum", ["down", "silent", "up"], "Dotted"))
         assert "may still have" in one.text("#advice"), one.text("#top")
+        assert "\n\nonly if" in one.text("#advice"), "the last resort reads as a condition of the first remedy"
         assert len(colours) == 3, f"the head has the colours {colours}"
         second.start()
         third.start()
@@ -107,6 +109,21 @@ def the_page_shows_each_outage():
         assert "leads" not in one.text("main") + one.text("title"), one.text("main")
         one.open(address)
         eventually("the same after a reload", lambda: one.text("#leader") == "Leader unknown")
+
+
+@pytest.mark.case
+def the_page_shows_long_round_trips():
+    """a round trip between continents is written without an exponent"""
+    slow_links = """
+        const text = Response.prototype.text;
+        Response.prototype.text = async function () {
+            return (await text.call(this)).replace(/("round_trip_ns":)[0-9]+/g, "$1 123000000");
+        };
+    """
+    with Site() as site, chromium(site) as one:
+        one.command("Page.addScriptToEvaluateOnNewDocument", source=slow_links)
+        one.open(f"http://127.0.0.1:{site.port(site.leader)}/")
+        eventually("the round trip", lambda: one.text(".trip") == "120 ms")
 
 
 @pytest.mark.case
