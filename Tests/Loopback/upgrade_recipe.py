@@ -56,11 +56,11 @@ def a_turn_needs_a_reason():
     """an upgrade or an unfinished turn is a reason, whatever else has failed; being unable to tell is a failure"""
     with alone(election=LONG_LEASE) as host:
         for update, is_enabled, dry_run, expected in (
-            ("true", "false", "echo No packages found", SKIP),
-            ("true", "false", "exit 1", FAIL),
-            ("true", "false", "echo will be upgraded", RUN),
-            ("exit 100", "false", "echo will be upgraded; exit 1", RUN),
-            ("exit 100", "true", "exit 1", RUN),
+            ("true", "echo static", "echo No packages found", SKIP),
+            ("true", "echo static", "exit 1", FAIL),
+            ("true", "echo static", "echo will be upgraded", RUN),
+            ("exit 100", "echo static", "echo will be upgraded; exit 1", RUN),
+            ("exit 100", "echo enabled", "exit 1", RUN),
         ):
             stand_ins = {"apt-get": update, "systemctl": is_enabled, "unattended-upgrade": dry_run}
             assert run(host, "upgrade-in-turn is-due", stand_ins) == expected, stand_ins

@@ -151,6 +151,20 @@ def hosts_upgrade_and_reboot_in_turn(site):
 
 
 @pytest.mark.case
+def a_first_boot_starts_no_turn(site):
+    """systemd's presets enable neither the service nor apt's other timer in an image that has the recipe"""
+    image = standby_first(site)[0]
+    # systemd-firstboot would ask for a password on the console.
+    shell(image, "electctl leave --force --yes && systemctl mask systemd-firstboot")
+    image.cut()
+    image.write("/etc/machine-id", "uninitialized\n")
+    site.boot(image)
+    assert image.is_active("first-boot-complete.target") and image.is_active("apt-daily-upgrade.timer")
+    assert not image.is_active("apt-daily.timer")
+    assert not has_turn(image) and image.show(SERVICE, "ExecMainPID") == {"ExecMainPID": "0"}
+
+
+@pytest.mark.case
 @pytest.mark.parametrize("site", ["observer"], indirect=True)
 def an_observer_is_upgraded_too(site):
     """all four hosts have the same files, and the one that electd has made an observer does not hold up the others"""
@@ -440,7 +454,7 @@ def an_interrupted_turn_leaves_electd_running(site, event):
     if event == "stop":
         assert shell(first, "dpkg --audit") == "" and holders(site) == [first.name]
     if event == "disable":
-        shell(first, f"systemctl enable {SERVICE}")
+        shell(first, f"systemctl add-wants multi-user.target {SERVICE}")
     if event != "power-cut":
         fire(first)
     site.wait("the turn ends", lambda: not has_turn(first))
