@@ -1,13 +1,30 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 #
-# Prints the licences and notices of the code that is linked into the programs, from the sources that were built.
+# Prints the versions, licences and notices of the code that is linked into the programs, from the sources that were built.
 #
 #   Packaging/notices.sh
 set -eu
 cd "$(dirname "$0")/.."
 
 title() { printf '\n======== %s\n\n' "$1"; }
+
+# Prefers the version that the build has recorded, because root, who runs `make install`, often has no Swift to ask.
+swift_version() { # BUILD-DIRECTORY
+    { cat "$1"/release/swift-version-*.txt || "$(Packaging/swift.sh)" --version; } 2>/dev/null |
+        sed -n 's/.*Swift version \([^ ]*\).*/\1/p' | sort -V | tail -n 1
+}
+
+# Prints a line for Swift, and one for each package, with the version that this build has used.
+versions() { # BUILD-DIRECTORY PACKAGE...
+    build=$1
+    echo "  Swift $(swift_version "$build")"
+    shift
+    for package; do
+        entry="/\"identity\" *: \"$package\"/,/\"subpath\"/"
+        echo "  $package $(sed -n "$entry"'s/.*"version" *: "\(.*\)".*/\1/p' "$build/workspace-state.json")"
+    done
+}
 
 cat <<END
 The programs of electd contain the following code of other authors. Not every program contains all of it.
@@ -16,6 +33,21 @@ electctl and electsim also contain the GNU C Library (LGPL-2.1-or-later), and li
 with the GCC Runtime Library Exception), all copyright Free Software Foundation, Inc. To link them with another version
 of these libraries, run 'make build' in the sources of electd.
 END
+
+title "Versions in electd, electctl and electsim"
+versions .build swift-argument-parser swift-system swift-crypto
+vendored=.build/checkouts/swift-crypto/Sources
+echo "  BoringSSL $(sed -n 's/.* at revision //p' $vendored/CCryptoBoringSSL/hash.txt)"
+echo "  XKCP $(sed -n '1s/.*-g\([0-9a-f]*\)).*/\1/p' $vendored/CXKCP/vendored-sources.txt)"
+echo "  $(getconf GNU_LIBC_VERSION)"
+echo "  libgcc and libstdc++ $(g++ -dumpfullversion)"
+
+if [ -x HTTP/.build/release/electd-http ]; then
+    title "Versions in electd-http"
+    versions HTTP/.build swift-argument-parser swift-system swift-nio swift-atomics swift-collections
+    headers=HTTP/.build/checkouts/swift-nio/Sources/CNIOLLHTTP/include
+    echo "  llhttp $(sed -n 's/^#define LLHTTP_VERSION_[A-Z]* //p' $headers/*.h | paste -sd .)"
+fi
 
 title "The runtime of Swift, Foundation and Dispatch: copyright Apple Inc. and the Swift project authors"
 cat "$(dirname "$(readlink -f "$(Packaging/swift.sh)")")/../share/swift/LICENSE.txt" 2>/dev/null ||
