@@ -64,7 +64,8 @@ def whole_life(file, install, upgrade, remove):
             does(db1, "systemctl mask electd-switch electd-guard")
             does(db1, f"{install}; systemctl is-enabled electd; systemctl start electd")
             eventually("db1 is a member again", lambda: status(db1).get("role") == "follower")
-            add_http(db1)
+            if file.suffix == ".rpm":
+                add_http(db1)
             does(db1, f"{upgrade}; {remove}")
             assert not does(db1, "find /etc/systemd/system/multi-user.target.wants -name 'electd*'").stdout
         finally:
