@@ -143,6 +143,7 @@ extension DoctorReport {
             )?.examined(),
         ]
         examinations = all.compactMap(\.self)
+        add(ServiceSnapshot.here(runtime: runtime, isMember: !isOutsider).findings, to: "units")
         add(snapshot.diagnosis)
     }
 
@@ -238,6 +239,9 @@ extension DoctorReport {
                 measured: sync.map { [$0] } ?? []
             ).examined()
         )
+        let runtime: String = configuration.runtimeDirectory
+        let isMember: Bool = state.name != nil && state.copy == nil
+        add(ServiceSnapshot.here(runtime: runtime, isMember: isMember).findings, to: "units")
     }
 
     /// The process that has locked the state directory, or else the main process of the unit.
@@ -296,14 +300,15 @@ struct DoctorReport: JSONWritable {
     /// Adds each problem of the diagnosis to the examination of its topic.
     mutating func add(_ diagnosis: Diagnosis) {
         self.diagnosis = diagnosis
-        for problem in diagnosis.problems.reversed() {
-            if let index = examinations.firstIndex(where: { $0.group == problem.group }) {
-                examinations[index].findings.insert(problem.finding, at: 0)
-            } else {
-                examinations.append(
-                    Examination(problem.group, summary: "checked", [problem.finding])
-                )
-            }
+        for problem in diagnosis.problems.reversed() { add([problem.finding], to: problem.group) }
+    }
+
+    /// Puts these findings first in the examination of their topic.
+    private mutating func add(_ findings: [Finding], to group: String) {
+        if let index = examinations.firstIndex(where: { $0.group == group }) {
+            examinations[index].findings.insert(contentsOf: findings, at: 0)
+        } else if !findings.isEmpty {
+            examinations.append(Examination(group, summary: "checked", findings))
         }
     }
 

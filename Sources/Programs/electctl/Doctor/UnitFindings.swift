@@ -318,7 +318,7 @@ struct UnitSnapshot {
             findings.addFault(
                 "unit-companion",
                 "\(Instance.current.unit(.electdSwitch)) is \(switchState), so leader units cannot start on this host",
-                remedy: "run 'systemctl enable --now electd-switch'"
+                remedy: ServiceSnapshot.startHelpers
             )
         }
         // Only the guard kills a unit in time if electd-switch hangs.
@@ -332,7 +332,7 @@ struct UnitSnapshot {
                     "unit-slow-to-stop",
                     "\(Instance.current.unit(.guard)) does not run, so \(unit) may still run when another host leads: it may "
                         + "take \(timeout) to stop, but the lease ends \(stopGuard.exactText) after that begins",
-                    remedy: "run 'systemctl start electd-guard'"
+                    remedy: ServiceSnapshot.startHelpers
                 )
             }
         }

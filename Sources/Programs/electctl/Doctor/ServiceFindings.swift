@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Config
+import ElectTypes
+import Linux
+
+/// The state of electd's own services, which an administrator may have masked or disabled.
+struct ServiceSnapshot {
+    static let startHelpers: String =
+        "run 'systemctl unmask electd-switch electd-guard' and 'systemctl start electd-switch electd-guard'"
+
+    /// Whether the leader's gate is open, and the services that would close it are gone for good.
+    var isGateAbandoned: Bool = false
+    var isDaemonDisabled: Bool = false
+
+    var findings: [Finding] {
+        var findings: [Finding] = []
+        if isGateAbandoned {
+            findings.addFault(
+                "unit-gate-open",
+                "\(Instance.current.unit(.electdSwitch)) has ended without closing its gate, so a "
+                    + "hand-over can hang, and leader units can run here while another host leads",
+                remedy: Self.startHelpers
+            )
+        }
+        if isDaemonDisabled {
+            findings.addRemark(
+                "daemon-not-enabled",
+                "\(Instance.current.unit(.daemon)) is not enabled, so it will not start by itself at the next boot",
+                remedy:
+                    "run 'systemctl unmask electd' if it is masked, and 'systemctl enable electd'"
+            )
+        }
+        return findings
+    }
+
+    /// Reads the services of this host, unless the daemon with this runtime directory is not theirs.
+    static func here(runtime: String?, isMember: Bool) -> ServiceSnapshot {
+        guard HostProbe.hasSystemd, let runtime, runtime == Instance.current.runtimeDirectory
+        else { return ServiceSnapshot() }
+        let isSwitchGone: Bool =
+            isDown(.electdSwitch)
+            && (LoadState(value("LoadState", of: .electdSwitch)) == .masked || isDown(.guard))
+        let disabledStates: [String] = ["disabled", "enabled-runtime", "masked"]
+        return ServiceSnapshot(
+            isGateAbandoned: isSwitchGone
+                && FileSystem.exists(SwitchFile.permitted.path(runtime: runtime)),
+            isDaemonDisabled: isMember
+                && disabledStates.contains(value("UnitFileState", of: .daemon))
+        )
+    }
+
+    private static func isDown(_ service: Instance.Service) -> Bool {
+        ActiveState(value("ActiveState", of: service)).isDown
+    }
+
+    private static func value(_ property: String, of service: Instance.Service) -> String {
+        HostProbe.property(property, of: Instance.current.unit(service))?.first ?? ""
+    }
+}
