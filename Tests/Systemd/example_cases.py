@@ -129,6 +129,11 @@ def application_that_reads_the_leader():
             does(fleet.agreed(), "electctl transfer --wait")
             eventually("the application learns of the new leader", knows_the_epoch)
         assert machine.show("the-app", "InvocationID", "ActiveState") == before
+
+        # Unlike `leader`, this command cannot fall back on the status files.
+        machine.write("/usr/bin/the-app", "#!/bin/sh\nelectctl timing && echo connected\n", mode=0o755)
+        does(machine, "systemctl restart the-app")
+        eventually("the application may use the socket", lambda: "connected" in machine.journal("-u", "the-app"))
     finally:
         remove(machine, "the-app")
 
