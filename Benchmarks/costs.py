@@ -134,7 +134,7 @@ def measure(package, memory, span):
         everywhere("sed -i '/^Unit=/d' /etc/electd/electd.conf; systemctl reload electd")
         idle(span)
         print(" the daemon alone")
-        everywhere("systemctl mask --now electd-switch electd-guard")
+        everywhere("systemctl stop electd-switch electd-guard; systemctl mask electd-switch electd-guard")
         idle(span)
         everywhere("systemctl unmask electd-switch electd-guard")
 

@@ -103,7 +103,7 @@ def with_job():
 
 def daemon_alone(freeze=False):
     first, others = prepare_cluster()
-    everywhere("systemctl mask --now electd-switch electd-guard")
+    everywhere("systemctl stop electd-switch electd-guard; systemctl mask electd-switch electd-guard")
     first.write(ticks.PROGRAM, READER)
     reader = ticks.unit(LEADER, "WantedBy=multi-user.target", "After=electd.service")
     first.write("/etc/systemd/system/reader.service", reader)

@@ -8,13 +8,16 @@ import time
 
 import pytest
 
-from harness.paths import ROOT
-from harness.systemd.fleet import everywhere, fleet
-from harness.systemd.units import cut_off
+from harness.pages import example
+from harness.systemd import ticks
+from harness.systemd.fleet import everywhere, fleet, page
+from harness.systemd.jobs import WANTED
+from harness.systemd.units import cut_off, doctor_says, findings, installed, prints, transferred, wait_until_ticking
 from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(105)
 
+HELPERS = "electd-switch electd-guard"
 FOLLOWER_UNIT = "[Service]\nExecStart=sleep infinity\n[Install]\nWantedBy=electd-follower.target\n"
 
 
@@ -29,6 +32,31 @@ def without_units():
     finally:
         everywhere("systemctl enable job.service")
         fleet.ready().run("electctl", "set", f"lease={fleet.lease}", check=True)
+
+
+def start_helpers(machines=None):
+    everywhere(example("electd.8", "systemctl unmask"), machines)
+
+
+def kill_for_good(machine, services):
+    """Kills and then masks the services. In the other order, the watchdog could end them cleanly first."""
+    drop_ins = [f"/etc/systemd/system/{service}.service.d/once.conf" for service in services.split()]
+    for drop_in in drop_ins:
+        machine.write(drop_in, "[Service]\nRestart=no\n")
+    everywhere(f"systemctl daemon-reload; rm {' '.join(drop_ins)}", [machine])
+    everywhere(f"systemctl kill --kill-whom=main -s KILL {services}; systemctl mask {services}", [machine])
+
+
+def gate_files(machine):
+    """`permitted` lets leader units start, and `units` makes a hand-over wait."""
+    return {"permitted", "units"} & set(machine.run("ls", "/run/electd-switch", check=True).stdout.split())
+
+
+def follow_doctor(machine, word):
+    """Runs the commands that the doctor gives for this finding."""
+    groups = json.loads(machine.run("electctl", "doctor", "--json").stdout)["examinations"]
+    [step] = [one["step"] for group in groups for one in group["findings"] if one["word"] == word]
+    everywhere("\n".join(re.findall("'(.*?)'", step)), [machine])
 
 
 def switch_process(machine):
@@ -82,12 +110,13 @@ def empty_target_follows_the_leader():
 
 
 @pytest.mark.case
+@pytest.mark.example("electd.8", "systemctl stop electd-switch")
+@pytest.mark.example("electd.8", "systemctl unmask")
 def daemon_alone():
-    """with the command of electd(8) only the daemon runs, also after an upgrade, and units can be added later"""
-    mask = re.search(r"`(systemctl mask .*?)`", (ROOT / "man/electd.8.adoc").read_text())[1]
+    """with the commands of electd(8) only the daemon runs, also after an upgrade, and units can be added later"""
     with without_units() as (leader, follower):
         try:
-            everywhere(mask)
+            everywhere(example("electd.8", "systemctl stop electd-switch"))
             # The daemon would miss electd-switch after four seconds.
             time.sleep(5)
             fleet.transfer(follower)
@@ -95,11 +124,95 @@ def daemon_alone():
             fleet.transfer(leader)
             for machine in fleet.machines:
                 assert machine.run("pgrep", "electd-switch").returncode == 1, machine.name
+                assert machine.run("systemctl", "is-failed", *HELPERS.split()).stdout.split() == ["inactive"] * 2
                 doctor = machine.run("electctl", "doctor", "--json", check=True).stdout
                 words = [one["word"] for group in json.loads(doctor)["examinations"] for one in group["findings"]]
-                assert not [word for word in words if re.search("switch|guard|companion", word)], doctor
+                assert not [word for word in words if re.search("switch|guard|companion|gate", word)], doctor
         finally:
-            everywhere("systemctl unmask electd-switch electd-guard; systemctl restart electd")
+            start_helpers()
         everywhere("systemctl enable job.service")
         fleet.job_runs_on(fleet.agreed())
         assert all(machine.is_active("electd-guard.service") for machine in fleet.machines)
+
+
+@pytest.mark.case
+@pytest.mark.ci
+def masking_closes_the_gate():
+    """if the watchdog ends the masked helpers, as in a slow `mask --now`, a job that is added later runs only once"""
+    with without_units() as (leader, follower):
+        try:
+            everywhere(f"systemctl mask {HELPERS}", [leader])
+            for helper in HELPERS.split():
+                prints(leader, f"systemctl is-active {helper}", "failed")
+            assert not gate_files(leader)
+            assert leader.show("electd-guard", "ExecMainStatus") == {"ExecMainStatus": "0"}
+            fleet.transfer(follower)
+            everywhere("systemctl enable --now job.service")
+            fleet.job_runs_on(follower)
+            follow_doctor(leader, "unit-companion")
+            assert all(map(leader.is_active, HELPERS.split()))
+        finally:
+            start_helpers([leader])
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("verb", ["stop", "disable --now", "mask", "mask --now", "mask --runtime"])
+def ending_the_helpers_ends_the_job(verb):
+    """however an administrator turns the helpers off under a running job, the gate closes and the job moves"""
+    with installed({"work.service": ticks.unit("work", WANTED)}) as leader:
+        wait_until_ticking(leader, "work")
+        epoch = page(leader).epoch
+        try:
+            everywhere(f"systemctl {verb} {HELPERS}", [leader])
+            eventually("the gate is closed", lambda: not gate_files(leader))
+            wait_until_ticking(fleet.agreed(above=epoch), "work")
+        finally:
+            everywhere(f"systemctl unmask --runtime {HELPERS}", [leader])
+            start_helpers([leader])
+            everywhere("systemctl enable electd-switch", [leader])
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("move", [transferred, cut_off])
+def guard_outlives_a_masked_switch(move):
+    """if electd-switch is killed for good under a running job, the guard ends the job before it starts elsewhere"""
+    with installed({"work.service": ticks.unit("work", WANTED)}) as leader:
+        wait_until_ticking(leader, "work")
+        prints(leader, "cat /run/electd-switch/units", "work.service")
+        try:
+            kill_for_good(leader, "electd-switch")
+            wait_until_ticking(leader, "work")
+            wait_until_ticking(move(leader), "work")
+            assert "permitted" not in gate_files(leader)
+        finally:
+            start_helpers([leader])
+
+
+@pytest.mark.case
+@pytest.mark.ci
+def doctor_finds_an_open_gate():
+    """killed helpers leave the gate open, which is a fault even without a job, and the doctor's remedy repairs it"""
+    with without_units() as (leader, follower):
+        try:
+            kill_for_good(leader, HELPERS)
+            doctor_says(leader, "unit-gate-open")
+            assert leader.run("electctl", "doctor").returncode == 1
+            follow_doctor(leader, "unit-gate-open")
+            fleet.transfer(follower)
+            assert not gate_files(leader)
+        finally:
+            start_helpers([leader])
+
+
+@pytest.mark.case
+def doctor_finds_a_disabled_daemon():
+    """a member that would be missing after a reboot gets a remark, whether its daemon runs or not"""
+    machine = fleet.others(fleet.ready())[0]
+    try:
+        everywhere("systemctl disable electd", [machine])
+        assert re.search("remark: .* at the next boot", machine.run("electctl", "doctor", check=True).stdout)
+        everywhere("systemctl stop electd; systemctl mask electd", [machine])
+        follow_doctor(machine, "daemon-not-enabled")
+        assert "daemon-not-enabled" not in findings(machine)
+    finally:
+        everywhere("systemctl unmask electd; systemctl enable --now electd", [machine])
