@@ -28,7 +28,7 @@ struct ServiceSnapshot {
                 "daemon-not-enabled",
                 "\(Instance.current.unit(.daemon)) is not enabled, so it will not start by itself at the next boot",
                 remedy:
-                    "run 'systemctl unmask electd' if it is masked, and 'systemctl enable electd'"
+                    "run 'systemctl unmask electd.service' if it is masked, and 'systemctl enable electd.service'"
             )
         }
         return findings
