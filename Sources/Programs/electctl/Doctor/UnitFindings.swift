@@ -317,7 +317,7 @@ struct UnitSnapshot {
         if switchState != .active, !units.isEmpty {
             findings.addFault(
                 "unit-companion",
-                "\(Instance.current.unit(.electdSwitch)) is \(switchState), so leader units cannot start on this host",
+                "\(Instance.current.unit(.electdSwitch)) is \(switchState), so leader units do not follow the leadership on this host",
                 remedy: ServiceSnapshot.startHelpers
             )
         }
