@@ -50,24 +50,8 @@ struct World {
     @CheckRecord var waivers: Set<Waiver> = []
     /// Whether a disk was copied or restored. Then only the properties in `CopyChecks` hold.
     var hasCopies = false
-    /// When the faults ended; nil before that.
-    var calmSince: Moment?
-    /// When all hosts agreed for the first time after that.
-    var agreedAt: Moment?
-    /// Whether there was a moment without a leader between these two times.
-    var wasLeaderless = false
-    /// The members that were ready then, and to which the leader could hand over.
-    var readyAtAgreement: [NodeID] = []
-    /// The newest slot of each cluster at the beginning of the idle time.
-    var slotsAgreed: [Slot] = [0]
-    /// The sum of the newest slots at the last check.
-    var slotPolled: Slot = 0
-    /// How often that check was repeated.
-    var polls = 0
+    var ending = Ending()
     var isOver = false
-    /// Whether this is the idle time at the end, in which messages are counted.
-    var isIdle = false
-    var settledAt: Moment = 0
     var tickets: UInt64 = 0
     var serials: UInt64 = 0
     var recorded: [Packet] = []
@@ -112,11 +96,11 @@ struct World {
         case slew(host: Int, ppm: Int64)
         case turn(host: Int, away: Int64)
         case part([Int], time: Int64)
-        case calm
-        case deadline
+        case endFaults
+        case agreementDue
         case readyDue
-        case settled
-        case end
+        case beginObservation
+        case endObservation
         case returnRound
     }
 
@@ -179,7 +163,7 @@ struct World {
         }
         for fault in plan.faults where fault.isTimed { planFault(fault) }
         queue.plan(.poll, at: plan.lease)
-        queue.plan(.calm, at: plan.safety)
+        queue.plan(.endFaults, at: plan.safety)
     }
 
     static func identity(
@@ -237,20 +221,22 @@ struct World {
         case .watchJob: if !isOver { watchJob() }
         case .control(let step): giveBackControl(step)
         case .request(let request): arrive(request)
-        case .fault(let fault): if calmSince == nil { strike(fault) }
+        case .fault(let fault): if injectsFaults { strike(fault) }
         case .caller(let step): call(step)
         case .mend(let index): mend(mendings[index])
-        case .slew(let host, let ppm): if calmSince == nil { slew(host, ppm) }
+        case .slew(let host, let ppm): if injectsFaults { slew(host, ppm) }
         case .turn(let host, let away): turn(host, away: away)
         case .part(let pairs, let time): cut(pairs, for: time)
-        case .calm: calm()
-        case .deadline: handleMissedDeadline()
+        case .endFaults: endFaults()
+        case .agreementDue: handleMissedDeadline()
         case .readyDue: readyHostLeads()
-        case .settled: settled()
-        case .end: stillAgreed()
+        case .beginObservation: beginObservation()
+        case .endObservation: endObservation()
         case .returnRound: playReturnRound()
         }
     }
+
+    var injectsFaults: Bool { ending.phase == .faults }
 
     func local(_ host: Int) -> Instant { hosts[host].clock.now(at: now) }
 

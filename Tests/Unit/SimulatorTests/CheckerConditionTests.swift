@@ -18,7 +18,7 @@ import Wire
     mutating func unstable() {
         let first = world.decree(slot: 1, epoch: 1, leader: 0)
         world.choose(first)
-        world.slotsAgreed = [1]
+        world.ending.beginObservation(at: 0, slots: [1], isIdle: false)
         world.leadershipIsStable()
         #expect(world.violation == nil)
         var state = world.decree(slot: 2, epoch: 2, leader: 1, after: first).state
@@ -53,7 +53,7 @@ import Wire
     @Test("a leader that stays although only other hosts are ready is reported", .long)
     mutating func unreadyLeader() {
         world.run()
-        world.readyAtAgreement = world.hosts.map(\.node)
+        world.ending.beginSettling(at: world.now, readyHosts: world.hosts.map(\.node))
         world.readyHostLeads()
         #expect(world.violation == nil)
         for host in world.hosts.indices where world.leads(host) {

@@ -67,7 +67,7 @@ import Testing
 
     private func result(of event: String, for service: JobSetup.Service) throws -> String {
         var world = World(plan, setup: JobSetup(service, moveAfter: .seconds(4)))
-        world.calmSince = 0
+        world.ending.beginRecovery(at: 0)
         world.pass(seconds: 6)
         let leader = try #require(world.hosts.indices.first(where: world.runsJob))
         let since = world.now
@@ -91,7 +91,7 @@ extension World {
     fileprivate mutating func pass(seconds: Int64) {
         let end = now + seconds * Self.second
         while now < end, let next = queue.next() {
-            if case .calm = next.event { continue }
+            if case .endFaults = next.event { continue }
             happen(next.event, at: next.at)
         }
     }

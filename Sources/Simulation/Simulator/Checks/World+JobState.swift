@@ -97,7 +97,8 @@ extension World {
     /// Called when a hand-over is aborted. The hosts must have named a mount that has held it up.
     func busyMountIsNamed(_ leader: Int) {
         let machine = hosts[leader].machine
-        guard machine.defect == .busyMount, let calmSince, calmSince < jobWatch.announcedAt,
+        guard machine.defect == .busyMount, !injectsFaults,
+            ending.faultsEndedAt < jobWatch.announcedAt,
             now - jobWatch.announcedAt > Self.second * 3,
             setup.set.leader.units.filter({ !machine[$0].hasEnded }) == [JobSetup.mount]
         else { return }

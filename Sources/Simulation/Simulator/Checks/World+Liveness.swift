@@ -17,24 +17,25 @@ extension World {
         let trip = plan.delay.upperBound * 2
         let lease = plan.lease
         let sync = plan.sync.upperBound
-        let stagger = max(5_000_000, trip * 2 + sync * 4) * Int64(plan.hosts)
+        let stagger = max(.milliseconds(5), trip * 2 + sync * 4) * Int64(plan.hosts)
+        let deadSession = Moment.milliseconds(1500)
         // Half-open handshakes of old processes delay new ones.
-        let halfOpen: Int64 = plan.isSealed ? 6_000_000_000 : 0
+        let halfOpen: Int64 = plan.isSealed ? .seconds(6) : 0
         // A voter that has granted the longer lease for a restart serves no other host for as long,
         // and again after its own start.
         let grace = plan.has(.stop) ? plan.grace * 5 / 2 : 0
         // The others find a moved host by its next messages. Both ends suspect a session once a
         // second, and the canvass is repeated half a second later.
-        let search: Int64 = plan.has(.move) ? 1_500_000_000 : 0
+        let search: Int64 = plan.has(.move) ? .milliseconds(1500) : 0
         let once = lease * 4 + grace + trip * 7 + sync * 8 + stagger
         // Several attempts fail before the leader asks for a longer lease.
         let attempts: Int64 = plan.profile == .far ? 6 : 1
         // A promise, an Accept and the decree may each cross a narrow link.
-        return once * attempts + 1_500_000_000 + halfOpen + search + plan.transferTime * 3
+        return once * attempts + deadSession + halfOpen + search + plan.transferTime * 3
     }
 
     /// How long the last checks wait for work that is under way. An election and a few decrees must fit.
-    var settleTimeout: Int64 { max(30_000_000_000, plan.sync.upperBound * 40) }
+    var settleTimeout: Int64 { max(.seconds(30), plan.sync.upperBound * 40) }
 
     /// Whether the hosts that are up can elect a leader: each decree, from the newest one that a
     /// majority of its voters holds, needs a live majority and a voter that may lead (R22,
@@ -100,7 +101,7 @@ extension World {
     /// A host that meets a survivor just after a stall cannot tell how old its queued messages are. It
     /// abstains for ten seconds or five leases, and then gives way (R25, recovery).
     var isGivingWay: Bool {
-        guard histories.count > 1, now < (calmSince ?? 0) + 13_000_000_000 + plan.lease * 8 else {
+        guard histories.count > 1, now < ending.faultsEndedAt + .seconds(13) + plan.lease * 8 else {
             return false
         }
         return hosts.contains {
@@ -132,13 +133,13 @@ extension World {
         // A leader that sometimes loses its lease makes it longer after a while.
         if plan.profile == .far { return .longerLease }
         // Hosts that meet a survivor without a leader give way only after a second (R25).
-        return histories.count > 1 && now < settledAt + 1_000_000_000 ? .givingWay : nil
+        return histories.count > 1 && now < ending.settledAt + .seconds(1) ? .givingWay : nil
     }
 
     /// A connected majority keeps its leader.
     /// The leader changes only if `preempt-after` is set and the new one has a higher priority.
     func leadershipIsStable() {
-        for (own, since) in slotsAgreed.enumerated() {
+        for (own, since) in ending.settledSlots.enumerated() {
             if histories.count == 1 || isElectable(own) { leadershipIsStable(in: own, since) }
         }
     }
@@ -257,7 +258,7 @@ extension World {
     /// A ready host leads soon, if one may lead.
     func readyHostLeads() {
         if hosts.indices.contains(where: { hosts[$0].isReady && leads($0) }) { return }
-        guard isElectable, let ready = readyCandidates.first(where: readyAtAgreement.contains)
+        guard isElectable, let ready = readyCandidates.first(where: ending.readyHosts.contains)
         else {
             waive(.noReadyHost)
             return

@@ -130,7 +130,7 @@ extension World {
             waive(.unreachedLeader, if: outside.contains { $0.process != nil })
             return false
         }
-        if now > (agreedAt ?? 0) + 30_000_000_000 + plan.lease * 40 {
+        if now > ending.agreedAt + .seconds(30) + plan.lease * 40 {
             violate(wrong.property, wrong.detail + "; " + activities)
         }
         return true

@@ -50,7 +50,7 @@ extension World {
         guard let state = history.newest?.state, isElectable,
             isBusy || isPaused || !state.settings.runsJobs
         else {
-            calmSince = now
+            ending.beginRecovery(at: now)
             return expectJob()
         }
         if now > plan.safety + 1200 * Self.second {

@@ -14,7 +14,10 @@ extension World {
         trace.record(now, idle, .clone, UInt64(host), "IS A COPY OF n\(host + 1)")
         hosts[idle].copyState(hosts[host])
         hasCopies = true
-        queue.plan(.boot(host: idle), at: now + faultDice.pickLog(5_000_000...plan.lease * 4))
+        queue.plan(
+            .boot(host: idle),
+            at: now + faultDice.pickLog(Self.shortestDowntime...plan.lease * 4)
+        )
     }
 
     /// Whether this machine may get a copy of a disk.
@@ -37,7 +40,10 @@ extension World {
         hosts[host].stored = RecordID(0)
         diskChanged(host)
         trace.record(now, host, .rollback, 0, "AN OLDER IMAGE IS PUT BACK")
-        queue.plan(.boot(host: host), at: now + faultDice.pickLog(5_000_000...plan.lease * 4))
+        queue.plan(
+            .boot(host: host),
+            at: now + faultDice.pickLog(Self.shortestDowntime...plan.lease * 4)
+        )
     }
 }
 

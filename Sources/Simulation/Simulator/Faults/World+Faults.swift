@@ -22,6 +22,9 @@ extension Fault {
 }
 
 extension World {
+    /// The least time for which a fault keeps a daemon down.
+    static let shortestDowntime = Moment.milliseconds(5)
+
     mutating func planFault(_ fault: Fault) {
         let often: ClosedRange<Int64> =
             switch fault {
@@ -87,7 +90,7 @@ extension World {
     mutating func fall(_ host: Int, power: Bool) {
         guard hosts[host].process != nil else { return }
         crash(host, power: power)
-        let away = faultDice.pickLog(5_000_000...plan.lease * 4)
+        let away = faultDice.pickLog(Self.shortestDowntime...plan.lease * 4)
         queue.plan(.boot(host: host), at: now + away)
     }
 
@@ -180,7 +183,7 @@ extension World {
     }
 
     mutating func cut(_ pairs: [Int], for time: Int64) {
-        guard calmSince == nil else { return }
+        guard injectsFaults else { return }
         for pair in pairs { cuts[pair / 256][pair % 256] += 1 }
         trace.record(
             now,
@@ -194,7 +197,7 @@ extension World {
     }
 
     mutating func mend(_ pairs: [Int]) {
-        guard calmSince == nil else { return }
+        guard injectsFaults else { return }
         for pair in pairs { cuts[pair / 256][pair % 256] -= 1 }
         trace.record(
             now,
@@ -213,6 +216,9 @@ extension World {
         crash(host, power: faultDice.one(in: 2))
         _ = createIdentity(host)
         trace.record(now, host, .diskLost, hosts[host].incarnation, "DISK LOST, a new identity")
-        queue.plan(.boot(host: host), at: now + faultDice.pickLog(5_000_000...plan.lease * 4))
+        queue.plan(
+            .boot(host: host),
+            at: now + faultDice.pickLog(Self.shortestDowntime...plan.lease * 4)
+        )
     }
 }

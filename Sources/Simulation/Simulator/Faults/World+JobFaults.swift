@@ -82,7 +82,7 @@ extension World {
 
     /// Called before each action of a process. Returns whether the process has died or stalled.
     mutating func isInterrupted(_ fault: Fault, _ part: Part, on host: Int) -> Bool {
-        guard calmSince == nil, plan.profile == .jobs, plan.has(fault), jobDice.one(in: 30),
+        guard injectsFaults, plan.profile == .jobs, plan.has(fault), jobDice.one(in: 30),
             mayFail(part, on: host), strikes(fault, on: host, "the \(part), before its next action")
         else { return false }
         guard part != .daemon else { return true }

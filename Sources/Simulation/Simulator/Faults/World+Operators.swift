@@ -119,7 +119,7 @@ extension World {
         restart(leader)
         for host in hosts.indices where host != leader {
             let moment = now + faultDice.pick(0...plan.grace / 2)
-            let away = faultDice.pickLog(5_000_000...plan.grace / 2)
+            let away = faultDice.pickLog(Self.shortestDowntime...plan.grace / 2)
             queue.plan(.turn(host: host, away: away), at: moment)
         }
         let pairs = hosts.indices.filter { $0 != leader }.flatMap { other in
@@ -131,7 +131,7 @@ extension World {
     }
 
     mutating func turn(_ host: Int, away: Int64) {
-        guard calmSince == nil, let process = hosts[host].process, process.isStarted else { return }
+        guard injectsFaults, let process = hosts[host].process, process.isStarted else { return }
         crash(host, power: false)
         queue.plan(.boot(host: host), at: now + away)
     }
@@ -208,7 +208,10 @@ extension World {
 
     mutating func beginCluster(on host: Int) {
         crash(host, power: false)
-        queue.plan(.boot(host: host), at: now + faultDice.pickLog(5_000_000...plan.lease * 2))
+        queue.plan(
+            .boot(host: host),
+            at: now + faultDice.pickLog(Self.shortestDowntime...plan.lease * 2)
+        )
         guard case .recovered(let record, var slots) = hosts[host].drive.recover(hosts[host].node),
             let decided = record.decided
         else { return }
@@ -253,7 +256,7 @@ extension World {
             guard !faultDice.one(in: 4) else { continue }
             queue.plan(
                 .follow(host: other),
-                at: now + faultDice.pickLog(5_000_000...plan.lease * 8)
+                at: now + faultDice.pickLog(Self.shortestDowntime...plan.lease * 8)
             )
         }
     }
@@ -271,11 +274,14 @@ extension World {
     }
 
     mutating func follow(_ host: Int) {
-        guard calmSince == nil, hosts[host].process?.isStarted ?? true else { return }
+        guard injectsFaults, hosts[host].process?.isStarted ?? true else { return }
         crash(host, power: false)
         hosts[host].staysDown = false
         _ = createIdentity(host)
         trace.record(now, host, .followsRecovery, hosts[host].incarnation, "FOLLOWS, as a new host")
-        queue.plan(.boot(host: host), at: now + faultDice.pickLog(5_000_000...plan.lease * 2))
+        queue.plan(
+            .boot(host: host),
+            at: now + faultDice.pickLog(Self.shortestDowntime...plan.lease * 2)
+        )
     }
 }

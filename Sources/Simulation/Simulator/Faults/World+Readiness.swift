@@ -39,7 +39,6 @@ extension World {
         guard plan.has(.readiness) else { return 0 }
         let lease = max(plan.lease, history.newest?.state.settings.lease.nanoseconds ?? 0)
         let limit = plan.faults == [.readiness] ? lease * 2 : bound + lease * 20
-        readyAtAgreement = readyCandidates
         queue.plan(.readyDue, at: now + limit)
         return limit
     }

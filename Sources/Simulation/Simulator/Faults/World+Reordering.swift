@@ -44,7 +44,7 @@ struct Holdup {
 extension World {
     /// Called for each message that leaves a host.
     mutating func disturb(_ envelope: Envelope, of host: Int) {
-        guard calmSince == nil, envelope.attempt == 0,
+        guard injectsFaults, envelope.attempt == 0,
             let kind = MessageKind(envelope.message.body), kind != .heartbeat, kind != .ack
         else { return }
         // A new ballot begins with a Prepare, and a change of the voters with an Accept.
@@ -74,7 +74,7 @@ extension World {
     /// Returns true if the packet must wait. Otherwise it passes those that wait.
     mutating func holdsBack(_ packet: Packet) -> Bool {
         let host = packet.to
-        guard calmSince == nil, !hosts[host].holdups.isEmpty, let kind = packet.kind else {
+        guard injectsFaults, !hosts[host].holdups.isEmpty, let kind = packet.kind else {
             return false
         }
         let holder = hosts[host].holdups.firstIndex {

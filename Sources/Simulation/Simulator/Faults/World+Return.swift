@@ -77,7 +77,7 @@ extension World {
     }
 
     /// The time after which a host no longer waits for an election (R25).
-    var longOutage: Int64 { max(plan.lease * 5, 10_000_000_000) }
+    var longOutage: Int64 { max(plan.lease * 5, .seconds(10)) }
 
     private mutating func freeze(
         _ others: [Int],

@@ -75,7 +75,7 @@ extension World {
     }
 
     mutating func replace(_ host: Int, isRebuilt: Bool) {
-        guard calmSince == nil else { return }
+        guard injectsFaults else { return }
         crash(host, power: true)
         if !isRebuilt {
             // A longer name makes a decree longer if that host leads, or gives a command.

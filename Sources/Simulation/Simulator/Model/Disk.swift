@@ -149,7 +149,7 @@ extension World {
         diskDice = diskLanes.next(host)
         var time = diskDice.pick(plan.sync) + (sickness?.syncDelay(on: host) ?? 0)
         var fails = false
-        if calmSince == nil {
+        if injectsFaults {
             if plan.has(.slowSync), diskDice.one(in: 20),
                 strikes(.slowSync, on: host, "a sync takes long")
             {

@@ -84,7 +84,7 @@ extension World {
         netDice = netLanes.next(packet.from * plan.hosts + packet.to)
         if cuts[packet.from][packet.to] > 0 { return lost(packet) }
         if sickness?.drops(packet) == true { return lost(packet) }
-        guard calmSince == nil else {
+        guard injectsFaults else {
             return carry(packet, for: netDice.pick(plan.delay) + (sickness?.delay(of: packet) ?? 0))
         }
         if netDice.chance(ppm: plan.lossPPM), strikes(.loss, on: packet.from, packet.text) {
@@ -195,7 +195,9 @@ extension World {
         // The host has moved since.
         if packet.target != hosts[packet.to].move { return lost(packet) }
         // A packet that was delayed by a fault ends with the faults.
-        if let calmSince, packet.sent < calmSince, now > calmSince + plan.delay.upperBound {
+        if !injectsFaults, packet.sent < ending.faultsEndedAt,
+            now > ending.faultsEndedAt + plan.delay.upperBound
+        {
             return
         }
         let host = packet.to
@@ -336,7 +338,7 @@ extension World {
     }
 
     /// After the faults, one of two hosts that cannot find each other returns to its first address.
-    mutating func bringHome() {
+    mutating func restoreLostAddresses() {
         for one in hosts.indices where hosts[one].move > 0 {
             for other in hosts.indices where other > one && hosts[other].move > 0 {
                 if willKnow(one, other) || willKnow(other, one) { continue }

@@ -74,7 +74,7 @@ extension World {
         let datagram = Datagram(bytes: outgoing.datagram, serial: serials, message: message)
         let packet = Packet(from: host, to: to, content: .sealed(datagram), sent: now)
         transmit(packet, to: hosts[to].move)
-        if plan.has(.replay), calmSince == nil { record(packet) }
+        if plan.has(.replay), injectsFaults { record(packet) }
     }
 
     /// An attacker records datagrams and sends them again, from any address.

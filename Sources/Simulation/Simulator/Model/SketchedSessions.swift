@@ -113,7 +113,7 @@ extension World {
     mutating func send(_ host: Int, _ envelope: Envelope) {
         checkSent(host, envelope)
         let bytes = envelope.encoded()
-        if isIdle { count(host, bytes.count, to: envelope.to) }
+        if ending.isIdle { count(host, bytes.count, to: envelope.to) }
         if plan.isSealed { return seal(host, envelope, bytes) }
         guard let other = hosts.firstIndex(where: { $0.node.name == envelope.to.name }),
             let link = hosts[host].process?.links[other]

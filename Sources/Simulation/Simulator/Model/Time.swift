@@ -5,6 +5,12 @@ import Election
 /// True time in nanoseconds since the world began. No host can read it.
 typealias Moment = Int64
 
+extension Moment {
+    static func milliseconds(_ count: Int64) -> Moment { count * 1_000_000 }
+    static func seconds(_ count: Int64) -> Moment { milliseconds(count * 1_000) }
+    static func minutes(_ count: Int64) -> Moment { seconds(count * 60) }
+}
+
 /// Events at the same moment come in the order in which they were added, so a run can be repeated.
 ///
 /// This is a binary heap of small keys. The events, which are much larger, stay in place: with the

@@ -33,12 +33,12 @@ extension World {
         var dice = Dice(seed: ask.id.number, 12)
         let timeout = dice.pickLog(plan.lease / 2...plan.lease * 8)
         // After the faults, the checks of progress decide how long a command may take.
-        if calmSince == nil { queue.plan(.caller(.giveUp(ask.id, host: host)), at: now + timeout) }
-        if mayOverlap, plan.has(.membership) || plan.has(.turnover), calmSince == nil {
+        if injectsFaults { queue.plan(.caller(.giveUp(ask.id, host: host)), at: now + timeout) }
+        if mayOverlap, plan.has(.membership) || plan.has(.turnover), injectsFaults {
             overlapCommand(of: host, &dice)
         }
         trace.record(now, host, .command, 0, "is asked: \(request)")
-        let retriesIfPostponed = calmSince == nil && dice.one(in: 2)
+        let retriesIfPostponed = injectsFaults && dice.one(in: 2)
         step(
             host,
             .asked(list == nil ? .command(ask, retriesIfPostponed: retriesIfPostponed) : request)
@@ -74,7 +74,7 @@ extension World {
             let change = MemberChange(labels: [label], labelKeys: [label.key])
             order(.set(name: hosts[leader].node.name, change), on: leader)
         case .overlap(let id, let host):
-            guard calmSince == nil else { return }
+            guard injectsFaults else { return }
             let label = Label(key: "o", value: "\(id.number % 10)")
             let change = MemberChange(labels: [label], labelKeys: [label.key])
             let ask = Ask(id: id, command: .set(name: hosts[host].node.name, change))

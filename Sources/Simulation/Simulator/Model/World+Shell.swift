@@ -20,7 +20,7 @@ extension World {
             checkInvariant(host, process, input, said)
         }
         let count = effects.count
-        if calmSince == nil, count > 1 {
+        if injectsFaults, count > 1 {
             if plan.has(.halfStep), stepDice.one(in: 400),
                 strikes(.halfStep, on: host, "of \(count) effects not all are carried out")
             {
@@ -113,7 +113,7 @@ extension World {
         guard let process = hosts[host].process else { return }
         var moment = max(now, hosts[host].clock.moment(of: deadline))
         if let timer = process.timer, timer <= moment { return }
-        if plan.has(.lateTimer), calmSince == nil, stepDice.one(in: 10),
+        if plan.has(.lateTimer), injectsFaults, stepDice.one(in: 10),
             strikes(.lateTimer, on: host, "the timer set now")
         {
             moment += stepDice.pickLog(10_000...plan.lease)

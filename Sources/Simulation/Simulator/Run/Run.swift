@@ -44,11 +44,13 @@ package struct Run: Sendable {
         steps = world.steps
         jobsEnded = world.jobsEnded
         decrees = world.histories.reduce(0) { $0 + $1.chosen.count }
-        election = world.agreedAt.flatMap { at in world.calmSince.map { at - $0 } }
+        election = world.ending.electionTime
         bound = world.bound
         faults = world.faultFilter.struck
         let outage = excuses.isEmpty && longestOutage > 0 ? longestOutage : nil
-        failover = (world.wasLeaderless ? election : outage).map { Int($0 * 100 / plan.lease) }
+        failover = (world.ending.wasLeaderless ? election : outage).map {
+            Int($0 * 100 / plan.lease)
+        }
     }
 
     /// Whether the world did not have to get a leader, or a running job.

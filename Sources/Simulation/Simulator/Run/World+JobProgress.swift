@@ -134,7 +134,7 @@ extension World {
     mutating func recordAbort() {
         // A wait that began during the faults may end after them.
         let limit = (setup.holdLimit + JobTimeout.killedUnits).nanoseconds
-        guard now < (calmSince ?? now) + limit else { return }
+        guard injectsFaults || now < ending.faultsEndedAt + limit else { return }
         let backoff = max(jobWatch.progress.abort.backoff * 2, 2 * Self.second)
         jobWatch.progress.abort = (now, min(backoff, 60 * Self.second))
     }

@@ -142,7 +142,7 @@ extension World {
         case .startAlone(let unit):
             request(.start, of: unit, on: host, alone: true)
             // The administrator's start had to wait for the gate.
-            if calmSince != nil { startByHand(on: host) }
+            if !injectsFaults { startByHand(on: host) }
         case .restart(let unit): request(.restart, of: unit, on: host)
         case .stop(let unit, _): request(.stop, of: unit, on: host)
         case .terminate(let unit): if jobDice.one(in: 2) { kill([unit], on: host) }
@@ -158,7 +158,7 @@ extension World {
         case .letGo:
             machine.seen.hold = .none
             letGo(host)
-        case .exit: end(.electdSwitch, on: host, for: calmSince == nil ? Self.second * 5 : 0)
+        case .exit: end(.electdSwitch, on: host, for: injectsFaults ? Self.second * 5 : 0)
         case .thaw, .inherit, .log, .warn: break
         }
     }

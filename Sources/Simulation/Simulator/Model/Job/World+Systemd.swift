@@ -272,14 +272,14 @@ extension World {
 
     private mutating func duration(on host: Int) -> Moment {
         let usual = jobDice.pickLog(100_000...50_000_000)
-        guard calmSince == nil, plan.has(.unit), jobDice.one(in: 8),
+        guard injectsFaults, plan.has(.unit), jobDice.one(in: 8),
             strikes(.unit, on: host, "the next step of a unit is late")
         else { return usual }
         return jobDice.pickLog(Self.second / 10...Self.unitTimeout)
     }
 
     private mutating func fails(_ unit: UnitName, on host: Int) -> Bool {
-        calmSince == nil && plan.has(.unit) && !unit.isTarget && jobDice.one(in: 8)
+        injectsFaults && plan.has(.unit) && !unit.isTarget && jobDice.one(in: 8)
             && strikes(.unit, on: host, "a command of \(unit) fails")
     }
 }

@@ -4,17 +4,17 @@ import JobRules
 import Election
 import Paxos
 
-// The phases after the faults: the hosts agree, settle, and then stay idle while messages are counted.
+// The events that take a world through the phases of its `Ending`.
 
 extension World {
-    mutating func calm() {
-        calmSince = now
+    mutating func endFaults() {
+        ending.beginRecovery(at: now)
         trace.record(now, -1, .calm, 0, "THE FAULTS ARE OVER")
         for from in cuts.indices {
             for to in cuts.indices { cuts[from][to] = 0 }
         }
-        if plan.profile != .sick { leaveSomeOut() }
-        bringHome()
+        if plan.profile != .sick { keepMinorityDown() }
+        restoreLostAddresses()
         for host in hosts.indices {
             if host >= plan.members, hosts[host].stateOwner == host { continue }
             guard let process = hosts[host].process else {
@@ -26,12 +26,12 @@ extension World {
         }
         if plan.has(.control) { return queue.plan(.control(.poll), at: now + bound) }
         if plan.profile == .jobs { return expectJob() }
-        queue.plan(.deadline, at: now + bound)
+        queue.plan(.agreementDue, at: now + bound)
         detectAgreement()
     }
 
     /// In half of the worlds a minority of the voters stays down: a majority must be enough.
-    private mutating func leaveSomeOut() {
+    private mutating func keepMinorityDown() {
         guard plan.spares == 0, !hasLostDisks, !plan.has(.recovery), faultDice.one(in: 2),
             let decree = history.newest
         else { return }
@@ -44,42 +44,40 @@ extension World {
     }
 
     mutating func detectAgreement() {
-        guard let calmSince, agreedAt == nil, !hasCopies, plan.profile != .jobs else { return }
-        if leader == nil { wasLeaderless = true }
+        guard ending.phase == .recovery, !hasCopies, plan.profile != .jobs else { return }
+        if leader == nil { ending.wasLeaderless = true }
         guard agree else { return }
-        agreedAt = now
+        ending.beginSettling(at: now, readyHosts: readyCandidates)
         trace.record(
             now,
             -1,
             .agreement,
-            UInt64(now - calmSince),
-            "all agree, \(Span(nanoseconds: now - calmSince)) after the last fault"
+            UInt64(now - ending.faultsEndedAt),
+            "all agree, \(Span(nanoseconds: now - ending.faultsEndedAt)) after the last fault"
         )
         // For a while hosts still forward older commands and repeat releases, and they suspect a
         // session that a restart has ended only once a second.
-        let rest = max(plan.lease * 6, plan.isSealed ? 3_000_000_000 : 0)
+        let rest = max(plan.lease * 6, plan.isSealed ? .seconds(3) : 0)
         let handOver = expectReadyLeader()
-        queue.plan(.settled, at: now + handOver + rest + plan.transferTime)
+        queue.plan(.beginObservation, at: now + handOver + rest + plan.transferTime)
     }
 
-    mutating func settled() {
+    mutating func beginObservation() {
         // A leader that restarts before a new address is written does not find that member, and may
         // lose its lease.
-        if !agree, !addressesAreWritten, isElectable, now < (calmSince ?? 0) + 30_000_000_000 {
+        let addressDeadline = ending.faultsEndedAt + .seconds(30)
+        if !agree, !addressesAreWritten, isElectable, now < addressDeadline {
             waive(.newAddress)
-            return queue.plan(.settled, at: now + plan.lease)
+            return queue.plan(.beginObservation, at: now + plan.lease)
         }
-        if waitsForMembers() { return queue.plan(.settled, at: now + plan.lease) }
+        if waitsForMembers() { return queue.plan(.beginObservation, at: now + plan.lease) }
         if beginDecreeTrial() {
-            return queue.plan(.settled, at: now + plan.lease * 4 + plan.transferTime * 2)
+            return queue.plan(.beginObservation, at: now + plan.lease * 4 + plan.transferTime * 2)
         }
         decreesPassNarrowLinks()
-        slotsAgreed = histories.map(\.highest)
-        slotPolled = slotsAgreed.reduce(0, +)
         // The cluster is not idle while a new decree is under way.
-        isIdle = agree
-        settledAt = now
-        queue.plan(.end, at: now + plan.lease * 4)
+        ending.beginObservation(at: now, slots: histories.map(\.highest), isIdle: agree)
+        queue.plan(.endObservation, at: now + plan.lease * 4)
     }
 
     mutating func handleMissedDeadline() {
@@ -87,30 +85,27 @@ extension World {
             isOver = true
             return livingCopiesAreFound()
         }
-        guard agreedAt == nil else { return }
+        guard ending.phase == .recovery else { return }
         guard isElectable || plan.has(.turnover) else {
             waive(history.newest == nil ? .lostFounder : .lostMajority)
             isOver = true
             return
         }
-        if waive(.givingWay, if: isGivingWay) { return queue.plan(.deadline, at: now + bound) }
+        if waive(.givingWay, if: isGivingWay) { return queue.plan(.agreementDue, at: now + bound) }
         boundedElection()
     }
 
     /// Checks four leases later that all hosts still agree. They disagree while a new decree is
-    /// under way, so after a new one the check is repeated a lease later, up to eight times.
-    mutating func stillAgreed() {
-        let slot = histories.reduce(0) { $0 + $1.highest }
-        if isElectable, !agree, slot > slotPolled, polls < 8 {
+    /// under way, so after a new one the check is repeated a lease later.
+    mutating func endObservation() {
+        if isElectable, !agree, ending.extendObservation(for: histories.map(\.highest)) {
             waive(.newDecree)
-            polls = polls + 1
-            slotPolled = slot
-            queue.plan(.end, at: now + plan.lease)
+            queue.plan(.endObservation, at: now + plan.lease)
             return
         }
-        if isElectable, now < settledAt + settleTimeout, let reason = reasonToWait {
+        if isElectable, now < ending.settledAt + settleTimeout, let reason = reasonToWait {
             waive(reason)
-            queue.plan(.end, at: now + plan.lease)
+            queue.plan(.endObservation, at: now + plan.lease)
             return
         }
         isOver = true
@@ -121,8 +116,8 @@ extension World {
         leadershipIsStable()
         if !agree { violate("leadershipIsStable", "all hosts agreed, and no longer do") }
         removedHostsLeave()
-        if histories.count == 1, history.highest == slotsAgreed[0], plan.profile != .far {
-            idleIsCheap(for: now - settledAt)
+        if histories.count == 1, history.highest == ending.settledSlots[0], plan.profile != .far {
+            idleIsCheap(for: now - ending.settledAt)
         } else {
             waive(.notIdle)
         }
@@ -138,7 +133,7 @@ extension World {
             plan.seed.isMultiple(of: 25) && plan.settings.heartbeat >= .milliseconds(100)
         let waits = plan.profile == .sick || (isSampled && traceWriter == nil)
         if waive(.longRecovery, if: !waits) { return }
-        let timeout = 720 * Self.second
+        let timeout = Moment.minutes(12)
         let deadline = now + timeout
         var leaseDeadline = deadline
         while violation == nil, abnormality != nil,
