@@ -2,39 +2,40 @@
 
 import Paxos
 
-/// A node in a story without clocks. It only replies to letters.
+/// A node in a story without clocks. It only replies to messages.
 protocol PaperRole {
-    associatedtype Letter: CustomStringConvertible
-    /// Takes a letter and returns what the node sends.
-    mutating func receive(_ letter: Letter, from sender: Int) -> [Post<Letter>]
+    associatedtype Message: CustomStringConvertible
+    /// Takes a message and returns what the node sends.
+    mutating func receive(_ message: Message, from sender: Int) -> [Outgoing<Message>]
 }
 
-/// A letter and its recipient.
-struct Post<Letter> {
+/// A message and its recipient.
+struct Outgoing<Message> {
     let to: Int
-    let letter: Letter
+    let message: Message
 
-    /// The same letter to every node, the sender included.
-    static func toAll(_ letter: Letter, of count: Int = 3) -> [Post] {
-        (0..<count).map { Post(to: $0, letter: letter) }
+    /// The same message to every node, the sender included.
+    static func toAll(_ message: Message, of count: Int = 3) -> [Outgoing] {
+        (0..<count).map { Outgoing(to: $0, message: message) }
     }
 }
 
-/// The world of a story as papers tell it: without timeouts, and with letters that arrive when the
+/// The world of a story as papers tell it: without timeouts, and with messages that arrive when the
 /// script says so.
 ///
 /// The naive protocols run here, and so does Paxos in stories about its roles alone.
 struct PaperStage<Role: PaperRole> {
-    private struct Mail {
+    private struct Packet {
         let from: Int
         let to: Int
-        let letter: Role.Letter
+        let message: Role.Message
     }
 
     let names: [String]
     var roles: [Role]
-    private var mail: [Mail] = []
-    private var tick: Int64 = 0
+    private var inFlight: [Packet] = []
+    /// Counts the steps of the script, because only events of one step may share a row of the diagram.
+    private var step: Int64 = 0
     private var diagram: Diagram
     private var claims: [Claim] = []
 
@@ -44,8 +45,8 @@ struct PaperStage<Role: PaperRole> {
         diagram = Diagram(columns: names, showsTime: false, lines: names.map { _ in .follows })
     }
 
-    /// Whether no letter is under way to a live node, so that nothing more can happen.
-    var isSilent: Bool { mail.allSatisfy { isDown($0.to) } }
+    /// Whether no message is under way to a live node, so that nothing more can happen.
+    var isSilent: Bool { inFlight.allSatisfy { isDown($0.to) } }
 
     private func isDown(_ index: Int) -> Bool { diagram.lines[index] == .down }
 
@@ -56,26 +57,26 @@ struct PaperStage<Role: PaperRole> {
         return index
     }
 
-    /// Lets a node act without a letter.
-    mutating func act(_ name: String, _ does: (inout Role) -> [Post<Role.Letter>]) {
+    /// Lets a node take the initiative, and sends the messages that it returns.
+    mutating func run(on name: String, _ action: (inout Role) -> [Outgoing<Role.Message>]) {
         let at = at(name)
-        let posts = does(&roles[at])
-        dispatch(posts, from: at)
+        let sent = action(&roles[at])
+        dispatch(sent, from: at)
     }
 
-    /// A letter to the sender itself arrives at once.
-    private mutating func dispatch(_ posts: [Post<Role.Letter>], from: Int) {
-        for post in posts {
-            if post.to == from {
-                let more = roles[from].receive(post.letter, from: from)
+    /// A message to the sender itself arrives at once.
+    private mutating func dispatch(_ sent: [Outgoing<Role.Message>], from: Int) {
+        for outgoing in sent {
+            if outgoing.to == from {
+                let more = roles[from].receive(outgoing.message, from: from)
                 dispatch(more, from: from)
             } else {
-                mail.append(Mail(from: from, to: post.to, letter: post.letter))
+                inFlight.append(Packet(from: from, to: outgoing.to, message: outgoing.message))
             }
         }
     }
 
-    /// Delivers the oldest letter to each receiver, all at one moment. With `word` only letters
+    /// Delivers the oldest message to each receiver, all at one moment. With `word` only messages
     /// that begin with it count.
     mutating func deliver(
         _ from: String,
@@ -83,59 +84,59 @@ struct PaperStage<Role: PaperRole> {
         word: String = "",
         late: Bool = false
     ) {
-        tick += 3000
-        for name in receivers { hand(at(from), at(name), word, late: late) }
+        step += 1
+        for name in receivers { deliverOldest(at(from), at(name), word, late: late) }
     }
 
-    /// Delivers every letter to live nodes, and the replies, until no letter is left.
+    /// Delivers every message to live nodes, and the replies, until no message is left.
     mutating func deliverAll() {
         while !isSilent {
-            tick += 3000
-            for one in mail { hand(one.from, one.to, late: false) }
+            step += 1
+            for packet in inFlight { deliverOldest(packet.from, packet.to, late: false) }
         }
     }
 
-    private mutating func hand(_ from: Int, _ to: Int, _ word: String = "", late: Bool) {
-        let one = take(from, to, word)
-        draw(one, isDown(to) ? .lost : late ? .cameLate : .came)
+    private mutating func deliverOldest(_ from: Int, _ to: Int, _ word: String = "", late: Bool) {
+        let packet = take(from, to, word)
+        draw(packet, isDown(to) ? .lost : late ? .cameLate : .came)
         guard !isDown(to) else { return }
-        let posts = roles[to].receive(one.letter, from: from)
-        dispatch(posts, from: to)
+        let sent = roles[to].receive(packet.message, from: from)
+        dispatch(sent, from: to)
     }
 
-    private mutating func take(_ from: Int, _ to: Int, _ word: String = "") -> Mail {
-        let index = mail.firstIndex {
-            $0.from == from && $0.to == to && "\($0.letter)".hasPrefix(word)
+    private mutating func take(_ from: Int, _ to: Int, _ word: String = "") -> Packet {
+        let index = inFlight.firstIndex {
+            $0.from == from && $0.to == to && "\($0.message)".hasPrefix(word)
         }
         guard let index else {
-            preconditionFailure("no letter \(word) from \(names[from]) to \(names[to])")
+            preconditionFailure("no message \(word) from \(names[from]) to \(names[to])")
         }
-        return mail.remove(at: index)
+        return inFlight.remove(at: index)
     }
 
-    /// Loses the oldest letter to each receiver.
+    /// Loses the oldest message to each receiver.
     mutating func lose(_ from: String, to receivers: String...) {
-        tick += 3000
+        step += 1
         for name in receivers { draw(take(at(from), at(name)), .lost) }
     }
 
-    private mutating func draw(_ one: Mail, _ fate: Diagram.Fate) {
-        diagram.add(.arrow(from: one.from, "\(one.letter)", fate), on: one.to, at: tick)
+    private mutating func draw(_ packet: Packet, _ fate: Diagram.Fate) {
+        diagram.add(.arrow(from: packet.from, "\(packet.message)", fate), on: packet.to, at: step)
     }
 
     /// Writes a remark beside a node's line.
     mutating func annotate(_ name: String, _ mark: Diagram.Mark, _ text: String) {
-        tick += 1000
-        diagram.add(.mark(mark, text), on: at(name), at: tick)
+        step += 1
+        diagram.add(.mark(mark, text), on: at(name), at: step)
     }
 
     /// Writes a sentence across the diagram.
     mutating func annotate(_ text: String) {
-        tick += 1000
-        diagram.add(.note(text), at: tick)
+        step += 1
+        diagram.add(.note(text), at: step)
     }
 
-    /// Crashes a node. Its letters stay under way.
+    /// Crashes a node. Its messages stay under way.
     mutating func crash(_ name: String) {
         annotate(name, .crashes, "crashes")
         diagram.lines[at(name)] = .down
@@ -161,7 +162,7 @@ struct PaperNode: PaperRole {
     /// The value that this node knows to be chosen.
     private(set) var chosen: String?
 
-    enum Letter: CustomStringConvertible {
+    enum Message: CustomStringConvertible {
         case prepare(Prepare)
         case promise(Promise<String>)
         case accept(Accept<String>)
@@ -199,15 +200,17 @@ struct PaperNode: PaperRole {
     private var quorum: Quorum { Quorum(of: everybody) }
 
     /// Takes a ballot above all that it has seen, and asks for promises.
-    mutating func stand() -> [Post<Letter>] {
+    mutating func stand() -> [Outgoing<Message>] {
         let ballot = Ballot(round: acceptor.promised.round + 1, owner: id)
         proposer = Proposer(ballot: ballot)
-        return Post.toAll(.prepare(Prepare(ballot: ballot, slot: 1)), of: everybody.count)
+        return Outgoing.toAll(.prepare(Prepare(ballot: ballot, slot: 1)), of: everybody.count)
     }
 
-    mutating func receive(_ letter: Letter, from sender: Int) -> [Post<Letter>] {
-        func back(_ letter: Letter) -> [Post<Letter>] { [Post(to: sender, letter: letter)] }
-        switch letter {
+    mutating func receive(_ message: Message, from sender: Int) -> [Outgoing<Message>] {
+        func back(_ message: Message) -> [Outgoing<Message>] {
+            [Outgoing(to: sender, message: message)]
+        }
+        switch message {
         case .prepare(let prepare):
             switch acceptor.receive(prepare) {
             case .promise(let promise): return back(.promise(promise))
@@ -220,7 +223,7 @@ struct PaperNode: PaperRole {
                 proposer?.isPrepared(for: 1, by: quorum) ?? false,
                 let accept = proposer?.propose(ownValue, for: 1, quorum: quorum)
             else { return [] }
-            return Post.toAll(.accept(accept), of: everybody.count)
+            return Outgoing.toAll(.accept(accept), of: everybody.count)
         case .accept(let accept):
             switch acceptor.receive(accept) {
             case .accepted(let accepted): return back(.accepted(accepted))

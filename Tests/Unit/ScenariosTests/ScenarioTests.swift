@@ -51,7 +51,7 @@ struct ScenarioTests {
 
     private static func performance(holds: Bool) -> Performance {
         var stage = PaperNode.stage(["n1", "n2", "n3"], values: ["A", "B", "C"])
-        stage.act("n1") { $0.stand() }
+        stage.run(on: "n1") { $0.stand() }
         stage.deliverAll()
         stage.claim("n1's value is chosen", stage.roles[0].chosen == "A")
         stage.claim("1 < 0 & 0 > 1", holds)

@@ -31,8 +31,8 @@ private struct Agreeable: PaperRole {
     var yes: Set<Int> = []
     var leads: Bool { yes.count > 2 }
 
-    mutating func receive(_ letter: String, from sender: Int) -> [Post<String>] {
-        if letter == "may I lead?" { return [Post(to: sender, letter: "yes")] }
+    mutating func receive(_ message: String, from sender: Int) -> [Outgoing<String>] {
+        if message == "may I lead?" { return [Outgoing(to: sender, message: "yes")] }
         yes.insert(sender)
         return []
     }
@@ -49,8 +49,8 @@ extension Scenario {
 
     private static func naiveElection() -> Act {
         var stage = PaperStage(five) { _ in Agreeable() }
-        stage.act("n1") { _ in [0, 1, 2].map { Post(to: $0, letter: "may I lead?") } }
-        stage.act("n5") { _ in [4, 3, 2].map { Post(to: $0, letter: "may I lead?") } }
+        stage.run(on: "n1") { _ in [0, 1, 2].map { Outgoing(to: $0, message: "may I lead?") } }
+        stage.run(on: "n5") { _ in [4, 3, 2].map { Outgoing(to: $0, message: "may I lead?") } }
         stage.deliverAll()
         for name in ["n1", "n5"] { stage.annotate(name, .breaks, "leads") }
         stage.claim(
@@ -66,8 +66,8 @@ extension Scenario {
 
     private static func electionByBallot() -> Act {
         var stage = PaperNode.stage(five, values: ["A", "-", "-", "-", "B"])
-        stage.act("n1") { $0.stand() }
-        stage.act("n5") { $0.stand() }
+        stage.run(on: "n1") { $0.stand() }
+        stage.run(on: "n5") { $0.stand() }
         stage.lose("n1", to: "n4", "n5")
         stage.lose("n5", to: "n1", "n2")
         stage.deliver("n1", to: "n2", "n3")
@@ -133,12 +133,12 @@ extension Scenario {
         var proposer = "n1"
         var rival = "n3"
         let rounds = 4
-        stage.act(proposer) { $0.stand() }
+        stage.run(on: proposer) { $0.stand() }
         stage.deliver(proposer, to: "n2", rival, word: "prepare")
         for _ in 0..<rounds {
             // The rival takes a higher ballot in the meantime.
             stage.deliver("n2", to: proposer, word: "promise")
-            stage.act(rival) { $0.stand() }
+            stage.run(on: rival) { $0.stand() }
             stage.deliver(rival, to: "n2", proposer, word: "prepare")
             stage.deliver(proposer, to: "n2", word: "accept")
             stage.deliver("n2", to: proposer, word: "no")

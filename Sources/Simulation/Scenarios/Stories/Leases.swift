@@ -96,19 +96,19 @@ private struct Unleased: PaperRole {
     var leads: Bool
     var told: String?
 
-    mutating func receive(_ letter: String, from sender: Int) -> [Post<String>] {
-        switch letter {
+    mutating func receive(_ message: String, from sender: Int) -> [Outgoing<String>] {
+        switch message {
         case "vote, term 2":
             leads = false
-            return [Post(to: sender, letter: "granted, term 2")]
+            return [Outgoing(to: sender, message: "granted, term 2")]
         case "granted, term 2":
             // Its own vote and this one are two of three.
             leads = true
             x = 2
-            return [Post(to: 2, letter: "term 2: x = 2")]
+            return [Outgoing(to: 2, message: "term 2: x = 2")]
         case "term 2: x = 2": x = 2
-        case "x?": return leads ? [Post(to: sender, letter: "x = \(x)")] : []
-        default: told = letter
+        case "x?": return leads ? [Outgoing(to: sender, message: "x = \(x)")] : []
+        default: told = message
         }
         return []
     }
@@ -124,13 +124,13 @@ extension Scenario {
     private static func withoutLease() -> Act {
         var stage = PaperStage(["n1", "n2", "n3", "reader"]) { Unleased(leads: $0 == 0) }
         stage.annotate("n1 leads in term 1, x = 1; the cut: n1 and a reader | n2 n3")
-        stage.act("n2") { _ in [0, 2].map { Post(to: $0, letter: "vote, term 2") } }
+        stage.run(on: "n2") { _ in [0, 2].map { Outgoing(to: $0, message: "vote, term 2") } }
         stage.lose("n2", to: "n1")
         stage.deliver("n2", to: "n3")
         stage.deliver("n3", to: "n2")
         stage.annotate("n2", .leads, "leads, term 2")
         stage.deliver("n2", to: "n3")
-        stage.act("reader") { _ in [Post(to: 0, letter: "x?")] }
+        stage.run(on: "reader") { _ in [Outgoing(to: 0, message: "x?")] }
         stage.deliver("reader", to: "n1")
         stage.deliver("n1", to: "reader")
         stage.annotate("reader", .breaks, "a stale read")

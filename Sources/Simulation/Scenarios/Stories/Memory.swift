@@ -77,17 +77,17 @@ extension Scenario {
 
     private static func forgotten() -> Act {
         var stage = PaperNode.stage(["n1", "n2", "n3"], values: ["A", "-", "B"])
-        stage.act("n1") { $0.stand() }
+        stage.run(on: "n1") { $0.stand() }
         stage.deliver("n1", to: "n2")
         stage.deliver("n2", to: "n1")
-        stage.act("n3") { $0.stand() }
+        stage.run(on: "n3") { $0.stand() }
         stage.deliver("n3", to: "n2")
         stage.deliver("n2", to: "n3")
         stage.deliver("n3", to: "n2")
         stage.deliver("n2", to: "n3")
         stage.annotate("n3", .learns, "B is chosen")
         stage.annotate("n2", .breaks, "forgets")
-        stage.act("n2") { node in
+        stage.run(on: "n2") { node in
             node.acceptor = Acceptor()
             return []
         }

@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This is safe, but it stops forever when one host dies: no host can tell a dead host from a slow
-// one. With more hosts it stops more often.
+// Four protocols that are simpler than Paxos, each with a story of how it fails.
+
+// Waiting until all hosts agree is safe, but stops forever when one host dies, because the others
+// cannot tell a dead host from a slow one. With more hosts it stops more often.
 
 private struct Unanimous: PaperRole {
     var agreed: Set<Int> = []
     var hasDecided = false
 
-    mutating func receive(_ letter: String, from sender: Int) -> [Post<String>] {
-        switch letter {
-        case "propose A": return [Post(to: sender, letter: "yes to A")]
+    mutating func receive(_ message: String, from sender: Int) -> [Outgoing<String>] {
+        switch message {
+        case "propose A": return [Outgoing(to: sender, message: "yes to A")]
         case "yes to A":
             agreed.insert(sender)
-            return agreed.count == 3 ? Post.toAll("decided A") : []
+            return agreed.count == 3 ? Outgoing.toAll("decided A") : []
         default:
             hasDecided = true
             return []
@@ -27,7 +29,7 @@ extension Scenario {
         source: "J. Gray, Notes on Data Base Operating Systems, 1978"
     ) {
         var stage = PaperStage(["n1", "n2", "n3"]) { _ in Unanimous() }
-        stage.act("n1") { _ in Post.toAll("propose A") }
+        stage.run(on: "n1") { _ in Outgoing.toAll("propose A") }
         stage.deliver("n1", to: "n2")
         stage.crash("n3")
         stage.deliver("n1", to: "n3")
@@ -50,17 +52,20 @@ private struct FirstComeVoter: PaperRole {
     var vote: String?
     /// The votes that this node has received.
     var votes: [Int: String] = [:]
-    var hasMajority: Bool { Set(votes.values).count < votes.count }
+    /// Whether two of the three nodes have voted for the same value.
+    var hasMajority: Bool {
+        votes.values.contains { value in votes.values.count { $0 == value } >= 2 }
+    }
 
-    mutating func receive(_ letter: String, from sender: Int) -> [Post<String>] {
-        let value = String(letter.suffix(1))
-        if letter.hasPrefix("vote for ") {
+    mutating func receive(_ message: String, from sender: Int) -> [Outgoing<String>] {
+        let value = String(message.suffix(1))
+        if message.hasPrefix("vote for ") {
             votes[sender] = value
             return []
         }
         guard vote == nil else { return [] }
         vote = value
-        return Post.toAll("vote for \(value)")
+        return Outgoing.toAll("vote for \(value)")
     }
 }
 
@@ -72,7 +77,7 @@ extension Scenario {
     ) {
         var stage = PaperStage(["n1", "n2", "n3"]) { _ in FirstComeVoter() }
         for (name, value) in [("n1", "A"), ("n2", "B"), ("n3", "C")] {
-            stage.act(name) { _ in Post.toAll("propose \(value)") }
+            stage.run(on: name) { _ in Outgoing.toAll("propose \(value)") }
         }
         stage.deliverAll()
         for name in ["n1", "n2", "n3"] { stage.annotate(name, .breaks, "no majority") }
@@ -99,18 +104,18 @@ private struct Unnumbered: PaperRole {
     var takers: Set<Int> = []
     var chosen: String?
 
-    mutating func receive(_ letter: String, from sender: Int) -> [Post<String>] {
-        let words = letter.split(separator: " ").map(String.init)
+    mutating func receive(_ message: String, from sender: Int) -> [Outgoing<String>] {
+        let words = message.split(separator: " ").map(String.init)
         switch words[0] {
-        case "any": return [Post(to: sender, letter: "has \(value)")]
+        case "any": return [Outgoing(to: sender, message: "has \(value)")]
         case "has":
             answers[sender] = words[1]
             guard answers.count == 2 else { return [] }
             let found = answers.keys.sorted().compactMap { answers[$0] }.first { $0 != "none" }
-            return Post.toAll("take \(found ?? ownValue)")
+            return Outgoing.toAll("take \(found ?? ownValue)")
         case "take":
             value = words[1]
-            return [Post(to: sender, letter: "taken \(value)")]
+            return [Outgoing(to: sender, message: "taken \(value)")]
         default:
             takers.insert(sender)
             if takers.count == 2 { chosen = words[1] }
@@ -127,8 +132,8 @@ extension Scenario {
     ) {
         let names = ["n1", "n2", "n3"]
         var stage = PaperStage(names) { at in Unnumbered(ownValue: at == 0 ? "A" : "B") }
-        stage.act("n1") { _ in Post.toAll("any value?") }
-        stage.act("n3") { _ in Post.toAll("any value?") }
+        stage.run(on: "n1") { _ in Outgoing.toAll("any value?") }
+        stage.run(on: "n3") { _ in Outgoing.toAll("any value?") }
         stage.deliver("n1", to: "n2")
         stage.deliver("n3", to: "n2")
         stage.deliver("n2", to: "n1", "n3")
@@ -160,8 +165,8 @@ extension Scenario {
 private struct Follower: PaperRole {
     var decided: String?
 
-    mutating func receive(_ letter: String, from sender: Int) -> [Post<String>] {
-        decided = decided ?? String(letter.suffix(1))
+    mutating func receive(_ message: String, from sender: Int) -> [Outgoing<String>] {
+        decided = decided ?? String(message.suffix(1))
         return []
     }
 }
@@ -183,10 +188,10 @@ extension Scenario {
         let blocked = stage.act("Without a deputy")
 
         var deputy = PaperStage(["n1", "n2", "n3"]) { _ in Follower() }
-        deputy.act("n1") { _ in Post.toAll("decided A") }
+        deputy.run(on: "n1") { _ in Outgoing.toAll("decided A") }
         deputy.annotate("n1's messages are slow, and n2 has heard nothing until its timeout")
         deputy.annotate("n2", .stands, "takes over")
-        deputy.act("n2") { _ in Post.toAll("decided B") }
+        deputy.run(on: "n2") { _ in Outgoing.toAll("decided B") }
         deputy.deliver("n2", to: "n3")
         deputy.deliver("n1", to: "n2", "n3", late: true)
         for (name, value) in [("n1", "A"), ("n2", "B"), ("n3", "B")] {

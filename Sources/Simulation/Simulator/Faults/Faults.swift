@@ -45,6 +45,7 @@ package enum Fault: Int, CaseIterable, Sendable {
     case systemd
     case fullRun
     case check
+    /// A fault within the outage tolerance. Saved plans and `--only` depend on this name.
     case ripple
     case control
 

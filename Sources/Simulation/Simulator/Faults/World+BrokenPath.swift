@@ -28,9 +28,10 @@ extension World {
     /// Nil unless a failed job would move at once without the cut, and would leave nothing running.
     private func standbyForBrokenPath(from leader: Int) -> Int? {
         let moves: Bool = setup.usesUnits ? setup.moveAfter > .zero : setup.has(.program)
-        let hasNeighbour: Bool = setup.has(.sidecar) || setup.members.contains(JobSetup.promotion)
+        let hasSecondService: Bool =
+            setup.has(.sidecar) || setup.members.contains(JobSetup.promotion)
         let able = ableHosts.map(\.index).filter { abilities(of: $0) == .all }
-        guard moves, !hasNeighbour, !plan.has(.ripple), able.contains(leader),
+        guard moves, !hasSecondService, !plan.hasOnlyTolerableFaults, able.contains(leader),
             let quorum = history.newest?.quorum,
             hosts.count(where: { !$0.staysDown && quorum.contains($0.node) }) > quorum.needed
         else { return nil }
@@ -42,18 +43,5 @@ extension World {
         trace.record(now, one, .defect, isBroken ? 1 : 0, text)
         cuts[one][other] = isBroken ? 1 : 0
         cuts[other][one] = isBroken ? 1 : 0
-    }
-
-    /// A job that fails on the leader reaches a standby that only the other voters hear.
-    mutating func jobCrossesBrokenPath(to standby: Int) {
-        let settings: Settings = history.newest?.state.settings ?? plan.settings
-        // A crash loop needs a while to add up to five idle seconds, and units must stop and start.
-        let limit: Span = settings.downAfter + setup.moveAfter + settings.lease * 6 + .seconds(20)
-        let deadline: Moment = now + limit.nanoseconds * 11 / 10
-        while now < deadline {
-            if violation != nil || (leads(standby) && isJobUp(standby)) { return }
-            _ = pass(Self.second / 10)
-        }
-        violate("jobCrossesBrokenPath", "the job has been down for \(limit); " + activities)
     }
 }

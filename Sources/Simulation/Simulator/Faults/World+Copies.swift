@@ -8,20 +8,20 @@ import Paxos
 
 extension World {
     mutating func clone(_ host: Int) {
-        guard let idle = hosts.indices.first(where: { isIdle($0) }),
+        guard let copy = hosts.indices.first(where: { isUnusedMachine($0) }),
             host < plan.members, hosts[host].process?.isStarted ?? false
         else { return }
-        trace.record(now, idle, .clone, UInt64(host), "IS A COPY OF n\(host + 1)")
-        hosts[idle].copyState(hosts[host])
+        trace.record(now, copy, .clone, UInt64(host), "IS A COPY OF n\(host + 1)")
+        hosts[copy].copyState(hosts[host])
         hasCopies = true
         queue.plan(
-            .boot(host: idle),
+            .boot(host: copy),
             at: now + faultDice.pickLog(Self.shortestDowntime...plan.lease * 4)
         )
     }
 
     /// Whether this machine may get a copy of a disk.
-    func isIdle(_ host: Int) -> Bool {
+    func isUnusedMachine(_ host: Int) -> Bool {
         host >= plan.members && hosts[host].process == nil && hosts[host].stateOwner == host
     }
 

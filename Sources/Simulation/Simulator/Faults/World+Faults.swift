@@ -30,7 +30,7 @@ extension World {
             switch fault {
             case .readiness: plan.lease / 20...plan.lease * 4
             case .turnover, .upkeep: plan.lease / 4...plan.lease * 6
-            case .ripple: rippleInterval...rippleInterval * 2
+            case .ripple: tolerableFaultInterval...tolerableFaultInterval * 2
             case .blackout: plan.lease * 4...plan.lease * 32
             case .wipe, .recovery: plan.lease * 6...plan.lease * 40
             default: plan.lease / 2...plan.lease * 12
@@ -210,7 +210,7 @@ extension World {
 
     private mutating func wipe(_ host: Int) {
         // Without a decree an operator would have to found the cluster again.
-        guard history.newest != nil, !isIdle(host), hosts[host].process?.isStarted ?? true,
+        guard history.newest != nil, !isUnusedMachine(host), hosts[host].process?.isStarted ?? true,
             mayLoseDisk(host)
         else { return }
         crash(host, power: faultDice.one(in: 2))

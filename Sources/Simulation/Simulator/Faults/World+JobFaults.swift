@@ -133,8 +133,8 @@ extension World {
         }
     }
 
-    /// The shortest time between two ripples, so that they do not add up.
-    var rippleInterval: Moment { min(plan.lease * 6, plan.lease + 5 * Self.second) }
+    /// The shortest time between two tolerable faults, so that they do not add up.
+    var tolerableFaultInterval: Moment { min(plan.lease * 6, plan.lease + 5 * Self.second) }
 
     /// One disturbance that must end no job.
     mutating func injectTolerableFault() {

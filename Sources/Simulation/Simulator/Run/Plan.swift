@@ -194,6 +194,9 @@ package struct Plan: Sendable {
 
     func has(_ fault: Fault) -> Bool { bits[fault.rawValue] }
 
+    /// Whether the job must survive all faults of this world.
+    var hasOnlyTolerableFaults: Bool { has(.ripple) }
+
     /// Whether leaders run a job. In the other half of the worlds a hand-over waits for nothing.
     var hasJobs: Bool {
         !seed.isMultiple(of: 2) || profile == .narrow || profile == .jobs || profile == .sick

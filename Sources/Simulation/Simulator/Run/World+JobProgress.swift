@@ -53,7 +53,7 @@ extension World {
     mutating func expectJob() {
         for host in hosts.indices { endJobFaults(on: host) }
         beginOutage()
-        if !plan.has(.ripple) { addLastingFaults() }
+        if !plan.hasOnlyTolerableFaults { addLastingFaults() }
         if setup.has(.labelWriter) {
             let heartbeat = plan.settings.heartbeat.nanoseconds
             call(.writeLabel(count: 0, period: faultDice.pick(heartbeat / 3...heartbeat * 9 / 10)))
@@ -215,9 +215,9 @@ extension World {
         let moves = jobWatch.progress.unreadyMoves.most
         guard moves > 0 else { return .zero }
         // The promotion is a second service, so the waits double. This is the sum of all of them.
-        let hasNeighbour = setup.members.contains(JobSetup.promotion)
+        let hasSecondService = setup.members.contains(JobSetup.promotion)
         let doubling = Backoff(from: setup.moveAfter, to: .seconds(7200))
-        return .seconds(15) + (hasNeighbour ? doubling.delay(doublings: moves) : .zero)
+        return .seconds(15) + (hasSecondService ? doubling.delay(doublings: moves) : .zero)
     }
 
     /// From the election of a broken host until the next one leads.

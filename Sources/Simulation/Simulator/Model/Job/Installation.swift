@@ -20,9 +20,9 @@ struct Installation {
 
     init(_ plan: Plan) {
         var dice = Dice(seed: plan.seed, 21)
-        isUneven = plan.profile == .jobs && !plan.has(.ripple) && dice.one(in: 3)
+        isUneven = plan.profile == .jobs && !plan.hasOnlyTolerableFaults && dice.one(in: 3)
         if isUneven { lacking = Set((0..<plan.hosts).filter { _ in dice.one(in: 3) }) }
-        for host in 0..<plan.hosts where !plan.has(.ripple) {
+        for host in 0..<plan.hosts where !plan.hasOnlyTolerableFaults {
             switch dice.below(6) {
             case 0, 1: withoutAddress.insert(host)
             case 2 where host > 0 && !isUneven: withoutService.insert(host)
