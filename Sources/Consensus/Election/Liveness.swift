@@ -79,7 +79,8 @@ struct Liveness: Hashable, Sendable {
         if downSince != nil, !answersLeader { heardOnlyHereSince = heardOnlyHereSince ?? now }
     }
 
-    /// Returns whether it is time to report that the peer belongs to another cluster.
+    /// Returns whether it is time to report that the peer belongs to another cluster. For such a
+    /// peer, `heardAt` is the time of the last report, and not of the last message.
     mutating func heardFromOtherCluster(at now: Instant) -> Bool {
         heardAt.fireIfDue(now, after: .reportInterval)
     }
@@ -140,6 +141,7 @@ struct Liveness: Hashable, Sendable {
         }
     }
 
+    /// For the explorer, only whether a peer was heard matters. `.never` is a time that stays recent.
     mutating func forgetIncidentals() {
         aliveAt = nil
         heardOnlyHereSince = nil

@@ -10,9 +10,9 @@ internal import SystemPackage
 /// A free file lock alone proves nothing, because programs such as sudo(8) close the descriptor. So
 /// the work is over only if the file is also empty, or names a control group that is gone:
 ///
-///     empty ── the command starts ──▶ filled ── electctl or a witness sees its end ──▶ empty
+///     empty ── the command starts ──▶ filled ── electctl or a guard sees its end ──▶ empty
 ///
-/// The first line has the control group or `unknown`, and each further line names a witness.
+/// The first line has the control group or `unknown`, and each further line names a guard.
 package final class LockRecord {
     package enum State {
         case inUse
@@ -46,11 +46,11 @@ package final class LockRecord {
     }
 
     /// Fills the record, and lets future child processes inherit its file lock.
-    package func begin(in group: ControlGroup?, witnesses: [String]) throws(SystemError) {
+    package func begin(in group: ControlGroup?, guards: [String]) throws(SystemError) {
         guard fcntl(locked.descriptor.rawValue, F_DUPFD, Self.lowestInherited) >= 0 else {
             throw SystemError("duplicate", file.path, Errno(rawValue: errno))
         }
-        let lines: [String] = [group?.text ?? "unknown"] + witnesses
+        let lines: [String] = [group?.text ?? "unknown"] + guards
         try file.write(lines.flatMap { "\($0)\n".utf8 }, at: 0)
     }
 
@@ -70,11 +70,11 @@ package final class LockRecord {
         if result != -ENOENT { try checked(result, "remove", "\(directory)/\(key)") }
     }
 
-    /// Empties the records that name this witness, which has seen all its descendants end.
-    package static func end(witnessedBy witness: String, in directory: String) {
+    /// Empties the records that name this guard, which has seen all its descendants end.
+    package static func end(below guardName: String, in directory: String) {
         for key in (try? FileSystem.entries(of: directory)) ?? [] {
             guard let file = try? open(key, in: directory, CLINUX_READ_WRITE) else { continue }
-            if lines(of: file)?.contains(witness) == true { try? file.descriptor.resize(to: 0) }
+            if lines(of: file)?.contains(guardName) == true { try? file.descriptor.resize(to: 0) }
         }
     }
 

@@ -9,15 +9,15 @@ internal import RecordFormat
 
 /// Why `electctl recover` cannot use a state directory.
 public enum RecoveringError: Error, Equatable, Sendable, CustomStringConvertible {
-    case nothing(path: String, reason: String)
-    case root(RecoveryDecreeError)
+    case unusableState(path: String, reason: String)
+    case invalidDecree(RecoveryDecreeError)
     case inUse(String)
     case system(SystemError)
 
     public var description: String {
         switch self {
-        case .nothing(let path, let reason): "\(path): \(reason)"
-        case .root(let error): error.description
+        case .unusableState(let path, let reason): "\(path): \(reason)"
+        case .invalidDecree(let error): error.description
         case .inUse(let message): message
         case .system(let error): "\(error)"
         }
@@ -25,7 +25,7 @@ public enum RecoveringError: Error, Equatable, Sendable, CustomStringConvertible
 }
 
 /// Reads the record without a lock.
-public func inspect(_ path: String) throws(RecoveringError) -> Record {
+public func readRecord(at path: String) throws(RecoveringError) -> Record {
     let directory = try attempt(Directory.open(path))
     return try readRecord(directory).record
 }
@@ -42,7 +42,7 @@ public func recover(at path: String, keeping kept: [String], above: UInt64 = 0)
     let directory = try openAndLock(path)
     var (record, slots) = try readRecord(directory)
     guard let decided = record.decided else {
-        throw .nothing(
+        throw .unusableState(
             path: path,
             reason: "this host never belonged to a cluster; there is nothing to recover"
         )
@@ -52,7 +52,7 @@ public func recover(at path: String, keeping kept: [String], above: UInt64 = 0)
         let now = WallClock.microseconds / 1000
         state = try record.root(keeping: kept, after: decided, above: above, wallClock: now)
     } catch {
-        throw .root(error)
+        throw .invalidDecree(error)
     }
     let root = Decree(state, digest: SHA256Digest.self)
     let file = try attempt(directory.open(StateFile.record, .readWrite))
@@ -66,7 +66,7 @@ public func recover(at path: String, keeping kept: [String], above: UInt64 = 0)
 public func followRecovery(at path: String) throws(RecoveringError) -> String? {
     let directory = try openAndLock(path)
     let stored = try attempt(directory.loadState(SHA256Digest.self))
-    if let reason = stored.reasonToStay { throw .nothing(path: path, reason: reason) }
+    if let reason = stored.reasonToStay { throw .unusableState(path: path, reason: reason) }
     let suffix = stored.isOfACluster ? try attempt(directory.setAside()) : nil
     try attempt(directory.removeIfPresent(Tombstone.name))
     return suffix
@@ -125,21 +125,21 @@ private func readRecord(
     let tombstone = try attempt(Tombstone(in: directory))
     let stored = try attempt(directory.loadState(SHA256Digest.self))
     if let tombstone {
-        throw .nothing(path: directory.path, reason: tombstone.message(at: directory.path))
+        throw .unusableState(path: directory.path, reason: tombstone.message(at: directory.path))
     }
     switch stored {
     case .whole(_, let record, let slots): return (record, slots)
     case .none:
-        throw .nothing(
+        throw .unusableState(
             path: directory.path,
             reason: "there is no state of electd in it; name the state directory of a member"
         )
     case .lost(let lost):
-        throw .nothing(
+        throw .unusableState(
             path: directory.path,
             reason: "\(lost.reason), so the state of this host is unknown; recover on another one"
         )
     case .unreadable(let reason):
-        throw .nothing(path: directory.path, reason: reason.description)
+        throw .unusableState(path: directory.path, reason: reason.description)
     }
 }

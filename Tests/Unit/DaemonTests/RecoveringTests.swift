@@ -25,10 +25,10 @@ struct RecoveringTests {
             _ = consume state
         }
         let root = try recover(at: path, keeping: ["db3"])
-        #expect(try inspect(path).decided == root)
+        #expect(try readRecord(at: path).decided == root)
         // No other host has the new cluster, so these files must stay.
         #expect(throws: RecoveringError.self) { try followRecovery(at: path) }
-        #expect(try inspect(path).decided == root)
+        #expect(try readRecord(at: path).decided == root)
     }
 
     @Test("'recover --follow' renames the files once")
@@ -38,7 +38,7 @@ struct RecoveringTests {
         do { _ = try belong(at: path) }
         #expect(try followRecovery(at: path) == "lost.1")
         #expect(try followRecovery(at: path) == nil)
-        #expect(throws: RecoveringError.self) { try inspect(path) }
+        #expect(throws: RecoveringError.self) { try readRecord(at: path) }
         let fresh = try OpenedState(at: path, name: "db1")
         #expect(fresh.record.origin == .join && fresh.record.decided == nil)
     }
@@ -69,7 +69,7 @@ struct FollowingTests {
         try directory.replace("record", with: [1], mode: 0o600, durable: false)
         try Tombstone(of: "db1", by: nil, time: "today").write(in: directory)
         let reason = "another release of electd wrote it; install that one, nothing was changed"
-        #expect(throws: RecoveringError.nothing(path: directory.path, reason: reason)) {
+        #expect(throws: RecoveringError.unusableState(path: directory.path, reason: reason)) {
             try followRecovery(at: directory.path)
         }
         #expect(try Tombstone(in: directory) != nil)

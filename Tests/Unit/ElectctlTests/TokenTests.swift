@@ -89,13 +89,13 @@ struct TokenTests {
     @Test("a host may fail only if a majority and another leader remain")
     func outcome() {
         var status = Samples.status(Samples.answer())
-        #expect(status.outcome.contains("not fault-tolerant yet"))
+        #expect(status.setupSummary.contains("not fault-tolerant yet"))
         status.quorum.reachable = 3
-        #expect(status.outcome == "db1 is a voter of prod-db: 1 of 3 hosts may fail")
+        #expect(status.setupSummary == "db1 is a voter of prod-db: 1 of 3 hosts may fail")
         var returning = status
         returning.members[0].up = false
-        #expect(returning.outcome.contains("but counts as down"))
+        #expect(returning.setupSummary.contains("but counts as down"))
         status.members[0].role = .witness
-        #expect(status.outcome.contains("not fault-tolerant yet"))
+        #expect(status.setupSummary.contains("not fault-tolerant yet"))
     }
 }

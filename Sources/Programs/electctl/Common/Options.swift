@@ -130,7 +130,7 @@ extension Failure {
 
     init(_ error: RecoveringError) {
         switch error {
-        case .nothing, .root, .inUse: self.init(.refused, error.description)
+        case .unusableState, .invalidDecree, .inUse: self.init(.refused, error.description)
         case .system(let cause): self.init(cause)
         }
     }

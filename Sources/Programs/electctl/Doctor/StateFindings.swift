@@ -164,7 +164,7 @@ extension StateSnapshot {
             record = "stopped, and removed from its cluster"
         } else if (try? directory.contains("identity")) ?? false {
             do throws(RecoveringError) {
-                let found = try inspect(path)
+                let found = try readRecord(at: path)
                 name = "\(found.node)"
                 let decree = found.decided.map { "decree \($0.slot)" } ?? "no decree yet"
                 record = "stopped; the state of \(found.node), \(decree)"

@@ -112,9 +112,9 @@ struct LockClaimant {
 
     private mutating func beginRecord() throws(Failure) {
         guard let record else { return }
-        let witnesses = LockWitnesses(socket: daemon.socket)
+        let supervisors = LockSupervisors(socket: daemon.socket)
         do {
-            try record.begin(in: witnesses.leaderUnit, witnesses: witnesses.guards)
+            try record.begin(in: supervisors.leaderUnit, guards: supervisors.guards)
             // LVM's commands warn about every descriptor that they inherit.
             ProcessEnvironment["LVM_SUPPRESS_FD_WARNINGS"] = "1"
         } catch {

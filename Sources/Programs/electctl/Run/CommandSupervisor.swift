@@ -87,7 +87,7 @@ struct CommandSupervisor: ~Copyable {
             let guardName: String? = ProcessStatus.uniqueName(
                 of: guardPID == 0 ? CurrentProcess.id : guardPID
             )
-            let locks = LockWitnesses(socket: socket)
+            let locks = LockSupervisors(socket: socket)
             if guardPID == 0 {
                 try runGuard(for: electctl)
                 locks.confirmEnd(below: guardName)

@@ -52,9 +52,9 @@ extension HostSetup {
                 daemon.deadline <= .now() || status.isSettled(state)
             {
                 for remark in status.remarks(state) { standardError(remark) }
-                return .done(status.outcome)
+                return .done(status.setupSummary)
             }
-            let reason = state?.namesake ?? Self.reason(status, members)
+            let reason = state?.nameConflictAdvice ?? Self.reason(status, members)
             return .waiting(reason, advice: "electd keeps trying")
         }
     }
@@ -79,7 +79,7 @@ extension HostSetup {
 
 extension HostState {
     /// The advice if a member with another identity has the name of this host.
-    fileprivate var namesake: String? {
+    fileprivate var nameConflictAdvice: String? {
         guard member == nil, let other = cluster?.member(named: name) else { return nil }
         if other.isUp {
             return "another \(name) still counts as up: wait if this host replaces it, otherwise "
@@ -111,7 +111,7 @@ extension Status {
     }
 
     /// The final message of the setup: this host's role, and how many hosts may fail.
-    var outcome: String {
+    var setupSummary: String {
         let role = members.first { $0.name == selfName }?.role ?? .observer
         let place =
             "\(selfName) is \(role == .observer ? "an" : "a") \(role.rawValue) of \(cluster)"

@@ -67,7 +67,7 @@ struct RecoverCommand: ParsableCommand {
 
     private func begin(at path: String, _ names: [String]) throws(Failure) {
         let record: Record
-        do { record = try inspect(path) } catch { throw Failure(error) }
+        do { record = try readRecord(at: path) } catch { throw Failure(error) }
         if let directory = try? Directory.open(path),
             let objection = MachineBinding.objection(to: directory)
         {
@@ -110,7 +110,7 @@ struct RecoverCommand: ParsableCommand {
             )
         }
         // Do not ask if the state is unreadable or the member was removed, since no vote is lost.
-        if !yes, let record = try? inspect(path), let risk = record.riskOfFollowing {
+        if !yes, let record = try? readRecord(at: path), let risk = record.riskOfFollowing {
             try ask(risk, "recover --follow")
         }
         let ending: String?
@@ -140,7 +140,7 @@ struct RecoverCommand: ParsableCommand {
             var failures: [Failure] = []
             for path in directories {
                 do throws(RecoveringError) {
-                    records.append((path, try inspect(path)))
+                    records.append((path, try readRecord(at: path)))
                 } catch {
                     failures.append(Failure(error))
                 }

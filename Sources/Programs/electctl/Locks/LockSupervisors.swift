@@ -8,7 +8,7 @@ import VirtualIP
 
 /// Finds out who can confirm the end of a locked command if `electctl lock` is killed with it: the
 /// guard of an `electctl run` above it, or the kernel for a leader unit.
-struct LockWitnesses {
+struct LockSupervisors {
     let socket: String
 
     /// The guards adopt all orphans of the command, so they know when no process of it is left.
@@ -49,7 +49,7 @@ struct LockWitnesses {
     func confirmEnd(below guardName: String?) {
         guard let guardName else { return }
         for runtime in runtimeDirectories {
-            LockRecord.end(witnessedBy: guardName, in: RuntimeFile.locks.path(in: runtime))
+            LockRecord.end(below: guardName, in: RuntimeFile.locks.path(in: runtime))
         }
     }
 
