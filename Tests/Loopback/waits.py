@@ -3,6 +3,7 @@
 
 import contextlib
 import signal
+from typing import NamedTuple
 
 import pytest
 
@@ -14,24 +15,33 @@ from harness.waiting import eventually
 
 NO_DAEMON = 69
 TIMED_OUT = 124
-# For each command: its exit status if the daemon is absent or hangs, whether it then ends at its timeout, and what it
-# waits for during the restart. A change outlasts its timeout, because only the reply has its outcome.
+
+
+class Expected(NamedTuple):
+    # The exit status if the daemon is absent or hangs.
+    status: int
+    # A change outlasts its timeout, because only the reply has its outcome.
+    ends_at_timeout: bool = True
+    # What the command says that it waits for during the restart.
+    goal: str | None = None
+
+
 TABLE = {
-    "set jobs=off": (NO_DAEMON, False, "until the job has ended"),
-    "wait-leader --self": (TIMED_OUT, True, "for this host to lead"),
-    "wait-leader --lost": (0, True, None),
-    "job --wait": (TIMED_OUT, True, "until the job runs"),
-    "wait-ready": (TIMED_OUT, True, "until this host is ready"),
-    "ok-to-stop --wait": (TIMED_OUT, True, "until this host may be stopped"),
-    "lock deploy": (TIMED_OUT, True, "for the lock deploy"),
-    "unlock deploy": (NO_DAEMON, True, None),
-    "set lease=20s": (NO_DAEMON, True, None),
-    "transfer --verify": (NO_DAEMON, True, None),
-    "transfer --wait": (NO_DAEMON, False, None),
-    "drain": (NO_DAEMON, False, None),
-    "leave --config {config}": (NO_DAEMON, False, None),
+    "set jobs=off": Expected(NO_DAEMON, ends_at_timeout=False, goal="until the job has ended"),
+    "wait-leader --self": Expected(TIMED_OUT, goal="for this host to lead"),
+    "wait-leader --lost": Expected(0),
+    "job --wait": Expected(TIMED_OUT, goal="until the job runs"),
+    "wait-ready": Expected(TIMED_OUT, goal="until this host is ready"),
+    "ok-to-stop --wait": Expected(TIMED_OUT, goal="until this host may be stopped"),
+    "lock deploy": Expected(TIMED_OUT, goal="for the lock deploy"),
+    "unlock deploy": Expected(NO_DAEMON),
+    "set lease=20s": Expected(NO_DAEMON),
+    "transfer --verify": Expected(NO_DAEMON),
+    "transfer --wait": Expected(NO_DAEMON, ends_at_timeout=False),
+    "drain": Expected(NO_DAEMON, ends_at_timeout=False),
+    "leave --config {config}": Expected(NO_DAEMON, ends_at_timeout=False),
     # Without systemd, `create` and `join` leave it to the operator to start a daemon that does not answer.
-    "create test --config {config}": (0, True, None),
+    "create test --config {config}": Expected(0),
 }
 
 
@@ -57,10 +67,11 @@ def without_an_answer(hosts, number):
         }
         if number == signal.SIGSTOP:
             does(host, "wait-leader", "--timeout=4500ms", status=TIMED_OUT)
-            assert [line for line, caller in callers.items() if TABLE[line][1] and caller.poll() is None] == []
+            running = [line for line, caller in callers.items() if caller.poll() is None]
+            assert [line for line in running if TABLE[line].ends_at_timeout] == []
         for line, caller in callers.items():
             code, said = result(caller)
-            assert code == TABLE[line][0], (line, said)
+            assert code == TABLE[line].status, (line, said)
 
 
 @pytest.mark.case
@@ -77,12 +88,12 @@ def across_a_restart(hosts):
         callers = {"set jobs=off": stack.enter_context(started(host, "set", "jobs=off"))}
         hears(callers["set jobs=off"], b"by decree")
         eventually("the job is stopping", lambda: status(host)["job"]["state"] == "stopping")
-        for line, (_, _, goal) in TABLE.items():
-            if goal and line not in callers:
+        for line, expected in TABLE.items():
+            if expected.goal and line not in callers:
                 callers[line] = stack.enter_context(started(host, *line.split()))
         standby = stack.enter_context(started(host, "run", "--", "cat"))
         for line, caller in callers.items():
-            hears(caller, f"electctl: waiting {TABLE[line][2]}".encode())
+            hears(caller, f"electctl: waiting {TABLE[line].goal}".encode())
         host.kill()
         does(host, "wait-leader", "--timeout=500ms", status=TIMED_OUT)
         restart(host)

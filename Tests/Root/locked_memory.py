@@ -19,6 +19,9 @@ from harness.processes import children
 # Root may lock any amount, unless it gives up this capability.
 LIMITED = ["prlimit", "--memlock=0", "setpriv", "--bounding-set=-ipc_lock"]
 NEVER_READ = (".rela.dyn", ".eh_frame", ".eh_frame_hdr")
+# Two flags of an entry in the page table; see /proc/pid/pagemap in proc(5).
+PRESENT = 1 << 63
+FILE_BACKED = 1 << 61
 
 Page = collections.namedtuple("Page", "file offset is_resident is_locked is_copy")
 
@@ -36,8 +39,8 @@ def pages(process):
             first, last = (int(address, 16) // mmap.PAGESIZE for address in (start, end))
             entries = memoryview(os.pread(table.fileno(), 8 * (last - first), 8 * first)).cast("Q")
             for number, entry in enumerate(entries):
-                is_resident = bool(entry >> 63)
-                is_copy = is_resident and not entry >> 61 & 1
+                is_resident = bool(entry & PRESENT)
+                is_copy = is_resident and not entry & FILE_BACKED
                 yield Page(file, int(offset, 16) + number * mmap.PAGESIZE, is_resident, " lo" in flags, is_copy)
 
 
@@ -47,11 +50,11 @@ def within(process, *sections):
     table = subprocess.check_output(["readelf", "--sections", "--wide", program], text=True)
     rows = re.findall(r"\] (\S+) +\S+ +\w{16} (\w+) (\w+)", table)
     spans = [(int(start, 16), int(size, 16)) for name, start, size in rows if name in sections]
-    inside, outside = [], []
+    matching, others = [], []
     for page in pages(process):
         fits = any(start <= page.offset <= start + size - mmap.PAGESIZE for start, size in spans)
-        (inside if fits and page.file == program else outside).append(page)
-    return inside, outside
+        (matching if fits and page.file == program else others).append(page)
+    return matching, others
 
 
 def on_disk(process):
@@ -79,15 +82,15 @@ def programs(tmp_path):
 def memory_is_locked():
     """both processes of `electctl run` lock each page; under a limit they run, and the doctor says so"""
     need("prlimit", "setpriv", "readelf")
-    for inside in ((), LIMITED):
-        with alone(inside) as host, started(host, "run", "--", "sh", "-c", "echo on; cat", inside=inside) as run:
+    for wrapper in ((), LIMITED):
+        with alone(wrapper) as host, started(host, "run", "--", "sh", "-c", "echo on; cat", inside=wrapper) as run:
             hears(run, b"on")
             (guard,) = children(run.pid)
             for process in (run.pid, guard):
                 files = on_disk(process)
-                assert bool(files) == bool(inside), (inside, process, files)
+                assert bool(files) == bool(wrapper), (wrapper, process, files)
             assert not any(page.is_locked for page in pages(children(guard)[0])), "the command has inherited the lock"
-            assert ("memory-not-locked" in findings(host)) == bool(inside), findings(host)
+            assert ("memory-not-locked" in findings(host)) == bool(wrapper), findings(host)
 
 
 @pytest.mark.case

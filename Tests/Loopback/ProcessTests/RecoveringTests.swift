@@ -12,17 +12,19 @@ extension ProcessTests {
     @Suite("recovery", .serialized)
     struct Recovering {
         /// Starts three hosts and crashes two of them.
-        private func bereft(_ cluster: Cluster) throws -> (
-            left: Host, lost: [Host], old: LeaderReply
+        private func loseMajority(_ cluster: Cluster) throws -> (
+            survivor: Host, lost: [Host], old: LeaderReply
         ) {
             let old = try cluster.startAll()
-            let left = try cluster["n1"]
+            let survivor = try cluster["n1"]
             let lost = cluster.hosts.filter { $0.name != "n1" }
             for host in lost { try host.crash() }
-            return (left, lost, old)
+            return (survivor, lost, old)
         }
 
-        private func recover(_ host: Host, _ arguments: String...) throws -> (Int32, String) {
+        private func recover(_ host: Host, _ arguments: String...) throws -> (
+            status: Int32, text: String
+        ) {
             let ended = try host.run(
                 "electctl",
                 ["recover"] + arguments + ["--config", host.configuration]
@@ -33,81 +35,98 @@ extension ProcessTests {
         @Test("without a majority the state can be read, and the status says what is missing")
         func quorumLost() throws {
             let cluster = try Cluster(lease: .short)
-            let (left, _, old) = try bereft(cluster)
-            let status = try left.wait("no quorum") { $0.cause == "no_quorum" }
+            let (survivor, _, old) = try loseMajority(cluster)
+            let status = try survivor.wait("no quorum") { $0.cause == "no_quorum" }
             #expect(status.answer.role == .unsure)
             #expect(status.answer.epoch >= old.epoch)
             let start = "no quorum on this host: n2, n3 do not answer; the others may still have"
             #expect(status.text.hasPrefix(start), "\(status.text)")
-            let page = try left.run("electctl", ["status"])
+            let page = try survivor.run("electctl", ["status"])
             let lines = start.replacing("; ", with: "\nNote     ")
             #expect(page.status == 4 && page.text.contains(lines), "\(page.text)")
-            #expect(try left.run("electctl", ["members"]).status == 0)
-            #expect(try left.run("electctl", ["history"]).status == 0)
-            let refused = try left.run("electctl", ["remove", "n2"])
+            #expect(try survivor.run("electctl", ["members"]).status == 0)
+            #expect(try survivor.run("electctl", ["history"]).status == 0)
+            let refused = try survivor.run("electctl", ["remove", "n2"])
             #expect(refused.status == 4, "\(refused.text)")
         }
 
         @Test("one survivor starts a new cluster, the others follow, and all settings are kept")
-        func whole() throws {
+        func othersFollowSurvivor() throws {
             let cluster = try Cluster(lease: .expiring)
-            let (left, lost, old) = try bereft(cluster)
-            let before = try left.status()
-            let locked = try recover(left, "--keep", "n1,n2", "--yes")
-            #expect(locked.0 == 5 && locked.1.contains("uses this directory"), "\(locked.1)")
-            try left.crash()
-            let stranger = try recover(left, "--keep", "n1,n9", "--yes")
+            let (survivor, lost, old) = try loseMajority(cluster)
+            let before = try survivor.status()
+            let locked = try recover(survivor, "--keep", "n1,n2", "--yes")
             #expect(
-                stranger
-                    == (5, "electctl: there is no member n9; the members are n1, n2, n3\n")
+                locked.status == 5 && locked.text.contains("uses this directory"),
+                "\(locked.text)"
             )
-            let unasked = try recover(left, "--keep", "n1,n2,n3")
-            #expect(unasked.0 == 2, "\(unasked.1)")
-            let both = try recover(left, "--keep", "n1", "--follow")
-            #expect(both.0 == 2 && both.1.contains("use --keep on one survivor"), "\(both.1)")
-            let (status, text) = try recover(left, "--keep", "n1,n2,n3", "--yes")
+            try survivor.crash()
+            try expectMistakesAreRefused(on: survivor)
+            let (status, text) = try recover(survivor, "--keep", "n1,n2,n3", "--yes")
             #expect(status == 0, "\(text)")
             #expect(text.contains("'electctl join' on n2, n3"), "\(text)")
-            try left.start()
-            let new = try left.waitForLeader(after: old.epoch)
+            try survivor.start()
+            let new = try survivor.waitForLeader(after: old.epoch)
             #expect(new.role == .leader)
             #expect(new.epoch >= 1 << 32 && new.epoch < 1 << 53)
-            let after = try left.status()
+            let after = try survivor.status()
             #expect(after.clusterID != before.clusterID)
             #expect(after.cause == "recovered")
 
-            // A host that does not follow belongs to another cluster, and both sides report that.
-            let stubborn = lost[0]
-            try stubborn.start()
-            let sentence = "belongs to another cluster"
-            #expect(try stubborn.program?.says(sentence) == true)
-            #expect(try left.program?.says(sentence) == true)
-            #expect(try stubborn.program?.waitForEnd() == 77)
-            // As after a mistaken recovery: without its tombstone the host is a voter again.
-            #expect(try stubborn.run("/bin/rm", ["\(stubborn.state)/tombstone"]).status == 0)
-
+            try expectOtherCluster(on: lost[0], than: survivor)
             for host in lost {
-                let unasked = try recover(host, "--follow")
-                #expect(
-                    unasked.0 == 2 && unasked.1.contains("--follow needs a confirmation"),
-                    "\(unasked.1)"
-                )
-                let call = "electctl recover --follow --config \(host.configuration)"
-                let terminal = "echo no | script -qec '\(Program.directory)/\(call)' /dev/null"
-                let asked = try host.run("/bin/sh", ["-c", terminal])
-                #expect(asked.status == 5, "\(asked.text)")
-                let cost = "leaves cluster \(before.clusterID), of which it knows decree "
-                #expect(asked.text.contains(cost), "\(asked.text)")
-                let followed = try recover(host, "--follow", "--yes")
-                #expect(followed.0 == 0, "\(followed.1)")
-                #expect(followed.1.contains("now end in .lost.1"), "\(followed.1)")
-                try host.join(left)
+                try follow(on: host, leaving: before.clusterID)
+                try host.join(survivor)
             }
-            try left.wait("three voters") { status in
+            try survivor.wait("three voters") { status in
                 status.members.count { $0.role == .voter && $0.up } == 3
             }
             let agreed = try cluster.agreed()
             #expect(agreed.epoch == new.epoch)
+        }
+
+        private func expectMistakesAreRefused(on survivor: Host) throws {
+            let stranger = try recover(survivor, "--keep", "n1,n9", "--yes")
+            #expect(
+                stranger
+                    == (5, "electctl: there is no member n9; the members are n1, n2, n3\n")
+            )
+            let unasked = try recover(survivor, "--keep", "n1,n2,n3")
+            #expect(unasked.status == 2, "\(unasked.text)")
+            let both = try recover(survivor, "--keep", "n1", "--follow")
+            #expect(
+                both.status == 2 && both.text.contains("use --keep on one survivor"),
+                "\(both.text)"
+            )
+        }
+
+        /// A host that does not follow belongs to another cluster, and both sides report that.
+        private func expectOtherCluster(on host: Host, than survivor: Host) throws {
+            try host.start()
+            let sentence = "belongs to another cluster"
+            #expect(try host.program?.says(sentence) == true)
+            #expect(try survivor.program?.says(sentence) == true)
+            #expect(try host.program?.waitForEnd() == 77)
+            // As after a mistaken recovery: without its tombstone the host is a voter again.
+            #expect(try host.run("/bin/rm", ["\(host.state)/tombstone"]).status == 0)
+        }
+
+        /// Runs `recover --follow`, which must first ask for a confirmation.
+        private func follow(on host: Host, leaving clusterID: String) throws {
+            let unasked = try recover(host, "--follow")
+            #expect(
+                unasked.status == 2 && unasked.text.contains("--follow needs a confirmation"),
+                "\(unasked.text)"
+            )
+            let call = "electctl recover --follow --config \(host.configuration)"
+            let terminal = "echo no | script -qec '\(Program.directory)/\(call)' /dev/null"
+            let asked = try host.run("/bin/sh", ["-c", terminal])
+            #expect(asked.status == 5, "\(asked.text)")
+            let cost = "leaves cluster \(clusterID), of which it knows decree "
+            #expect(asked.text.contains(cost), "\(asked.text)")
+            let followed = try recover(host, "--follow", "--yes")
+            #expect(followed.status == 0, "\(followed.text)")
+            #expect(followed.text.contains("now end in .lost.1"), "\(followed.text)")
         }
 
         @Test("two separate recoveries give two clusters with different names, and growing epochs")
@@ -117,7 +136,7 @@ extension ProcessTests {
             for host in cluster.hosts { try host.crash() }
             var seen: [(epoch: UInt64, cluster: String)] = []
             for host in cluster.hosts.prefix(2) {
-                #expect(try recover(host, "--keep", host.name, "--yes").0 == 0)
+                #expect(try recover(host, "--keep", host.name, "--yes").status == 0)
                 try host.start()
                 let epoch = try host.waitForLeader(.thisHost).epoch
                 seen.append((epoch, try host.status().clusterID))
@@ -137,7 +156,7 @@ extension ProcessTests {
             sleep(13)
             survivor.program?.send(SIGTERM)
             #expect(try survivor.program?.waitForEnd() == 0)
-            #expect(try recover(survivor, "--keep", "n1,n2,n3", "--yes").0 == 0)
+            #expect(try recover(survivor, "--keep", "n1,n2,n3", "--yes").status == 0)
             try survivor.start()
             let new = try survivor.waitForLeader(.thisHost)
             for host in frozen { host.program?.send(SIGCONT) }

@@ -24,7 +24,13 @@ import Testing
     @Test(
         "the wait lasts as long as programs may work, by what the last run has left",
         arguments: [
-            (9, 0, 1), (9, 2, 2), (5, 7, 5), (2, 7, 3), (nil, 2, 2), (nil, 7, 3),
+            // In seconds: the inherited lease, the time promised to programs, and the wait.
+            (9, 0, 1),  // Programs get a second to reconnect.
+            (9, 2, 2),  // A promise is kept,
+            (5, 7, 5),  // but not beyond the inherited lease,
+            (2, 7, 3),  // or beyond `longestLease` if that ends later.
+            (nil, 2, 2),  // A promise is kept without an inherited lease too,
+            (nil, 7, 3),  // for `longestLease` at most.
         ]
             as [(Int?, Int, Int)]
     )

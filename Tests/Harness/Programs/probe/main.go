@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The probe of deadlines.py in Go.
+// The probe of lead_probes.py in Go.
 package main
 
 import (

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The probe of deadlines.py in Node.
+// The probe of lead_probes.py in Node.
 import { once } from "node:events";
 import { lead } from "electd";
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The probe of deadlines.py in Python."""
+"""The probe of lead_probes.py in Python."""
 
 import os
 

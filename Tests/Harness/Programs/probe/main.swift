@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The probe of deadlines.py in Swift.
+// The probe of lead_probes.py in Swift.
 
 import Dispatch
 import ElectClient

@@ -8,27 +8,27 @@ import Testing
 // The examples in docs/simulator.adoc match the output of the program, except for the numbers, which
 // change with each release.
 
-@Suite(.startsProcesses) struct PageTests {
+@Suite(.startsProcesses) struct GuideTests {
     @Test("the example of 'run' in the guide matches the output", .long)
     func run() throws {
-        let example = try Example.onThePage("run")
+        let example = try Example.inGuide("run")
         #expect(example.fits(try electsim(example.command.joined(separator: " "))))
     }
 
     @Test("the example of 'shrink' in the guide matches the output of one of ten seeds")
     func shrink() throws {
-        let example = try Example.onThePage("shrink")
+        let example = try Example.inGuide("shrink")
         let seed = try #require(Int(example.command[1]))
         let isFound = try (seed..<seed + 10).contains { seed in
             var command = example.command
             command[1] = String(seed)
             return example.fits(try electsim(command.joined(separator: " ")))
         }
-        #expect(isFound, "no seed from \(seed) on fails like this; take another for the page")
+        #expect(isFound, "no seed from \(seed) on fails like this; take another for the guide")
     }
 
     @Test("an example matches other numbers, but no other words and no missing lines")
-    func bites() {
+    func onlyNumbersMayDiffer() {
         let example = Example([
             "$ electsim walk 1", "2 steps, hash 0123456789abcdef", "...", "done in 3.5 s",
         ])
@@ -66,10 +66,10 @@ private struct Example {
     }
 
     /// The text between `// begin example NAME` and `// end example NAME` in the guide.
-    static func onThePage(_ name: String) throws -> Example {
-        let page = URL(filePath: #filePath).deletingLastPathComponent()
+    static func inGuide(_ name: String) throws -> Example {
+        let guide = URL(filePath: #filePath).deletingLastPathComponent()
             .appending(path: "../../../docs/simulator.adoc")
-        let lines = try String(contentsOf: page, encoding: .utf8).components(separatedBy: "\n")
+        let lines = try String(contentsOf: guide, encoding: .utf8).components(separatedBy: "\n")
         let begin = try #require(lines.firstIndex(of: "// begin example \(name)"))
         let end = try #require(lines.firstIndex(of: "// end example \(name)"))
         let example = Example(lines[begin..<end].dropFirst().filter { $0 != "----" })

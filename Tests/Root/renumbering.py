@@ -23,7 +23,7 @@ def start_on_any_address(cluster: Cluster) -> None:
     cluster.start()
 
 
-def move(network: Network, cluster: Cluster, addresses: list[str]) -> None:
+def renumber_together(network: Network, cluster: Cluster, addresses: list[str]) -> None:
     """Gives the first hosts these addresses, after they have lost their leader."""
     for index in range(len(addresses)):
         network.take_address(index)
@@ -40,7 +40,7 @@ def swap(is_restarted: bool) -> None:
         third.kill()
         for host in pair if is_restarted else []:
             host.kill()
-        move(network, cluster, network.addresses[1::-1])
+        renumber_together(network, cluster, network.addresses[1::-1])
         for host in pair if is_restarted else []:
             host.start()
         cluster.agreed(pair)
@@ -81,7 +81,7 @@ def hosts_with_names() -> Iterator[tuple[Network, Cluster, Callable[[], None]]]:
 def names_follow_late() -> None:
     """if all hosts get new addresses and their names follow later, there is a leader within seconds"""
     with hosts_with_names() as (network, cluster, write_names):
-        move(network, cluster, [address + "0" for address in network.addresses])
+        renumber_together(network, cluster, [address + "0" for address in network.addresses])
         time.sleep(2)
         write_names()
         eventually("a leader", lambda: all(map(knows_leader, cluster.hosts)), within=10)
@@ -136,7 +136,7 @@ def renumbered_leader() -> Iterator[tuple[Network, Cluster, Host, str]]:
 
 @pytest.mark.case
 @pytest.mark.ci
-def restart_remembers_a_move() -> None:
+def restart_remembers_a_new_address() -> None:
     """a script that waits for a starting daemon gets the new address of a renumbered leader"""
     with renumbered_leader() as (_, cluster, leader, old):
         host = cluster.others(leader)[0]

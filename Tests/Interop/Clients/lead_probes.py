@@ -146,7 +146,7 @@ def working_elsewhere(commands):
 
 @pytest.mark.case
 def work_that_never_stops_ends_the_process(host, commands):
-    """after a late renewal the job would otherwise stay down, but a hand-over and a cancelled call keep waiting"""
+    """stuck work ends its process after a late renewal, but a hand-over and a cancelled call keep waiting"""
     host.start()
     with (
         working_elsewhere(commands) as (leader, handing_over),
@@ -176,7 +176,7 @@ def work_that_never_stops_ends_the_process(host, commands):
 
 @pytest.mark.case
 def a_callback_replaces_the_exit(host, commands):
-    """it is called once, and the call holds the leadership again instead of starting the work twice"""
+    """the callback is called once, and `lead` holds the leadership again instead of starting the work twice"""
     host.start()
     with Probes(host, commands, PROBE_CALLBACK="1") as probes:
         probes.wait_for("working")
@@ -192,7 +192,7 @@ def a_callback_replaces_the_exit(host, commands):
 
 @pytest.mark.case
 def a_forbidden_socket_is_an_error(host, commands):
-    """waiting would not help a user who is not in the group, and the group is blamed only if it is the cause"""
+    """`lead` fails at once if it may not open the socket, and the group is blamed only if it is the cause"""
     # Python needs a directory for its lock.
     temporary = host.directory / "tmp"
     temporary.mkdir()
@@ -219,7 +219,7 @@ def a_forbidden_socket_is_an_error(host, commands):
 
 @pytest.mark.case
 def work_needs_no_boot_id(host, commands):
-    """ProcSubset=pid hides it, but a lease page in memory is always from this boot"""
+    """work starts although ProcSubset=pid hides the boot ID, because a lease page in memory is from this boot"""
     hardened = with_proc_subset()
     with memory_disk(host.runtime, size=1 << 20):
         host.start()
@@ -229,7 +229,7 @@ def work_needs_no_boot_id(host, commands):
 
 @pytest.mark.case
 def cancelled_work_does_not_count_as_running(host, commands):
-    """although its hold lasts until it has ended"""
+    """cancelled work shows as stopping, although its hold lasts until it has ended"""
     host.start()
     electd.wait_leader(timeout=PATIENCE)
 
@@ -250,7 +250,7 @@ def cancelled_work_does_not_count_as_running(host, commands):
 
 @pytest.mark.case
 def a_full_log_does_not_delay_the_exit(host, commands):
-    """as when the reader of standard error hangs"""
+    """a process whose work overruns the lease exits even if the reader of standard error hangs"""
     host.start()
     electd.wait_leader(timeout=PATIENCE)
     with contextlib.ExitStack() as stack:
