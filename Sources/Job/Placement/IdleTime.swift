@@ -6,7 +6,7 @@ import Election
 /// The gaps of a crash loop add up, because only a steady run starts the count again.
 struct IdleTime: Hashable, Sendable {
     private static var longestRestart: Span { .seconds(5) }
-    private static var steadyRun: Span { .seconds(5) }
+    private static var runThatEndsOutage: Span { .seconds(5) }
 
     private var isIdle = false
     private var changedAt: Instant = .zero
@@ -20,7 +20,7 @@ struct IdleTime: Hashable, Sendable {
         guard job.isIdle != isIdle else { return }
         if isIdle {
             earlierGaps = earlierGaps + (now - changedAt)
-        } else if now - changedAt >= Self.steadyRun {
+        } else if now - changedAt >= Self.runThatEndsOutage {
             earlierGaps = .zero
         }
         isIdle = job.isIdle

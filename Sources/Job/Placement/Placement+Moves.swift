@@ -26,6 +26,20 @@ package struct LeaderReport: Sendable {
     }
 }
 
+/// A host's claim to a job that has failed, where the greatest wins. Each field outweighs the next.
+private struct Merit: Comparable {
+    enum Standing: Comparable { case triedOrDistrusted, untried, proven }
+
+    let isUp: Bool
+    let standing: Standing
+    let ledAgo: Span
+
+    static func < (host: Self, other: Self) -> Bool {
+        if host.isUp != other.isUp { return other.isUp }
+        return (host.standing, host.ledAgo) < (other.standing, other.ledAgo)
+    }
+}
+
 extension Placement {
     /// How long a leader that took over from an unready host waits before it tries a host that has
     /// failed before. This limits the rate of moves if `MoveAfter=` does not.
@@ -117,13 +131,15 @@ extension Placement {
         let takesTurns = leader.memory.origin == .unreadyLeader && record.outcome == .steady
         let memory = rotationMemory(of: leader)
         let proven = record.provenHosts.filter { leader.now - $0.ledUntil < memory }.map(\.id)
-        func merit(_ host: HostReport) -> (Int, Int, Span) {
+        func merit(_ host: HostReport) -> Merit {
             let ledAgo = min(host.ledAgo ?? memory, memory)
             let isProven = !takesTurns && proven.contains(host.id)
             // A distrusted host comes last in a round, but before the others get a second turn.
             let hadTurn = leader.memory.origin == .unreadyLeader && ledAgo < memory
-            let standing = isDistrusted(host) ? 0 : isProven ? 2 : hadTurn ? 0 : 1
-            return (host.isUp ? 1 : 0, standing, ledAgo)
+            var standing: Merit.Standing = hadTurn ? .triedOrDistrusted : .untried
+            if isProven { standing = .proven }
+            if isDistrusted(host) { standing = .triedOrDistrusted }
+            return Merit(isUp: host.isUp, standing: standing, ledAgo: ledAgo)
         }
         return best(of: due.filter { host in !due.contains { merit($0) > merit(host) } })
     }
@@ -218,9 +234,9 @@ extension Placement {
 
     /// For how long an unready leader remembers that a host has led, and that the job ran well there.
     private func rotationMemory(of leader: LeaderReport) -> Span {
-        guard case .unit(let moveAfter) = leader.job.fault else { return .seconds(600) }
+        guard case .unit(let moveAfter) = leader.job.fault else { return Rotation.memory }
         // Each turn lasts for `MoveAfter=`, and must not be forgotten before the round is over.
-        return .seconds(600) + moveAfter * hosts.count
+        return Rotation.memory + moveAfter * hosts.count
     }
 
     // A host that has failed stays unready for a while, to protect a job that runs. For a job that

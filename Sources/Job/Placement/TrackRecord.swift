@@ -23,12 +23,12 @@ struct TrackRecord: Hashable, Sendable {
     var failedLeaders = 0
 
     /// A job that has run for this long is no longer blamed for its earlier failures.
-    private static var steadyRun: Span { .seconds(60) }
+    private static var runThatProvesHost: Span { .seconds(60) }
 
     mutating func observe(_ state: JobState, at now: Instant) {
         if state.kind == .failed { outcome = .fails }
         guard state.kind == .running else { return }
-        if now - state.since >= Self.steadyRun {
+        if now - state.since >= Self.runThatProvesHost {
             outcome = .steady
             failedLeaders = 0
         } else if outcome == nil {

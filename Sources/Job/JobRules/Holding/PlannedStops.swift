@@ -6,12 +6,10 @@ package import ElectTypes
 ///
 /// A liveness probe ends a broken program with the same signal as a deployment does. After a planned
 /// stop the job moves at once and by priority, so without a limit, two broken hosts would pass it
-/// back and forth and never try a third. The count starts again only after a quiet time, in which this
+/// back and forth and never try a third. The count starts again only after `Rotation.memory`, if this
 /// host has had no such stop, and has neither gained nor lost the leadership.
 package struct PlannedStops {
     private static let limit = 2
-    /// `Placement` remembers a host's turn for this long, so slower crashes cause no rotation either.
-    private static let quietTime = Span.seconds(600)
 
     private var count = 0
     private var lastEventAt = Instant.zero
@@ -21,7 +19,7 @@ package struct PlannedStops {
     package mutating func record(isStop: Bool, age: Span = .zero, at now: Instant) {
         guard age >= .zero else { return }
         let time: Instant = now - age
-        if time >= lastEventAt + Self.quietTime { count = 0 }
+        if time >= lastEventAt + Rotation.memory { count = 0 }
         if isStop { count += 1 }
         lastEventAt = time
     }
