@@ -77,15 +77,32 @@ import Testing
         #expect(countPlannedStops(leading: leading, standingBy: standingBy) == 6)
     }
 
+    /// Gives this host, whose name is `a`, a history with these moves.
+    private func restore(
+        _ moves: [(from: String, to: String, age: Int)],
+        reason: MoveReason = .shutdown
+    ) {
+        let changes: [PlannedStops.LeaderChange] = moves.map {
+            ($0.from, $0.to, reason.text, 10_000 - $0.age)
+        }
+        host.jobs.readiness.plannedStops.restore(
+            from: changes,
+            host: "a",
+            unixTime: 10_000,
+            at: host.now
+        )
+    }
+
+    @Test("neither the stops of other hosts nor other kinds of move count after a reboot")
+    func otherMoves() {
+        restore([("a", "b", 30)], reason: .priority)
+        restore([("b", "c", 20), ("c", "a", 10)])
+        #expect([restart(), restart(), restart()] == [true, true, false])
+    }
+
     @Test("old stops from before a reboot count if no quiet time has followed them")
     func inheritedLoop() {
-        for (age, isStop) in [(1_600, true), (1_200, false), (800, true), (400, false)] {
-            host.jobs.readiness.plannedStops.record(
-                isStop: isStop,
-                age: .seconds(age),
-                at: host.now
-            )
-        }
+        restore([("a", "b", 1_600), ("b", "a", 1_200), ("a", "b", 800), ("b", "a", 400)])
         #expect(!restart())
     }
 
@@ -102,7 +119,7 @@ import Testing
         arguments: [(599, false), (600, true), (-5, true)]
     )
     func inherited(age: Int, isSecondPlanned: Bool) {
-        host.jobs.readiness.plannedStops.record(isStop: true, age: .seconds(age), at: host.now)
+        restore([("a", "b", age)])
         #expect([restart(), restart()] == [true, isSecondPlanned])
     }
 

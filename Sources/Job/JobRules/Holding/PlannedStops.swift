@@ -9,14 +9,31 @@ package import ElectTypes
 /// back and forth and never try a third. The count starts again only after `Rotation.memory`, if this
 /// host has had no such stop, and has neither gained nor lost the leadership.
 package struct PlannedStops {
+    /// An entry of a host's history that has begun an epoch.
+    package typealias LeaderChange = (from: String, to: String, reason: String?, unixTime: Int)
+
     private static let limit = 2
 
     private var count = 0
     private var lastEventAt = Instant.zero
     private var wasLeader = false
 
-    /// Records a stop or a change of role, which may be from before the boot. The oldest comes first.
-    package mutating func record(isStop: Bool, age: Span = .zero, at now: Instant) {
+    /// Counts the stops from before this daemon started, because a broken host may reboot each time
+    /// that its program is stopped. The oldest change comes first.
+    package mutating func restore(
+        from changes: [LeaderChange],
+        host: String,
+        unixTime: Int,
+        at now: Instant
+    ) {
+        for change in changes where change.from == host || change.to == host {
+            let isStop: Bool = change.from == host && change.reason == MoveReason.shutdown.text
+            record(isStop: isStop, age: .seconds(unixTime - change.unixTime), at: now)
+        }
+    }
+
+    /// Records a stop or a change of role.
+    private mutating func record(isStop: Bool, age: Span = .zero, at now: Instant) {
         guard age >= .zero else { return }
         let time: Instant = now - age
         if time >= lastEventAt + Rotation.memory { count = 0 }

@@ -3,6 +3,7 @@
 internal import Control
 internal import ElectTypes
 internal import Election
+internal import JobRules
 internal import Linux
 internal import Paxos
 
@@ -25,8 +26,8 @@ struct History: ~Copyable {
     private var entries: [Line] = []
     var lines: [[UInt8]] { entries.map(\.json) }
     let warning: String?
-    /// The changes of leader from before this process started, with Unix times.
-    let earlierMoves: [(from: String, to: String, reason: String?, time: Int)]
+    /// The changes of leader from before this process started.
+    let earlierMoves: [PlannedStops.LeaderChange]
     /// The entry for the most recent change of epoch; nil if the history shows no such change.
     private(set) var leaderChange: HistoryEntry?
     /// The first entry of the newest epoch, with its boot clock time if this process has added it.
@@ -57,7 +58,7 @@ struct History: ~Copyable {
         leaderChange = leaderChanges.last?.1
         earlierMoves = leaderChanges.map { old, new in
             let time: Int = unixSeconds(timestamp: new.time) ?? 0
-            return (from: old.leader, to: new.leader, reason: new.reason, time: time)
+            return (from: old.leader, to: new.leader, reason: new.reason, unixTime: time)
         }
         let older = found.lastIndex { $0.epoch != found.last?.epoch } ?? -1
         epochStart = found[(older + 1)...].first.map { ($0, nil) }

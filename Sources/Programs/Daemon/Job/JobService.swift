@@ -70,13 +70,12 @@ final class JobService {
             )
             host.control.resume(run, longestLease: longest, at: .now())
         }
-        // A broken host may reboot each time that its program is stopped, which must not reset the limit.
-        let name = node.me.name
-        for move in node.reporter.history.earlierMoves where move.from == name || move.to == name {
-            let isStop = move.from == name && move.reason == MoveReason.shutdown.text
-            let age = Span.seconds(WallClock.seconds - move.time)
-            host.control.readiness.plannedStops.record(isStop: isStop, age: age, at: .now())
-        }
+        host.control.readiness.plannedStops.restore(
+            from: node.reporter.history.earlierMoves,
+            host: node.me.name,
+            unixTime: WallClock.seconds,
+            at: .now()
+        )
         step()
     }
 
