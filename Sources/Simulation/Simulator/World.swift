@@ -193,6 +193,7 @@ struct World {
         while violation == nil, !isOver, let next = queue.next() { happen(next.event, at: next.at) }
         awaitNormal()
         if plan.profile == .sick { playSickness() }
+        if setup.has(.livenessProbe), setup.has(.program) { return playLivenessProbe() }
         if plan.profile == .jobs { playBrokenPath() }
     }
 

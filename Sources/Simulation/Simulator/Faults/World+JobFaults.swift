@@ -12,6 +12,8 @@ extension World {
         let machine = hosts[host].machine
         let time = faultDice.pickLog(Self.second / 10...Self.second * 20)
         switch fault {
+        case .helper where setup.has(.livenessProbe) && faultDice.one(in: 2):
+            terminateProgram(on: host)
         case .helper where setup.has(.program) && faultDice.one(in: 2): deploy()
         case .helper:
             let parts = setup.parts.filter { $0 != .daemon && $0 != .systemd }

@@ -55,6 +55,7 @@ struct Host {
     var leaving: NodeID?
     /// The file `placement` of the runtime directory, and the boot in which it was written.
     var jobMemory = (text: "", boot: 0)
+    var historyFile = HistoryFile()
 
     mutating func endProcess() {
         if let memory = process?.inspect({ $0.policy.memory }), memory.epoch > 0 {

@@ -143,6 +143,7 @@ extension World {
         hosts[host].process?.told = Snapshot(hosts[host].page)
         checkEvent(host, event)
         switch event {
+        case .decided(let decree): hosts[host].historyFile.append(decree, unixTime: unixTime)
         case .stopped:
             exit(host)
             queue.plan(.boot(host: host), at: now + faultDice.pickLog(1_000_000...plan.lease * 3))

@@ -10,9 +10,7 @@ extension World {
     mutating func endFaults() {
         ending.beginRecovery(at: now)
         trace.record(now, -1, .calm, 0, "THE FAULTS ARE OVER")
-        for from in cuts.indices {
-            for to in cuts.indices { cuts[from][to] = 0 }
-        }
+        mendAllPaths()
         if plan.profile != .sick { keepMinorityDown() }
         restoreLostAddresses()
         for host in hosts.indices {
@@ -28,6 +26,12 @@ extension World {
         if plan.profile == .jobs { return expectJob() }
         queue.plan(.agreementDue, at: now + bound)
         detectAgreement()
+    }
+
+    mutating func mendAllPaths() {
+        for from in cuts.indices {
+            for to in cuts.indices { cuts[from][to] = 0 }
+        }
     }
 
     /// In half of the worlds a minority of the voters stays down: a majority must be enough.

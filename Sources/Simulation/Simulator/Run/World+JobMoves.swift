@@ -18,4 +18,27 @@ extension World {
         }
         violate("jobCrossesBrokenPath", "the job has been down for \(limit); " + activities)
     }
+
+    /// A job that a probe keeps stopping reaches a healthy host. Returns after how many stops.
+    @discardableResult
+    mutating func jobEscapesProbe(_ probe: LivenessProbe) -> Int {
+        let text = "IS PROBED after \(Span(nanoseconds: probe.delay)); remedy: \(probe.remedy)"
+        for host in probe.brokenHosts { trace.record(now, host, .defect, 0, text) }
+        let healthy = hosts.indices.filter { !probe.brokenHosts.contains($0) }
+        // Each broken host has two planned stops, a turn as a proven host, and one in the rotation.
+        let allowedStops = probe.brokenHosts.count * 4
+        let deadline = now + (probe.delay + .minutes(1)) * Moment(allowedStops + 1)
+        var stops = 0
+        while stops <= allowedStops, now < deadline {
+            if violation != nil || healthy.contains(where: isJobUp) { return stops }
+            if let start = startedJobs.last, isJobUp(start.host), now >= start.time + probe.delay {
+                fire(probe, on: start.host)
+                stops += 1
+            } else {
+                _ = pass(.milliseconds(100))
+            }
+        }
+        violate("jobEscapesProbe", "the job has reached no healthy host after \(stops) stops")
+        return stops
+    }
 }

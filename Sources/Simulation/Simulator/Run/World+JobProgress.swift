@@ -77,7 +77,7 @@ extension World {
         breakForGood(victim())
     }
 
-    private mutating func endJobFaults(on host: Int) {
+    mutating func endJobFaults(on host: Int) {
         let machine = hosts[host].machine
         machine.isCheckFailing = false
         machine.fullUntil = min(machine.fullUntil, now - 1)

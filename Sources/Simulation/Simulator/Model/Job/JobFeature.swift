@@ -22,6 +22,9 @@ enum JobFeature: CaseIterable {
     case createdSettings
     /// After the faults, a script keeps changing a label, more often than the leader sends heartbeats.
     case labelWriter
+    /// Programs get SIGTERM, at first at random, and in the end from a `LivenessProbe`. Such a world can
+    /// last for half an hour, so it is rare.
+    case livenessProbe
 
     static func some(seed: UInt64) -> [JobFeature] {
         var dice = Dice(seed: seed, 23)
@@ -29,6 +32,7 @@ enum JobFeature: CaseIterable {
         if dice.one(in: 4), !features.contains(.program) { features.append(.badRelease) }
         if dice.one(in: 3) { features.append(.createdSettings) }
         if dice.one(in: 8) { features.append(.labelWriter) }
+        if dice.one(in: 6), features.contains(.program) { features.append(.livenessProbe) }
         return features
     }
 

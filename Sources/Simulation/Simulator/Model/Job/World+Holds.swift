@@ -39,6 +39,12 @@ extension World {
                 at: clock
             )
         }
+        process.job.control.readiness.plannedStops.restore(
+            from: hosts[host].historyFile.leaderChanges,
+            host: record.node.name,
+            unixTime: unixTime,
+            at: clock
+        )
         wakeParts(of: host)
     }
 

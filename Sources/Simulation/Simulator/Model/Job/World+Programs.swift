@@ -42,6 +42,13 @@ extension World {
         order(.transfer(to: nil), on: leader)
     }
 
+    /// `electctl run` gets SIGTERM, and announces a planned stop. It is back a second later.
+    mutating func terminateProgram(on host: Int) {
+        trace.record(now, host, .signal, 1, "the program GETS SIGTERM")
+        hosts[host].process?.job.control.readiness.announceStop(on: Self.holdConnection)
+        end(.program, on: host, for: .seconds(1))
+    }
+
     // A bad release.
 
     mutating func breakJob(on host: Int) {

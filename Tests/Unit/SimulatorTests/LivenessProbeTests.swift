@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import LongTests
+import Paxos
+import Testing
+
+@testable import Simulator
+
+@Suite("a simulated liveness probe on two of three hosts") struct LivenessProbeTests {
+    private var world: World
+
+    init() throws {
+        let plans = (UInt64(1)...2_000).lazy.map {
+            Plan(seed: $0, nodes: 3, profile: .jobs, only: Selection([]), safety: 86_400_000)
+        }
+        // A long lease saves most of the heartbeats.
+        let plan: Plan? = plans.first {
+            $0.jobFeatures == [.program] && $0.settings.lease == .seconds(10)
+                && $0.ordinary.allSatisfy(\.mayLead) && JobSetup($0).ready.checks.isEmpty
+        }
+        world = World(try #require(plan))
+        _ = world.pass(.seconds(40))
+        world.moveJob(toPreferred: [0, 1])
+        try #require(world.isJobUp(0))
+    }
+
+    @Test(
+        "the third host gets the job after two planned stops and a failure on each",
+        arguments: LivenessProbe.Remedy.allCases
+    )
+    mutating func escapes(remedy: LivenessProbe.Remedy) {
+        let stops = world.jobEscapesProbe(
+            LivenessProbe(brokenHosts: [0, 1], delay: .seconds(30), remedy: remedy)
+        )
+        let planned = world.history.chosen.count { $0.state.reason == MoveReason.shutdown.text }
+        #expect(world.violation == nil && world.isJobUp(2))
+        #expect(planned == 4 && stops == 6)
+    }
+
+    @Test(
+        "a probe that waits for over ten minutes passes for deployments, which the check reports",
+        .long
+    )
+    mutating func slowProbe() {
+        world.jobEscapesProbe(
+            LivenessProbe(brokenHosts: [0, 1], delay: .minutes(12), remedy: .nothing)
+        )
+        #expect(world.violation?.property == "jobEscapesProbe")
+    }
+}
