@@ -10,7 +10,7 @@ import pytest
 
 from harness.releases import RELEASES
 from harness.systemd import ticks
-from harness.systemd.fleet import fleet, next_release, package, page, says_unreachable
+from harness.systemd.fleet import DIST, fleet, next_release, package, page, says_unreachable
 from harness.systemd.jobs import UNIT, WANTED, runs_on
 from harness.systemd.lab import command
 from harness.systemd.releases import earlier_release, purge
@@ -147,6 +147,27 @@ def upgraded_from(commit):
                 machine.run("systemctl", "disable", "--now", "ticking")
                 machine.run("rm", "-f", UNIT)
                 machine.run("systemctl", "daemon-reload")
+
+
+def test_upgraded_and_downgraded_again():
+    """the steps of UPGRADING.md lead back to the last release, whose units need no file of the newer one"""
+    old = package("electd", DIST / "old" / RELEASES[-1], "old-release")
+    with earlier_release(RELEASES[-1]) as leader:
+        machines = [*fleet.others(leader), leader]
+        for machine in machines:
+            fleet.install(machine)
+            machine.run("electctl", "wait-ready", "--timeout", "30s", check=True)
+        for machine in machines:
+            machine.run("electctl", "ok-to-stop", "--wait", "--timeout", "1min", check=True)
+            machine.run("systemctl", "stop", "electd", "electd-online.target", check=True)
+            machine.run("/usr/lib/electd/services.sh", "downgrading", check=True)
+            fleet.install(machine, old)
+            machine.run("systemctl", "start", "electd", check=True)
+            machine.run("electctl", "wait-ready", "--timeout", "30s", check=True)
+        eventually("all are online", lambda: all(one.is_active("electd-online.target") for one in machines))
+        successor = fleet.others(fleet.agreed())[0]
+        fleet.transfer(successor)
+        fleet.job_runs_on(successor)
 
 
 @pytest.mark.case
