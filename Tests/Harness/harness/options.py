@@ -39,12 +39,13 @@ def _terms(text):
     return options | ({"an operand"} if any(re.fullmatch(r"_[a-z]+_", term) for term in terms) else set())
 
 
-def differences(program, page, unparsed=()):
+def differences(program, page, unparsed=(), omitted=()):
     """A sentence for each difference between a program and the text of its page.
 
     The section OPTIONS explains what several commands share, and COMMANDS has a subsection for each command.
-    `unparsed` are the options that the program reads before its parser does."""
-    real = commands(program)
+    `unparsed` are the options that the program reads before its parser does, and `omitted` are the commands that the
+    page leaves out on purpose."""
+    real = {name: options for name, options in commands(program).items() if name not in omitted}
     shared = _terms(_section(page, "OPTIONS"))
     parts = re.findall(r"(?ms)^=== ([^\n]*)\n(.*?)(?=^=== |\Z)", _section(page, "COMMANDS"))
     explained = {name: _terms(text) for name, text in parts}
