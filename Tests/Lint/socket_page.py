@@ -37,15 +37,19 @@ def main():
     shown = set()
     for chapter in re.findall(r"(?ims)^== METHODS.*?(?=^== )", PAGE):
         introduction, *sections = chapter.split("\n=== ")
-        for section in sections:
-            [(call, reply)] = pages.exchanges(section)
+        for call, reply in pages.exchanges(chapter):
             name = call["method"]
             shown.add(name)
-            given, returned = methods.get(name, (set(), set()))
+            _, returned = methods.get(name, (set(), set()))
+            compare(f"reply of {name}", set(reply["parameters"]), returned - RARE)
+        # A method without a section of its own leaves its parameters to the interface.
+        for section in sections:
+            [(call, _)] = pages.exchanges(section)
+            name = call["method"]
+            given, _ = methods.get(name, (set(), set()))
             compare(f"heading of {name}", {section.split()[0]}, {name.split(".")[-1]})
             named = words(introduction + section) & given
             compare(f"parameters of {name}", named | call.get("parameters", {}).keys(), given)
-            compare(f"reply of {name}", set(reply["parameters"]), returned - RARE)
     compare("methods", shown, set(methods))
 
     listed = dict(re.findall(r"(?ms)^`([a-z.]+\.[A-Z]\w+)`::\n(.*?)\n\n", PAGE))

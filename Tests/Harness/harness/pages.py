@@ -73,7 +73,7 @@ def literals(text):
 def exchanges(text):
     """The calls in a text about the socket, each with its reply. Omitted objects and arrays are empty."""
     blocks = take([block for block in listings(text) if block.startswith("> ")])
-    pairs = [block[2:].split("\n< ") for block in blocks]
+    pairs = [pair.split("\n< ") for block in blocks for pair in block[2:].split("\n> ")]
     return [(json.loads(call), json.loads(re.sub(r"(?<=[{\[])\.\.\.", "", reply))) for call, reply in pairs]
 
 
