@@ -260,10 +260,10 @@ def follows_the_members_in_python():
 
 
 @pytest.mark.case
-@pytest.mark.example("applications", "import sys, electd")
+@pytest.mark.example("Clients/Python", "import sys, electd")
 def batch_job_in_python():
     """the batch job in Python writes nothing more after another host has led, although its own host leads again"""
-    script = text("applications", "import sys, electd")
+    script = text("Clients/Python", "import sys, electd")
     keeps_its_epoch("env", f"PYTHONPATH={ROOT}/Clients/Python", "python3", "-Buc", script)
 
 
