@@ -495,8 +495,8 @@ class Hold(_Holder):
     until the hold is closed. Add `Program=app` to `[Ready]` in electd.conf, so that leadership moves to another
     host when the program dies. Without `program`, the constructor raises `Unreachable` if electd is not running.
 
-    `lost` comes when a third of the leader's share of the lease is left, and at once if electd crashes. See also
-    "Low-level holds" in docs/applications.adoc.
+    `lost` comes when a third of the leader's share of the lease is left without a renewal, and at once if electd
+    crashes. See also "Low-level holds" in docs/applications.adoc.
 
     One thread reads the notices; any thread may call `let_go` and `close`. A forked child neither keeps nor ends
     the claim of its parent. electd elects a host, so all holds on that host get `held`.
