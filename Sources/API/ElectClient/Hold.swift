@@ -28,10 +28,10 @@ public enum HoldNotice: Hashable, Sendable {
 ///
 /// The claim lasts as long as the value, across leadership changes and restarts of electd.
 ///
-/// `lost` comes when a third of the lease is left without a renewal, even if electd is dead or
-/// hangs. A hand-over then waits until the program lets go or asks for the next notice, so do
-/// neither before the job has ended. "Low-level holds" in docs/applications.adoc has the whole
-/// contract. A program that cannot use the lease page beside the socket gets `lost` only from electd.
+/// Without a renewal, `lost` comes when a third of the leader's share of the lease is left, even if
+/// electd is dead or hangs. A hand-over then waits until the program lets go or asks for the next
+/// notice, so do neither before the job has ended; see "Low-level holds" in docs/applications.adoc.
+/// A program that cannot use the lease page beside the socket gets `lost` only from electd.
 public struct Hold: ~Copyable {
     /// When a lease that is not renewed counts as lost.
     package enum Loss {

@@ -12,7 +12,7 @@ package struct JobEnd: Equatable, Sendable {
     /// How early the job is asked to stop. The time is capped, so that a single late heartbeat does
     /// not stop the job.
     package enum Warning: Equatable, Sendable {
-        /// When a third of the lease is left.
+        /// When a third of the leader's share of the lease is left.
         case standard
         /// This long before the end of the lease, at most three fifths of it.
         case stopGuard(Span)
