@@ -25,8 +25,7 @@ AT_LOGIN = 'echo "leader: '
 HURRY = "sleep() { SECONDS=$((SECONDS + 30)); }\n"
 # As `electctl create` writes it.
 ELECTION = "Lease=2s\nHeartbeat=200ms"
-
-pytestmark = pytest.mark.ci
+IN_CI = [pytest.param(trouble, marks=pytest.mark.ci) for trouble in ("crash and return", "freeze")]
 
 
 def address(host):
@@ -95,7 +94,7 @@ def application(cluster):
 @pytest.mark.example("electctl.1", "#!/bin/bash\nend=", 'echo "leader: ')
 @pytest.mark.example("electctl.1", "#!/bin/bash\nset -e -o pipefail\nelectctl ")
 @pytest.mark.example("electctl.1", "#!/bin/bash\nset -e -o pipefail\naddresses=")
-@pytest.mark.parametrize("trouble", ["transfer", "crash and return", "crash", "freeze", "stop"])
+@pytest.mark.parametrize("trouble", [*IN_CI, "transfer", "crash", "stop"])
 def test_scripts_survive(trouble):
     """each script finds the leader if its own daemon works, and otherwise fails until that daemon is back"""
     endpoints = [f"127.0.0.{number}:{port}" for number, port in enumerate(free_ports(3), 1)]
@@ -138,6 +137,7 @@ def test_scripts_survive(trouble):
             user.finds(cluster, cluster.hosts)
 
 
+@pytest.mark.ci
 def test_ctrl_c_ends_the_retries():
     """Ctrl-C does not reach a request under timeout(1), whose failure must not cause another attempt"""
     with alone() as host:
@@ -152,6 +152,7 @@ def test_ctrl_c_ends_the_retries():
             assert outcome(output) == (130, ["sent"])
 
 
+@pytest.mark.ci
 def test_loop_of_the_help():
     """the loop of `leader --help` prints nothing while the leader is unknown"""
     with alone() as host:
