@@ -53,7 +53,7 @@ struct Bench {
         var site = try options.site.ofOneRun()
         defer { site.remove() }
         if isBaseline { site.programs = options.baseline }
-        let cluster = try Cluster(at: site, leaseMilliseconds: trial.leaseMilliseconds)
+        let cluster = try Cluster(at: site, settings: trial.settings)
         defer { cluster.end() }
         return try trial.measure(Trial.Run(cluster: cluster, isBaseline: isBaseline, phase: phase))
     }

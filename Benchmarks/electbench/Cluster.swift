@@ -8,8 +8,7 @@ import Synchronization
 /// Three hosts on loopback.
 final class Cluster {
     let hosts: [Host]
-    /// In nanoseconds.
-    private let lease: Span
+    private let settings: LeaseSettings
 
     /// The leader at a moment at which all hosts agree.
     struct Leadership {
@@ -19,21 +18,18 @@ final class Cluster {
         var page: PageLook
     }
 
-    /// Prepares the hosts, and starts no daemon. Without `leaseMilliseconds` the settings are the
-    /// defaults.
-    init(at site: Site, leaseMilliseconds: Int?) throws {
+    /// Prepares the hosts, and starts no daemon.
+    init(at site: Site, settings: LeaseSettings) throws {
         let key = "\(site.disk)/cluster.key"
         hosts = try ["n1", "n2", "n3"].map { host in try Host(host, at: site) }
-        lease = .milliseconds(leaseMilliseconds ?? 500)
-        let election =
-            leaseMilliseconds.map { "Lease=\($0)ms\nHeartbeat=\($0 / 5)ms" } ?? ""
+        self.settings = settings
         let ports = try freePorts(hosts.count)
         let members = zip(hosts, ports).map { "\($0.name)=127.0.0.1:\($1)" }
         for (host, port) in zip(hosts, ports) {
             try host.prepare(
                 port: port,
                 members: members,
-                election: election,
+                election: settings.text,
                 key: key
             )
         }
@@ -66,13 +62,13 @@ final class Cluster {
     ///
     /// Before that it waits for the end of all hold-offs (R7), which would delay an election.
     func settled(phase: Double) throws -> Leadership {
-        let free = (hosts.map(\.startedAt).max() ?? .zero) + lease + lease / 10
+        let free = (hosts.map(\.startedAt).max() ?? .zero) + settings.lease + settings.lease / 10
         try waitFor("the end of all hold-offs", within: 30) { Instant.now() >= free ? () : nil }
         let leadership = try settled()
         let renewed = try waitFor("a renewal", within: 30) {
             leadership.leader.look().flatMap { $0.sequence != leadership.page.sequence ? $0 : nil }
         }
-        let moment = renewed.writtenAt + lease / 5 * Int(phase * 1000) / 1000
+        let moment = renewed.writtenAt + settings.heartbeat * Int(phase * 1000) / 1000
         try waitFor("a moment between two heartbeats", within: 30) {
             Instant.now() >= moment ? () : nil
         }

@@ -18,32 +18,41 @@ struct Trial {
     }
 
     var figures: [Figure]
-    /// Nil for the default settings.
-    var leaseMilliseconds: Int?
+    var settings = LeaseSettings.short
     /// Returns a value for each figure, or nil if a leader that should have stayed was lost.
     var measure: (Run) throws -> [Double]?
 }
 
 extension Trial {
-    private init(_ figure: Figure, lease: Int? = nil, measure: @escaping (Run) throws -> Double?) {
-        self.init(figures: [figure], leaseMilliseconds: lease) { try measure($0).map { [$0] } }
+    private init(
+        _ figure: Figure,
+        with settings: LeaseSettings = .short,
+        measure: @escaping (Run) throws -> Double?
+    ) {
+        self.init(figures: [figure], settings: settings) { try measure($0).map { [$0] } }
     }
 
     static var all: [Trial] { changes + requests + [idle] }
 
     private static var changes: [Trial] {
         [
+            Trial(
+                Figure("failover after SIGKILL, lease 2 s", .milliseconds, limit: 1.1),
+                with: .usual
+            ) {
+                try failover($0.start())
+            },
             Trial(Figure("failover after SIGKILL, lease 500 ms", .milliseconds, limit: 1.1)) {
                 try failover($0.start())
             },
-            Trial(Figure("failover after SIGKILL, lease 20 ms", .milliseconds), lease: 20) {
+            Trial(Figure("failover after SIGKILL, lease 20 ms", .milliseconds), with: .tiny) {
                 try failover($0.start())
             },
             Trial(Figure("cold start of an empty cluster", .milliseconds)) {
                 try coldStart($0.cluster)
             },
             Trial(Figure("hand-over by SIGTERM", .milliseconds)) { try handOverByStop($0.start()) },
-            Trial(Figure("hand-over by transfer", .milliseconds)) {
+            Trial(Figure("hand-over by transfer, lease 2 s", .milliseconds), with: .usual) {
                 try handOverByTransfer($0.start())
             },
             Trial(Figure("restart of the leader after SIGUSR1", .milliseconds)) {
