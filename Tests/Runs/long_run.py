@@ -55,7 +55,8 @@ def perform(action: plan.Action, step: Step, observers: Observers) -> list[str]:
     web = sum(end - begin for begin, end in observers.outages(workload.WEB, step.began))
     queue = sum(end - begin for begin, end in observers.outages(workload.QUEUE, step.began))
     downtime = f"web down {web:.1f} s, queue down {queue:.1f} s, " if workload.HAS_JOB else ""
-    print(f"{victims}: {downtime}judged after {now() - ended:.1f} s", flush=True)
+    failures = " ".join(answers.hosts_with_failures(step.began)) or "no host"
+    print(f"{victims}: {downtime}requests failed on {failures}, judged after {now() - ended:.1f} s", flush=True)
     return violations
 
 

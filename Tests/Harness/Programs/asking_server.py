@@ -30,7 +30,7 @@ class Answer(NamedTuple):
 def ask():
     began = electd.now()
     try:
-        view = electd.get_view(timeout=0.2)
+        view = electd.get_view(timeout=0.2, wait=1)
     except electd.Error:
         return Answer(began, electd.now(), 0, "-")
     return Answer(began, electd.now(), view.epoch, view.leader.name if view.leader else "-")

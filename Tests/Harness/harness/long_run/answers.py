@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Judges the answers that `Programs/asking_server.py` has got. Only their order counts, so a delay breaks no rule."""
 
+import itertools
 from collections.abc import Iterator
 from typing import NamedTuple
 
@@ -28,6 +29,14 @@ def last_leader(machine: Machine, since: float) -> str:
     """The leader in the last answer, if the server has asked since that time."""
     last = next(newest_first(machine), None)
     return last.leader if last and last.began >= since else UNKNOWN
+
+
+def hosts_with_failures(since: float) -> Iterator[str]:
+    """The hosts on which a request has got no leader since that time, although it may wait for a second."""
+    for machine in fleet.machines:
+        recent = itertools.takewhile(lambda answer: answer.began >= since, newest_first(machine))
+        if any(answer.leader == UNKNOWN for answer in recent):
+            yield machine.name
 
 
 def false_leaders() -> Iterator[str]:
