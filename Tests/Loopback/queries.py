@@ -2,7 +2,12 @@
 """What a script gets from `leader`, `is-leader`, `members` and `status` if the daemon does not answer."""
 
 import contextlib
+import fcntl
+import json
+import os
+import pathlib
 import signal
+import subprocess
 import time
 
 import pytest
@@ -65,3 +70,19 @@ def test_timeout_does_not_wait_for_a_leader():
         eventually("the daemon answers", lambda: host.electctl("leader")[0] == 4)
         for query in ("leader", "is-leader", "members --up", "status"):
             does(host, *query.split(), "--timeout", "0", status=4)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("query", ["leader", "is-leader"])
+def test_answer_expires_during_a_blocked_write(query):
+    """the exit status does not vouch for an answer that has expired while the reader of the pipe was busy"""
+    reader, writer = os.pipe()
+    with alone(election="Lease=2s\nHeartbeat=200ms") as host, open(reader, "rb") as pipe:
+        os.write(writer, b" " * fcntl.fcntl(writer, fcntl.F_GETPIPE_SZ))
+        process = subprocess.Popen([f"{PROGRAMS}/electctl", query, "--json", "--socket", host.socket], stdout=writer)
+        os.close(writer)
+        blocked_in = pathlib.Path(f"/proc/{process.pid}/wchan")
+        eventually("the write blocks", lambda: "pipe" in blocked_in.read_text())
+        time.sleep(2)
+        assert json.load(pipe)["role"] == "leader"
+        assert process.wait() == 4

@@ -118,12 +118,10 @@ enum AnswerFormat {
 
     /// Prints the answer, and returns its role, which may have expired on the way here.
     func print(_ answer: LeaderReply) -> Role {
+        // The write can block, so it comes before the check.
+        if self == .json { standardOutput(answer.json) }
         let role = answer.role(at: UInt64(.now()))
-        switch self {
-        case .nothing: break
-        case .role: standardOutput(role.rawValue)
-        case .json: standardOutput(answer.json)
-        }
+        if self == .role { standardOutput(role.rawValue) }
         return role
     }
 
