@@ -471,7 +471,7 @@ def a_killed_electctl_is_reported(host):
 
 @pytest.mark.case
 @pytest.mark.parametrize("victim", ["lock", *(pytest.param(one, marks=pytest.mark.slow) for one in ("run", "guard"))])
-def run_witnesses_the_end(host, victim):
+def run_confirms_the_end(host, victim):
     """either process of `run` frees a killed electctl's lock once the work has ended, and no other `run` does"""
     with started(host, "run", "--grace=1min", f"{PROGRAMS}/electctl", "lock", "deploy", *STUBBORN) as run:
         lock = int(run.stdout.readline())

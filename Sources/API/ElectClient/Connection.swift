@@ -103,7 +103,7 @@ extension Connection {
     ///
     /// - Parameter backoff: shared by all attempts since the last message, so that a daemon that
     ///   closes each connection at once does not cause a busy loop.
-    /// - Throws: a permanent error at once; a temporary one (`isTemporary`) at the deadline.
+    /// - Throws: at the deadline if the error `mayEndWhenDaemonStarts`, and otherwise at once.
     init(
         startingAt socket: String,
         until end: Instant,
@@ -115,7 +115,7 @@ extension Connection {
                 try self.init(socket: socket, deadline: end)
                 return
             } catch {
-                guard error.isTemporary else { throw error }
+                guard error.mayEndWhenDaemonStarts else { throw error }
                 if end <= .now() { throw error }
             }
         }
@@ -124,7 +124,7 @@ extension Connection {
 
 extension ClientError {
     /// Whether the error may disappear when electd starts.
-    var isTemporary: Bool {
+    var mayEndWhenDaemonStarts: Bool {
         switch self {
         case .unreachable(_, .noSuchFileOrDirectory), .unreachable(_, .connectionRefused),
             .unreachable(_, .timedOut), .disconnected:
@@ -195,7 +195,7 @@ struct Subscription: ~Copyable {
             connection = try called(new, until: end)
             return true
         } catch {
-            guard error.isTemporary else { throw error }
+            guard error.mayEndWhenDaemonStarts else { throw error }
             return false
         }
     }

@@ -120,7 +120,7 @@ extension Electd {
                 obstacle = .answered(.busy(text))
             } catch {
                 // electd restarts or stops: ask again.
-                guard error.isTemporary else { throw error }
+                guard error.mayEndWhenDaemonStarts else { throw error }
                 obstacle = error
             }
             if deadline <= .now() { throw timedOut(obstacle?.description) }

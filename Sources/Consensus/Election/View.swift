@@ -38,7 +38,7 @@ public struct View: Hashable, Sendable {
         package var isCutOff = false
         public var isOfOtherCluster = false
         /// Whether this is a silent voter whose name another identity uses, as after a lost disk.
-        package var hasLostState = false
+        package var isNameClaimed = false
         public var heardAt: Instant?
         /// The last sign of life of a member that is not reachable, if this host knows its time.
         package var silentSince: Instant?
@@ -92,7 +92,7 @@ extension Replica {
                     isDeaf: !answers && peer?.liveness.isDeaf(for: window, at: now) ?? false,
                     isCutOff: isCutOff,
                     isOfOtherCluster: peer?.isOfOtherCluster ?? false,
-                    hasLostState: !answers && !isCutOff && member.role.votes
+                    isNameClaimed: !answers && !isCutOff && member.role.votes
                         && hasNamesake(member.id, at: now),
                     heardAt: peer?.liveness.heardAt,
                     silentSince: answers ? nil : peer?.liveness.aliveAt,

@@ -207,7 +207,7 @@ extension Replica {
     mutating func handleJoin(_ join: Join, from node: NodeID, at now: Instant) {
         guard let decided = learner.decided, join.member.id == node, !isMember(node) else { return }
         guard acceptsCommands(at: now) else { return send(to: node, .joinAnswer(.notLeader)) }
-        if let objection = objection(to: join, decided.state, at: now) {
+        if let objection = objection(to: join, decided.state) {
             if isUnannounced(node.name, in: decided.state) {
                 maintenance.recordApplicant(node, at: now)
             }
@@ -284,7 +284,7 @@ extension Replica {
             && !state.announced.contains { $0.name == name }
     }
 
-    private func objection(to join: Join, _ state: ClusterState, at now: Instant) -> String? {
+    private func objection(to join: Join, _ state: ClusterState) -> String? {
         let name = join.member.id.name
         if let objection = HostName.objection(to: join.member.id.name) { return objection }
         if let objection = join.member.objection { return objection }

@@ -140,13 +140,13 @@ struct NoLeader {
         )
     }
 
-    /// So many voters have lost their state that the others cannot form a majority.
+    /// So many voters seem to have lost their state that the others cannot form a majority.
     private static func withoutState(_ view: View, _ state: ClusterState) -> NoLeader {
         let hasSurvivor = view.withoutState.count < state.voters.count
         let section = hasSurvivor ? "A majority is lost" : "Create the cluster again"
         return NoLeader(
             view.refusal == nil ? .noQuorum : .notMember,
-            "no quorum on this host: \(view.lostStateClause)",
+            "no quorum on this host: \(view.claimedNamesClause)",
             caveat: "if the original hosts still run elsewhere, they may have a leader",
             remedy:
                 "if a disk or volume is only missing, mount it there and restart electd; if the "
@@ -169,14 +169,14 @@ struct NoLeader {
             )
         }
         let silent = view.members.filter {
-            state.voters.contains($0.id) && !$0.isReachable && !$0.hasLostState
+            state.voters.contains($0.id) && !$0.isReachable && !$0.isNameClaimed
         }
         let names = silent.map(\.id.name)
         let oneWay = silent.filter(\.isDeaf).map(\.id.name)
         let direction =
             oneWay.isEmpty
             ? "" : " (packets from \(oneWay.listed) arrive, but this host's are lost)"
-        let lost = view.withoutState.isEmpty ? "" : "; \(view.lostStateClause)"
+        let lost = view.withoutState.isEmpty ? "" : "; \(view.claimedNamesClause)"
         var explanation = NoLeader(
             .noQuorum,
             "no quorum on this host: \(names.subject("does", "do")) not answer\(direction)\(lost)",
@@ -201,14 +201,14 @@ struct NoLeader {
 }
 
 extension View {
-    var withoutState: [String] { members.filter(\.hasLostState).map(\.id.name) }
+    var withoutState: [String] { members.filter(\.isNameClaimed).map(\.id.name) }
 
     /// The leader of the newest decree, if it does not answer and is not known to have stopped.
     fileprivate var silentLeader: String? {
         members.first { $0.id == decree?.leader && !$0.isReachable && !$0.hasStopped }?.id.name
     }
 
-    fileprivate var lostStateClause: String {
+    fileprivate var claimedNamesClause: String {
         withoutState.subject(
             "is down, and another host asks for its name",
             "are down, and other hosts ask for their names"
