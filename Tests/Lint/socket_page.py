@@ -40,7 +40,8 @@ def main():
         for call, reply in pages.exchanges(chapter):
             name = call["method"]
             shown.add(name)
-            _, returned = methods.get(name, (set(), set()))
+            given, returned = methods.get(name, (set(), set()))
+            compare(f"example of {name}", given | call.get("parameters", {}).keys(), given)
             compare(f"reply of {name}", set(reply["parameters"]), returned - RARE)
         # A method without a section of its own leaves its parameters to the interface.
         for section in sections:
