@@ -24,7 +24,8 @@ const FORBIDDEN_RETRY_MS = 5000;
 const getView = async (options = {}) => {
   // A loop over this call must not starve the event loop, which may be about to abort the signal.
   // Unlike setImmediate, this function is not replaced by the fake timers of an application's tests.
-  await scheduler.yield();
+  // However, their mock of the whole module may lack it.
+  await scheduler?.yield?.();
   if (options.signal?.aborted) throw Object(options.signal).reason;
   const { signal, wait = 0 } = options;
   const socket = socketPath(options);
@@ -42,7 +43,7 @@ const getView = async (options = {}) => {
 
 /** @type {typeof import("./index").getMembers} */
 const getMembers = async (options = {}) => {
-  await scheduler.yield();
+  await scheduler?.yield?.();
   if (options.signal?.aborted) throw Object(options.signal).reason;
   const status = currentStatus(socketPath(options));
   if (status) {
