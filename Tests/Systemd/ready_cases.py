@@ -137,15 +137,16 @@ def stalling_leader_gives_way() -> None:
     fleet.ready()
     afresh()
     sick = fleet.ready()
-    lease = status(sick)["settings"]["lease_ms"] / 1000
 
     def starts() -> int:
         return sum(fleet.job_lines(machine).count("start") for machine in fleet.machines)
 
     before = starts()
-    stall = f"kill -STOP $pid; sleep {lease * 0.75}; kill -CONT $pid; sleep {lease * 1.25}"
     try:
         for _ in range(10):
+            # On a busy machine the stalls can outlast the lease, which electd then lengthens.
+            lease = status(sick)["settings"]["lease_ms"] / 1000
+            stall = f"kill -STOP $pid; sleep {lease * 0.75}; kill -CONT $pid; sleep {lease * 1.25}"
             everywhere(f"pid=$(systemctl show -P MainPID electd); {stall}", [sick])
         print(f"  restarts: {starts() - before}")
         successor = fleet.ready()
