@@ -79,7 +79,7 @@ def application_follows_the_readme():
 
 @pytest.mark.case
 def normal_steps_leave_no_warning_in_the_journal():
-    """neither electd's services nor systemd warn during create, join, a transfer, a rotation, restarts and leave"""
+    """create, join, a transfer, a rotation and restarts cause no warning, and leave only systemd's about the exit"""
     with fresh_hosts() as machines:
         db1, _, db3 = machines
         cursors = [machine.journal("-n", "1", "--show-cursor").split()[-1] for machine in machines]
@@ -92,9 +92,12 @@ def normal_steps_leave_no_warning_in_the_journal():
             machine.run("sh", "-c", "systemctl restart electd && electctl wait-ready", check=True)
         db3.run("electctl", "leave", "--force", "--yes", check=True)
         for machine, cursor in zip(machines, cursors):
-            own = ("-q", "-u", "electd*", "--after-cursor", cursor)
+            # With --after-cursor, systemd 252 would skip the first matching line.
+            own = ("-q", "-u", "electd*", "--cursor", cursor)
             assert "leader elected" in machine.journal(*own)
-            assert machine.journal(*own, "-p", "warning") == ""
+            # A removed daemon exits with 77, which must count as a failure if someone else has removed the host.
+            expected = "electd.service: Failed with result 'exit-code'.\n" if machine is db3 else ""
+            assert machine.journal(*own, "-p", "warning") == expected
 
 
 @pytest.mark.case
