@@ -75,7 +75,7 @@ def test_timeout_does_not_wait_for_a_leader():
 @pytest.mark.slow
 @pytest.mark.parametrize("query", ["leader", "is-leader"])
 def test_answer_expires_during_a_blocked_write(query):
-    """the exit status does not vouch for an answer that has expired while the reader of the pipe was busy"""
+    """with --json, the exit status does not vouch for an answer that has expired while the pipe was full"""
     reader, writer = os.pipe()
     with alone(election="Lease=2s\nHeartbeat=200ms") as host, open(reader, "rb") as pipe:
         os.write(writer, b" " * fcntl.fcntl(writer, fcntl.F_GETPIPE_SZ))
