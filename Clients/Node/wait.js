@@ -3,6 +3,7 @@
 
 const { performance } = require("node:perf_hooks");
 const { scheduler } = require("node:timers/promises");
+const { promisify } = require("node:util");
 const { isPermanent } = require("./link.js");
 
 const POLL_MS = 20;
@@ -11,9 +12,9 @@ const SHORTEST_REPLY_TIME_MS = 200;
 const FORGET_AFTER_MS = 60000;
 
 // Fake timers may later replace these functions, and the wait would then never end.
-// A test's mock of their modules may also lack them, which must not keep this library from loading.
-const realSleep = scheduler?.wait?.bind(scheduler);
-const realNow = performance?.now?.bind(performance);
+// A test's mock of their modules may also lack them.
+const realSleep = scheduler?.wait?.bind(scheduler) ?? promisify(setTimeout);
+const realNow = performance?.now?.bind(performance) ?? Date.now;
 
 /**
  * Since when this process has found no leader at each socket. If each query waited for its whole time,

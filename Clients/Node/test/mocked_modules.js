@@ -16,4 +16,5 @@ test("queries work with a partial mock of the timers", async (t) => {
   const socket = fakeDaemon(t, "leader");
   assert.equal((await getView({ socket })).leader.name, "db2");
   assert.equal((await getMembers({ socket })).members.length, 3);
+  await assert.rejects(getView({ socket: `${socket}.absent`, wait: 100 }), { code: "ENOENT" });
 });
