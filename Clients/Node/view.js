@@ -2,7 +2,7 @@
 "use strict";
 
 const { performance } = require("node:perf_hooks");
-const { scheduler } = require("node:timers/promises");
+const timers = require("node:timers/promises");
 const { isDeepStrictEqual } = require("node:util");
 const { boottime } = require("./clock.js");
 const { currentStatus, lastStatus, publicStatus } = require("./files.js");
@@ -20,12 +20,16 @@ const FORBIDDEN_RETRY_MS = 5000;
 /** @typedef {import("./index").View} View */
 /** @typedef {import("./files.js").Status} Status */
 
+/** A loop over a query must not starve the event loop, which may be about to abort the signal. */
+function yieldToEventLoop() {
+  // The fake timers of an application's tests replace setImmediate, but not `yield`.
+  // However, their mock of the whole module may lack either.
+  return timers.scheduler?.yield?.() ?? timers.setImmediate?.();
+}
+
 /** @type {typeof import("./index").getView} */
 const getView = async (options = {}) => {
-  // A loop over this call must not starve the event loop, which may be about to abort the signal.
-  // Unlike setImmediate, this function is not replaced by the fake timers of an application's tests.
-  // However, their mock of the whole module may lack it.
-  await scheduler?.yield?.();
+  await yieldToEventLoop();
   if (options.signal?.aborted) throw Object(options.signal).reason;
   const { signal, wait = 0 } = options;
   const socket = socketPath(options);
@@ -43,7 +47,7 @@ const getView = async (options = {}) => {
 
 /** @type {typeof import("./index").getMembers} */
 const getMembers = async (options = {}) => {
-  await scheduler?.yield?.();
+  await yieldToEventLoop();
   if (options.signal?.aborted) throw Object(options.signal).reason;
   const status = currentStatus(socketPath(options));
   if (status) {

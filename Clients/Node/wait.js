@@ -11,9 +11,9 @@ const SHORTEST_REPLY_TIME_MS = 200;
 // After this time without a query, a leader may have come and gone unnoticed.
 const FORGET_AFTER_MS = 60000;
 
-// Fake timers may later replace these functions, and the wait would then never end.
-// A test's mock of their modules may also lack them.
-const realSleep = scheduler?.wait?.bind(scheduler) ?? promisify(setTimeout);
+// Fake timers replace these functions, and the wait would then never end. However, they leave the scheduler's
+// prototype alone. A test's mock of a whole module may lack the functions.
+const realSleep = Object.getPrototypeOf(scheduler ?? {})?.wait?.bind(scheduler) ?? promisify(setTimeout);
 const realNow = performance?.now?.bind(performance) ?? Date.now;
 
 /**

@@ -11,6 +11,7 @@ const { fakeDaemon } = require("./fake_daemon.js");
 // This is what Sinon and `mock.timers` do. An early Node 18 lacks the latter.
 timers.setImmediate = () => new Promise(() => {});
 timers.setTimeout = timers.setImmediate;
+timers.scheduler.wait = timers.setImmediate;
 
 const { getMembers, getView } = require("..");
 

@@ -18,3 +18,13 @@ test("queries work with a partial mock of the timers", async (t) => {
   assert.equal((await getMembers({ socket })).members.length, 3);
   await assert.rejects(getView({ socket: `${socket}.absent`, wait: 100 }), { code: "ENOENT" });
 });
+
+test("each query still gives the event loop a turn", async (t) => {
+  const socket = fakeDaemon(t, "leader");
+  for (const query of [getView, getMembers]) {
+    let hadTurn = false;
+    setImmediate(() => (hadTurn = true));
+    await assert.rejects(query({ socket, signal: AbortSignal.abort() }), { name: "AbortError" });
+    assert.ok(hadTurn);
+  }
+});
