@@ -1,22 +1,22 @@
 # SPDX-License-Identifier: Apache-2.0
 
-##@ Measurements, for `make bench NAME=`
+##@ Measurements, for `make bench NAME=`; most of them need root
 
 speed: $(DAEMON) release-electbench ## times, memory and traffic, compared with the last release; AGAINST=directory of other programs
 	@Benchmarks/bench.sh
 
-loss: root $(DAEMON) $(VENV)/ready ## how often lost datagrams and silent links end a job; MINUTES=10 AGAINST=directory of other programs
+loss: root $(DAEMON) $(VENV)/ready ## how often packet loss and short network outages end a job; MINUTES=10 AGAINST=directory of other programs
 	@Packaging/need.sh python3 iproute2 nftables
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/loss.py $(or $(MINUTES),10) $(AGAINST)
 
-outages: root $(DAEMON) $(VENV)/ready ## hosts that are off, dead networks, narrow links, each with a control; AGAINST=directory of other programs
+outages: root $(DAEMON) $(VENV)/ready ## the trials of Tests/Root/outages.py, such as dead networks and slow links, each with a control; AGAINST=directory of other programs
 	@Packaging/need.sh python3 iproute2 nftables
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/compare.py $(AGAINST)
 
 crowd: root $(DAEMON) $(VENV)/ready ## the failover of three voters, alone and with many observers; OBSERVERS=97
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/crowd.py $(or $(OBSERVERS),97)
 
-scale: root $(DAEMON) $(VENV)/ready ## traffic and the leader's costs as a cluster grows; MEMBERS="5 50 200" AGAINST=directory of other programs
+scale: root $(DAEMON) $(VENV)/ready ## traffic and the leader's processor time and memory as a cluster grows; MEMBERS="5 50 200" AGAINST=directory of other programs
 	@Packaging/need.sh python3 iproute2 util-linux
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release unshare --net --mount $(PYTHON) -u Benchmarks/scale.py \
 		$(or $(MEMBERS),5 50 200) $(if $(AGAINST),--against $(AGAINST))
@@ -25,7 +25,7 @@ news: $(DAEMON) $(VENV)/ready ## the time until all hosts know of a join, a stop
 	@Packaging/need.sh python3 serf
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/news.py $(or $(HOSTS),5 50)
 
-memory: root $(DAEMON) $(VENV)/ready ## the daemon's resident memory, beside the last release and Serf; needs root
+memory: root $(DAEMON) $(VENV)/ready ## the daemon's resident memory, beside the last release and Serf
 	@Packaging/need.sh python3 procps serf
 	@Packaging/old-release.sh last
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/memory.py
@@ -38,18 +38,18 @@ queries: root $(DAEMON) $(VENV)/ready ## the time of each library's query for th
 	@Packaging/need.sh golang-github-robfig-cron-dev golang-go nodejs strace util-linux
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/queries.py $(or $(AGAINST),.)
 
-pacemaker: root deb $(VENV)/ready ## a client's time without an answer when nginx or its host fails, beside Pacemaker; needs root; ROUNDS=7
+pacemaker: root deb $(VENV)/ready ## a client's time without an answer when nginx or its host fails, beside Pacemaker; ROUNDS=7
 	@Packaging/need.sh $(LAB_NEEDS)
 	$(PYTHON) Benchmarks/pacemaker.py $(or $(ROUNDS),7)
 
-keepalived: root deb $(VENV)/ready ## that time when HAProxy fails its health check, beside keepalived; needs root; ROUNDS=7
+keepalived: root deb $(VENV)/ready ## a client's time without an answer when HAProxy is killed, hangs or loses its cable, beside keepalived; ROUNDS=7
 	@Packaging/need.sh $(LAB_NEEDS)
 	$(PYTHON) Benchmarks/keepalived.py $(or $(ROUNDS),7)
 
-costs: root deb $(VENV)/ready ## memory, processor time and traffic of an idle installation; needs root; PACKAGE=another one to compare
+costs: root deb $(VENV)/ready ## memory, processor time and traffic of an idle installation, and the outage of a virtual IP; KEEPALIVED=1 PACKAGE=another one to compare
 	@Packaging/need.sh $(LAB_NEEDS)
 	$(PYTHON) Benchmarks/costs.py 60 $(PACKAGE)
 
-instance: root deb $(VENV)/ready ## what a named instance adds to these costs; needs root
+instance: root deb $(VENV)/ready ## the memory and processor time of one more named instance
 	@Packaging/need.sh $(LAB_NEEDS)
 	$(PYTHON) Benchmarks/instance.py
