@@ -25,9 +25,12 @@ GROWTH = 256
 
 
 def memory(host):
-    """The private memory of the daemon, in KiB."""
+    """The memory that the daemon has written to, in KiB.
+
+    Pages of code do not count, because the kernel calls them private as soon as their other users have ended.
+    """
     text = pathlib.Path(f"/proc/{host.process.pid}/smaps_rollup").read_text()
-    return sum(int(size) for size in re.findall(r"^Private_\w+: +(\d+)", text, re.M))
+    return int(re.search(r"^Private_Dirty: +(\d+)", text, re.M)[1])
 
 
 def descriptors(host):
