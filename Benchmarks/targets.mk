@@ -46,7 +46,7 @@ keepalived: root deb $(VENV)/ready ## a client's time without an answer when HAP
 	@Packaging/need.sh $(LAB_NEEDS)
 	$(PYTHON) Benchmarks/keepalived.py $(or $(ROUNDS),7)
 
-costs: root deb $(VENV)/ready ## memory, processor time and traffic of an idle installation, and the outage of a virtual IP; KEEPALIVED=1 PACKAGE=another one to compare
+costs: root deb $(VENV)/ready ## memory, processor time and traffic of an idle installation, and the outage of a virtual IP; KEEPALIVED=1 adds keepalived's idle costs; PACKAGE=another one to compare
 	@Packaging/need.sh $(LAB_NEEDS)
 	$(PYTHON) Benchmarks/costs.py 60 $(PACKAGE)
 
