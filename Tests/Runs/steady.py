@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Checks that the memory and the descriptors of three daemons do not grow over a long time.
 
-  make steady MINUTES=60
+  make soak NAME=steady MINUTES=60
 
 The leadership moves every second, while programs send requests, watch and disconnect. One host is restarted
 every ten seconds; the two others run from the beginning to the end. They are measured between two rounds,
@@ -25,12 +25,12 @@ GROWTH = 256
 
 
 def memory(host):
-    """The memory that the daemon has written to, in KiB.
+    """The daemon's anonymous memory, such as its heap and stacks, in KiB.
 
-    Pages of code do not count, because the kernel calls them private as soon as their other users have ended.
+    The kernel's figures for private memory would also count pages of code, as soon as their other users have ended.
     """
     text = pathlib.Path(f"/proc/{host.process.pid}/smaps_rollup").read_text()
-    return int(re.search(r"^Private_Dirty: +(\d+)", text, re.M)[1])
+    return sum(int(size) for size in re.findall(r"^(?:Anonymous|Swap): +(\d+)", text, re.M))
 
 
 def descriptors(host):
