@@ -79,7 +79,7 @@ def application_follows_the_readme():
 
 @pytest.mark.case
 def normal_steps_leave_no_warning_in_the_journal():
-    """create, join, a transfer, a rotation and restarts cause no warning, and leave only systemd's about the exit"""
+    """create, join, a transfer, a rotation and restarts cause no warning; after `leave`, only systemd warns"""
     with fresh_hosts() as machines:
         db1, _, db3 = machines
         cursors = [machine.journal("-n", "1", "--show-cursor").split()[-1] for machine in machines]
