@@ -335,7 +335,6 @@ extension CheckerTests {
             world.happen(next.event, at: next.at)
         }
         world.hosts[0].record = Record(node: world.hosts[0].node, origin: .join)
-        world.histories.append(GlobalHistory())
         #expect(world.isForeign(foreign, to: 0))
     }
 

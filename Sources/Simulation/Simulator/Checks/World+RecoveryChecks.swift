@@ -49,8 +49,10 @@ extension World {
         }
     }
 
+    /// Whether the message names another cluster. Besides a recovery, copied or restored disks can
+    /// create one, by choosing a second decree for slot 1.
     func isForeign(_ message: Message, to host: Int) -> Bool {
-        guard histories.count > 1, let theirs = message.cluster else { return false }
+        guard let theirs = message.cluster else { return false }
         // A blank host belongs to a cluster as soon as it has learned a decree, before the sync.
         let own = hosts[host].record?.cluster ?? hosts[host].process?.inspect { $0.learnedCluster }
         return own != nil && own != theirs
