@@ -63,6 +63,20 @@ import Testing
         #expect(world.violation?.property == "epochsNeverGoBackOnAHost")
     }
 
+    @Test("a decree may mark a follower as down, but not its leader", arguments: [0, 1])
+    mutating func leaderDown(host: Int) {
+        let first = decree(slot: 1, epoch: 1, leader: 0)
+        var state = first.state
+        state.cluster = first.cluster
+        state.slot = 2
+        state.previous = first.id
+        state.members[host].isUp = false
+        choose(first)
+        choose(Decree(state, digest: MixDigest.self))
+        world.checkChange(in: 0)
+        #expect(world.violation?.property == (host == 0 ? "leadersCountAsUp" : nil))
+    }
+
     @Test("a lease without grants from a majority of the voters is reported")
     mutating func grantsOfObservers() {
         let process = start(0)

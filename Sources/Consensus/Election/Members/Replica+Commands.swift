@@ -169,7 +169,10 @@ extension Replica {
         }
         state.members = members
         state.cause = .settings
-        return try rules.checked(state, force: queued.ask.force)
+        state = try rules.checked(state, force: queued.ask.force)
+        // An old list may show the leader as down, which only another leader would correct.
+        if state.member(state.leader)?.isUp == false { throw Refused("the list is outdated") }
+        return state
     }
 
     func rules(after decided: Decree, at now: Instant) -> ChangeRules {

@@ -18,12 +18,19 @@ extension World {
         guard let new = histories[cluster].newest, let old = histories[cluster].chosen(new.slot - 1)
         else { return }
         checkCommands(old, new)
+        leadersCountAsUp(new)
         if new.state.lastRequest == old.state.lastRequest {
             permanentVotesStay(old, new)
             ephemeralMembersRaiseNoMajority(old, new)
         } else if let id = new.state.lastRequest, commands[id]?.ask.force == false {
             majoritiesCanLead(old, new)
         }
+    }
+
+    /// No decree marks its own leader as down.
+    private func leadersCountAsUp(_ decree: Decree) {
+        guard decree.state.member(decree.leader)?.isUp == false else { return }
+        violate("leadersCountAsUp", "by slot \(decree.slot), \(decree.leader) leads and is down")
     }
 
     /// No automatic step removes or demotes a permanent host, or leaves fewer than three voters
