@@ -35,7 +35,8 @@ extension World {
             let quorum = history.newest?.quorum,
             hosts.count(where: { !$0.staysDown && quorum.contains($0.node) }) > quorum.needed
         else { return nil }
-        return able.first { $0 != leader }
+        // A standby does not offer to run the job while a check fails, even if it fails everywhere.
+        return able.first { $0 != leader && !hosts[$0].machine.isSecondCheckFailing }
     }
 
     mutating func setPath(between one: Int, and other: Int, isBroken: Bool) {
