@@ -41,25 +41,10 @@ let pure =
         .unsafeFlags(["-cross-module-optimization"], .when(configuration: .release)),
     ]
 
-/// Each compiler process of a module expands the macros of Swift Testing again, so a single process
-/// for the whole module saves a fifth of the time. It does not optimise a debug build.
-let wholeModule: [SwiftSetting] = [
-    .unsafeFlags(
-        [
-            "-whole-module-optimization", "-no-emit-module-separately-wmo", "-disable-batch-mode",
-            "-num-threads", "1",
-        ],
-        .when(configuration: .debug)
-    )
-]
-
-/// These modules are too large to compile again after each edit, so they stay incremental.
-let largeTests = ["DaemonTests", "ElectionTests"]
-
-/// Compiles all changed files of a module in one process, which reads the imports only once.
-let oneBatch: [SwiftSetting] = [
-    .unsafeFlags(["-driver-batch-count", "1"], .when(configuration: .debug))
-]
+/// Each compiler process expands the macros of Swift Testing again, so a test module compiles all its
+/// changed files in one process. Do not use `-whole-module-optimization` for that: Swift Build does not
+/// notice a flag that changes the mode of compilation, and fails because it expects other output files.
+let testing = strict + [.unsafeFlags(["-driver-batch-count", "1"], .when(configuration: .debug))]
 
 let crypto = Target.Dependency.product(name: "Crypto", package: "swift-crypto")
 let system = Target.Dependency.product(name: "SystemPackage", package: "swift-system")
@@ -225,7 +210,7 @@ let simulation = modules(
                 "Election", "ElectTypes", "JobHost", "JobRules", "Paxos", "Placement",
                 "RecordFormat", "Session", "Wire",
             ],
-            swiftSettings: pure + wholeModule
+            swiftSettings: pure
         ),
         .target(
             name: "Scenarios",
@@ -250,15 +235,6 @@ let simulation = modules(
 )
 
 let hostModules = consensus + job + platform + api + programs
-
-/// Only the large modules gain from several processes. Those of the client keep SwiftPM's defaults,
-/// because other packages depend on them.
-let withDefaultBatches = [
-    "Daemon", "Election", "electctl", "Simulator", "Control", "ElectClient", "ElectTypes", "Linux",
-]
-for target in hostModules + simulation where !withDefaultBatches.contains(target.name) {
-    target.swiftSettings?.append(contentsOf: oneBatch)
-}
 
 /// The program that reads generated input; its `main` is libFuzzer's.
 let fuzzing: [Target] = [
@@ -291,7 +267,7 @@ func unitTests(_ name: String, dependencies: [Target.Dependency], exclude: [Stri
         dependencies: dependencies + ["ForkIsolation", "LongTests"],
         path: "Tests/Unit/\(name)",
         exclude: exclude,
-        swiftSettings: strict + (largeTests.contains(name) ? oneBatch : wholeModule)
+        swiftSettings: testing
     )
 }
 
@@ -409,7 +385,7 @@ let tests: [Target] = [
             "electctl",
         ],
         path: "Tests/Loopback/ProcessTests",
-        swiftSettings: strict + wholeModule
+        swiftSettings: testing
     ),
 ]
 
