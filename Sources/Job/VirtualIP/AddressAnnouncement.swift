@@ -43,8 +43,11 @@ struct AddressAnnouncement {
 
 /// The Internet checksum (RFC 1071) of an even number of bytes.
 private func checksum(_ bytes: [UInt8]) -> UInt16 {
-    var sum = stride(from: 0, to: bytes.count, by: 2).reduce(UInt32(0)) { sum, index in
-        sum + UInt32(bytes[index]) << 8 + UInt32(bytes[index + 1])
+    var sum: UInt32 = 0
+    for index in stride(from: 0, to: bytes.count, by: 2) {
+        let high = UInt32(bytes[index])
+        let low = UInt32(bytes[index + 1])
+        sum += high << 8 | low
     }
     while sum > 0xffff { sum = sum & 0xffff + sum >> 16 }
     return ~UInt16(sum)

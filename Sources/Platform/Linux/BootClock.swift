@@ -29,7 +29,11 @@ public enum BootClock {
     public static func bootID(_ text: String) -> [UInt8]? {
         let digits = text.compactMap(\.hexDigitValue)
         guard digits.count == 32 else { return nil }
-        return (0..<16).map { index in UInt8(digits[2 * index] << 4 | digits[2 * index + 1]) }
+        return stride(from: 0, to: digits.count, by: 2).map { index in
+            let high: Int = digits[index]
+            let low: Int = digits[index + 1]
+            return UInt8(high << 4 | low)
+        }
     }
 
     /// The inode of this process's time namespace; 0 if the kernel has none.

@@ -43,7 +43,11 @@ struct RepetitionTests {
     @Test("the first copy leaves at once, and each repetition is half as fast, down to 64 ms")
     mutating func pace() {
         let times = repeatMessage(message, for: .seconds(4)) { _ in false }
-        let gaps = stride(from: 0, to: 8 * 20, by: 20).map { times[$0 + 11] - times[$0 + 10] }
+        let gaps = (0..<8).map { (copy: Int) -> Span in
+            let middle: Int = 20 * copy + 10
+            let next: Int = middle + 1
+            return times[next] - times[middle]
+        }
         #expect(gaps == [0, 2, 4, 8, 16, 32, 64, 64].map(Span.milliseconds))
     }
 
