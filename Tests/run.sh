@@ -5,10 +5,9 @@
 # The suites that compute run first. Those of Loopback and of electctl mostly wait, so more of them run side by side.
 #
 #   Tests/run.sh         the quick suite
-#   Tests/run.sh slow    only the slow cases of Loopback and of electctl
+#   Tests/run.sh slow    the slow cases of Loopback, and the Swift tests whose names end in _slow or _sampled
 #   Tests/run.sh long    both, the long tests, and every row of the large tables
 #
-#   ALL=1       add the slow cases to the quick suite
 #   BESIDE=N    how many suites of Loopback run at the same time (default: three for each processor)
 #   BUILD=DIR   run only the Swift tests, on the debug build in this directory
 #   SKIP=REGEX  leave out the Swift tests with such names
@@ -21,8 +20,9 @@ ulimit -Sn 1024
 PATH=$PWD/.venv/bin:$PATH
 
 markers=()
+total=(python3 Tests/Harness/total.py)
 case "$*" in
-'') export ELECTD_LONG=0 ;;
+'') export ELECTD_LONG=0 && total+=(--quick) ;;
 slow) export ELECTD_LONG=1 && markers=(-m slow) ;;
 long) export ELECTD_LONG=1 ;;
 *) echo "usage: Tests/run.sh [slow | long]" >&2 && exit 2 ;;
@@ -66,15 +66,6 @@ swift_suites() { # FOLDER; reads the beginnings of the names of tests, each with
     done
 }
 
-# Prints SUITE/FUNCTION for each Swift test with real programs that the quick suite skips or thins out. This reads
-# the sources, because Swift Testing cannot select tests by a trait.
-slow_functions() {
-    cat Tests/Loopback/ProcessTests/*.swift Tests/Unit/ElectctlTests/*.swift | tr -d '\n' | sed -E 's/@(Suite|Test)/\n&/g' |
-        awk 'function name() { match($0, /(struct|class|func) [A-Za-z0-9]+/); $0 = substr($0, RSTART, RLENGTH); return $2 }
-            /^@Suite/ { suite = name() }
-            /^@Test/ && /[(,] *\.long|\.sampled\(/ { print suite "/" name() }'
-}
-
 python_suites() {
     if [ ! -e .venv/ready ]; then
         local reason="NO PYTHON CASE HAS RUN, because 'make .venv/ready' needs python3-venv and a network for pip"
@@ -93,20 +84,17 @@ python_suites() {
 
 tests=$(swift_tests | grep -Ev "${SKIP:-^$}")
 if [ "$*" = slow ]; then
-    # Each of these tests is a suite of its own. One that is not found must not drop out of CI silently.
-    parts=$(for name in $(slow_functions); do
-        grep -E "^(Process|Electctl)Tests.*\b$name\(" <<<"$tests" || { echo "cannot find the test $name" >&2 && exit 1; }
-    done | sed 's/([^ ]*/[(]/')
+    # Swift Testing cannot select tests by a trait, so the names tell. Each of these tests is a suite of its own.
+    parts=$(grep -E '_(slow|sampled)\(' <<<"$tests" | sed 's/([^ ]*/[(]/')
 else
     # Each module is a suite, except that ProcessTests is split into its own suites.
     parts=$(sed '/^ProcessTests/s|/[^/ ]* |/ |; t; s/\.[^ ]*/./' <<<"$tests")
 fi
 sed -E '/^(Process|Electctl)Tests/d' <<<"$parts" | swift_suites Unit | side_by_side "$(nproc)"
-[ -z "${ALL:-}" ] || ELECTD_LONG=1
 {
     sed -n '/^ElectctlTests/p' <<<"$parts" | swift_suites Unit
     [ -n "${BUILD:-}" ] || python_suites
     sed -n '/^ProcessTests/p' <<<"$parts" | swift_suites Loopback
 } | side_by_side "${BESIDE:-$((3 * $(nproc)))}"
 
-python3 Tests/Harness/total.py "$reports"/*.xml
+"${total[@]}" "$reports"/*.xml

@@ -6,7 +6,8 @@ import pathlib
 import sys
 from xml.etree import ElementTree
 
-# The reason that the trait `.long` gives. Such a test lacks nothing, but belongs to another suite.
+# The reasons that the traits `.slow` and `.long` give. Such a test lacks nothing, but belongs to another suite.
+SLOW = "left to 'make test-slow'"
 LONG = "left to 'make test-long'"
 
 
@@ -34,16 +35,30 @@ def results(report):
             yield name, "passed", ""
 
 
+def slow_marks_differ(name, outcome, message):
+    """Whether a Swift test of the quick suite has only one of the trait `.slow` and the suffix `_slow`.
+
+    With the trait alone, it would run neither in the quick suite nor in the slow one.
+    """
+    has_trait = outcome == "skipped" and message == SLOW
+    has_suffix = "_slow(" in name
+    return has_trait != has_suffix
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--skips", type=pathlib.Path, help="count each skip that this file does not list as a failure")
+    parser.add_argument("--quick", action="store_true", help="the reports are from the quick suite")
     parser.add_argument("reports", type=pathlib.Path, nargs="+")
     options = parser.parse_args()
 
     counts = {"passed": 0, "failed": 0, "skipped": 0}
     for report in options.reports:
         for name, outcome, message in results(report):
-            if outcome == "skipped" and message == LONG:
+            if options.quick and outcome != "failed" and slow_marks_differ(name, outcome, message):
+                outcome = "failed"
+                message = "a slow test needs both the trait .slow and a name that ends in _slow"
+            if outcome == "skipped" and message in (SLOW, LONG):
                 continue
             if outcome == "skipped" and options.skips and name not in allowed_skips(options.skips):
                 outcome, message = "failed", f"{options.skips} does not list this skip: {message}"

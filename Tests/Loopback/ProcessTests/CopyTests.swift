@@ -14,9 +14,9 @@ extension ProcessTests {
     struct Copies {
         @Test(
             "a copied disk is detected once both copies are heard: both end, and the host returns",
-            .long
+            .slow
         )
-        func copiedDisk() throws {
+        func copiedDisk_slow() throws {
             // The leader must stay although a daemon stalls, which is worth the long wait below.
             let cluster = try Cluster(["n1", "n2", "n3", "n4"], founders: 3, lease: .long)
             let first = try cluster.startAll()

@@ -145,8 +145,8 @@ extension ProcessTests {
             #expect(seen[0].epoch < seen[1].epoch)
         }
 
-        @Test("a frozen majority gives way to the former leader, and elects none of its own", .long)
-        func frozenMajority() throws {
+        @Test("a frozen majority gives way to the former leader, and elects none of its own", .slow)
+        func frozenMajority_slow() throws {
             let cluster = try Cluster(lease: .expiring)
             let old = try cluster.startAll()
             let survivor = try cluster[old.leader ?? ""]

@@ -107,9 +107,9 @@ extension ProcessTests {
 
         @Test(
             "each command is refused with the status and text of the table, and changes nothing",
-            .long
+            .slow
         )
-        func page() throws {
+        func page_slow() throws {
             let cluster = try Cluster(["db1", "db2", "db3"], lease: .expiring)
             _ = try cluster.startAll()
             try lead(cluster)

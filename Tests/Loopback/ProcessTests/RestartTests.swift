@@ -101,7 +101,7 @@ extension ProcessTests {
             "a cluster recovers after all hosts were killed and started in any order",
             arguments: orders.sampled(every: 6)
         )
-        func everyOrder(down: [String]) throws {
+        func everyOrder_sampled(down: [String]) throws {
             let cluster = try Cluster(lease: .short)
             var last = try cluster.startAll()
             let id = try cluster.hosts[0].status().clusterID
@@ -114,7 +114,7 @@ extension ProcessTests {
         @Test(
             "a cluster recovers after each leader was killed and all hosts were started in any order"
         )
-        func everyOrderOfLeaders() throws {
+        func everyOrderOfLeaders_sampled() throws {
             let cluster = try Cluster(lease: .short)
             var last = try cluster.startAll()
             let id = try cluster.hosts[0].status().clusterID

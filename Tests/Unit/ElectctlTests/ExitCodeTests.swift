@@ -66,7 +66,7 @@ struct ExitCodeTests {
         "the status is 69 if electd is stopped, closes the connection or is full",
         arguments: asking.sampled(every: 5)
     )
-    func down(command: String) throws {
+    func down_sampled(command: String) throws {
         // These commands also wait for electd.
         let retriesIfPostponed = ["wait-leader", "wait-ready"].contains(command)
         let typed = command + (retriesIfPostponed ? " --timeout 100ms" : "")
@@ -101,7 +101,7 @@ struct ExitCodeTests {
         "each error of electd has one status for all commands",
         arguments: asking.sampled(every: 5)
     )
-    func answered(command: String) throws {
+    func answered_sampled(command: String) throws {
         let answers: [(ControlError, Int)] = [
             (.refused("no"), 5), (.permissionDenied("no"), 5), (.timedOut("late"), 124),
             (.noQuorum("alone", needed: 2, reachable: 1), 4), (.malformed("what"), 1),
