@@ -84,9 +84,13 @@ for source in man/*.adoc; do
     grep -qxF "= ${name%.*}(${name##*.})" "$source" || echo "the title is not the name of the file" >"$work/said"
     silent "$page: title"
 
-    sed -n 's/^== //p' "$source" | awk '
+    sections="NAME,SYNOPSIS,DESCRIPTION,COMMANDS,OPTIONS,EXIT STATUS,ENVIRONMENT,FILES,SIGNALS,EXAMPLES,NOTES,BUGS,SEE ALSO"
+    # electctl(1) is so long that it departs from man-pages(7), and begins with all that a script needs.
+    [ "$name" != electctl.1 ] ||
+        sections="NAME,SYNOPSIS,DESCRIPTION,COMMANDS,EXAMPLES,EXIT STATUS,SETUP COMMANDS,OTHER COMMANDS,COMMANDS FOR THE JOB,OPTIONS,ENVIRONMENT,SEE ALSO"
+    sed -n 's/^== //p' "$source" | awk -v sections="$sections" '
         BEGIN {
-            count = split("NAME,SYNOPSIS,DESCRIPTION,COMMANDS,OPTIONS,EXIT STATUS,ENVIRONMENT,FILES,SIGNALS,EXAMPLES,NOTES,BUGS,SEE ALSO", order, ",")
+            count = split(sections, order, ",")
             for (i = 1; i <= count; i++) place[order[i]] = i
         }
         $0 in place {

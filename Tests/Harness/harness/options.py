@@ -42,12 +42,13 @@ def _terms(text):
 def differences(program, page, unparsed=(), omitted=()):
     """A sentence for each difference between a program and the text of its page.
 
-    The section OPTIONS explains what several commands share, and COMMANDS has a subsection for each command.
+    The section OPTIONS explains what several commands share, and each command has a subsection of COMMANDS, or of
+    another section with that word in its title.
     `unparsed` are the options that the program reads before its parser does, and `omitted` are the commands that the
     page leaves out on purpose."""
     real = {name: options for name, options in commands(program).items() if name not in omitted}
     shared = _terms(_section(page, "OPTIONS"))
-    parts = re.findall(r"(?ms)^=== ([^\n]*)\n(.*?)(?=^=== |\Z)", _section(page, "COMMANDS"))
+    parts = re.findall(r"(?ms)^=== ([^\n]*)\n(.*?)(?=^=== |\Z)", _section(page, "[A-Z ]*COMMANDS[A-Z ]*"))
     explained = {name: _terms(text) for name, text in parts}
 
     found = [f"no command has {one}" for one in shared - set(unparsed).union(*real.values())]
