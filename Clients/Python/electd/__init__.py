@@ -133,7 +133,7 @@ def _leader(reply: Dict[str, Any]) -> Leader:
     )
 
 
-def get_view(*, socket: _Path = None, timeout: float = 5, wait: float = 0) -> View:
+def get_view(*, socket: _Path = None, timeout: Optional[float] = 5, wait: float = 0) -> View:
     """Returns the leader and the members. It usually reads only two files, so a server can call it at each request.
 
     Raises `Unreachable` if electd has stopped, or if its last answer has expired and it does not reply.
@@ -149,7 +149,7 @@ def get_view(*, socket: _Path = None, timeout: float = 5, wait: float = 0) -> Vi
     return noted(path, view or view_of(status(socket=socket, timeout=timeout)))
 
 
-def get_members(*, socket: _Path = None, timeout: float = 5) -> MemberList:
+def get_members(*, socket: _Path = None, timeout: Optional[float] = 5) -> MemberList:
     """Returns the members with what is needed to divide work among them. It asks in the same way as `get_view`."""
     return current_members(_socket_path(socket)) or members_of(status(socket=socket, timeout=timeout))
 
@@ -212,12 +212,12 @@ def leading(
     return Supervisor(in_a_thread(work), program, _socket_path(socket), on_overrun, retries=True)
 
 
-def leader(*, socket: _Path = None, timeout: float = 5) -> Leader:
+def leader(*, socket: _Path = None, timeout: Optional[float] = 5) -> Leader:
     """Returns the current leader. Raises `Unreachable` if electd does not reply."""
     return _leader(run(ask_or_read(_socket_path(socket), "GetLeader", timeout)))
 
 
-def status(*, socket: _Path = None, timeout: float = 5) -> Dict[str, Any]:
+def status(*, socket: _Path = None, timeout: Optional[float] = 5) -> Dict[str, Any]:
     """Returns everything that this host knows, with the keys of `electctl status --json`.
 
     `members` is current before `members_until_boottime_ns`, on `time.CLOCK_BOOTTIME`.
@@ -232,7 +232,7 @@ def set_ready(
     reason: Optional[str] = None,
     duration: float = 3,
     socket: _Path = None,
-    timeout: float = 5,
+    timeout: Optional[float] = 5,
 ) -> bool:
     """States whether the program `name` can do the leader's work, for the next `duration` seconds.
 
@@ -244,7 +244,7 @@ def set_ready(
     return run(_set_ready(socket, timeout, duration, name=name, ready=ready, reason=reason))
 
 
-def _set_ready(socket: _Path, timeout: float, duration: float, **statement: Any) -> Steps[bool]:
+def _set_ready(socket: _Path, timeout: Optional[float], duration: float, **statement: Any) -> Steps[bool]:
     reply = yield from ask(_socket_path(socket), "SetReady", timeout, for_ms=math.ceil(duration * 1000), **statement)
     return bool(reply["counts"])
 

@@ -78,7 +78,7 @@ class PublicFiles:
         return Unreachable("Unreachable", f"cannot use {path} ({reason}), and {self._refusal}", {"errno": number})
 
 
-def ask_or_read(socket: str, method: str, timeout: float) -> Steps[dict[str, Any]]:
+def ask_or_read(socket: str, method: str, timeout: float | None) -> Steps[dict[str, Any]]:
     """Returns the result of GetStatus or GetLeader. A status has all the keys of the latter."""
     try:
         reply = yield from ask(socket, method, timeout)

@@ -18,11 +18,13 @@ UNSURE, FOLLOWER, LEADER, CLOSED = range(4)
 _IN_MEMORY = (0x01021994, 0x858458F6)
 _TEN_MILLISECONDS = 10_000_000
 _LAYOUT = struct.Struct("<8s2I6Q144x4Q")
+# Only Linux has this clock. electd needs Linux too, but a program that queries it should also run on a developer's Mac.
+_CLOCK: int = getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC)
 
 
 def now() -> int:
     """Returns CLOCK_BOOTTIME in nanoseconds, the clock of all leases."""
-    return time.clock_gettime_ns(time.CLOCK_BOOTTIME)
+    return time.clock_gettime_ns(_CLOCK)
 
 
 def boot_words(boot_id: str) -> list[int]:

@@ -42,11 +42,13 @@ def needs_wait(view: View | None, wait: float) -> bool:
     return wait > 0 and not (view and view.leader)
 
 
-def wait_for_view(socket: str, timeout: float, wait: float) -> Steps[View]:
+def wait_for_view(socket: str, timeout: float | None, wait: float) -> Steps[View]:
     """Asks until there is a leader, or the outage has lasted `wait` seconds. The last try gives the result."""
     end = _note_miss(socket) + wait
     while True:
-        reply_time = min(timeout, max(end - _seconds(), _SHORTEST_REPLY_TIME))
+        reply_time = max(end - _seconds(), _SHORTEST_REPLY_TIME)
+        if timeout is not None:
+            reply_time = min(reply_time, timeout)
         try:
             view = current_view(socket) or view_of((yield from ask_or_read(socket, "GetStatus", reply_time)))
             if view.leader or _seconds() >= end:

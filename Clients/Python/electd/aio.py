@@ -23,7 +23,7 @@ __all__ = ["Hold", "follow", "get_members", "get_view", "leader", "leading", "se
 __all__ += ["wait_leader", "watch"]
 
 
-async def get_view(*, socket: _Path = None, timeout: float = 5, wait: float = 0) -> View:
+async def get_view(*, socket: _Path = None, timeout: float | None = 5, wait: float = 0) -> View:
     """See `electd.get_view`."""
     # A loop over this call must not starve other tasks, and must notice its cancellation.
     await asyncio.sleep(0)
@@ -34,7 +34,7 @@ async def get_view(*, socket: _Path = None, timeout: float = 5, wait: float = 0)
     return noted(path, view or view_of(await status(socket=socket, timeout=timeout)))
 
 
-async def get_members(*, socket: _Path = None, timeout: float = 5) -> MemberList:
+async def get_members(*, socket: _Path = None, timeout: float | None = 5) -> MemberList:
     """See `electd.get_members`."""
     await asyncio.sleep(0)
     return current_members(_socket_path(socket)) or members_of(await status(socket=socket, timeout=timeout))
@@ -81,12 +81,12 @@ async def leading(
             ended.cancel()  # or the supervisor would report its end to a closed loop
 
 
-async def leader(*, socket: _Path = None, timeout: float = 5) -> Leader:
+async def leader(*, socket: _Path = None, timeout: float | None = 5) -> Leader:
     """See `electd.leader`."""
     return _leader(await _run(ask_or_read(_socket_path(socket), "GetLeader", timeout)))
 
 
-async def status(*, socket: _Path = None, timeout: float = 5) -> dict[str, Any]:
+async def status(*, socket: _Path = None, timeout: float | None = 5) -> dict[str, Any]:
     """See `electd.status`."""
     return await _run(ask_or_read(_socket_path(socket), "GetStatus", timeout))
 
@@ -98,7 +98,7 @@ async def set_ready(
     reason: str | None = None,
     duration: float = 3,
     socket: _Path = None,
-    timeout: float = 5,
+    timeout: float | None = 5,
 ) -> bool:
     """See `electd.set_ready`."""
     return await _run(_set_ready(socket, timeout, duration, name=name, ready=ready, reason=reason))

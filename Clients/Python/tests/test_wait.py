@@ -67,6 +67,11 @@ def test_it_outlasts_temporary_failures(daemon: FakeDaemon, query: Query) -> Non
     assert query(wait=LONG, timeout=0.2).leader
 
 
+def test_it_needs_no_timeout(daemon: FakeDaemon, query: Query) -> None:
+    daemon.script = ["unknown", "leader"]
+    assert query(wait=LONG, timeout=None).leader
+
+
 def test_a_permanent_error_ends_it(daemon: FakeDaemon, query: Query) -> None:
     daemon.script = ["denied", "leader"]
     with pytest.raises(electd.Error, match="PermissionDenied"):
@@ -87,11 +92,12 @@ def test_a_process_waits_once_per_outage(daemon: FakeDaemon, query: Query, monke
         assert query().leader
 
 
-def test_a_hung_daemon_gets_the_shortest_reply_time(daemon: FakeDaemon, query: Query) -> None:
+@pytest.mark.parametrize("timeout", [LONG, None])
+def test_a_hung_daemon_gets_the_shortest_reply_time(daemon: FakeDaemon, query: Query, timeout: float | None) -> None:
     daemon.script = ["hang"]
     began = time.monotonic()
     with pytest.raises(electd.Unreachable, match="no reply"):
-        query(wait=0.01, timeout=LONG)
+        query(wait=0.01, timeout=timeout)
     assert 0.2 <= time.monotonic() - began < LONG
 
 
