@@ -51,7 +51,9 @@ func noteMiss(socket string, now time.Time) time.Time {
 	outageLock.Lock()
 	defer outageLock.Unlock()
 	for path, known := range outages {
-		if now.Sub(known.lastMiss) >= forgetAfter {
+		// A miss can lie far ahead, because the fake clock of testing/synctest starts in the year 2000.
+		// It can also lie slightly ahead, because concurrent callers read the clock before they lock.
+		if now.Sub(known.lastMiss).Abs() >= forgetAfter {
 			delete(outages, path)
 		}
 	}

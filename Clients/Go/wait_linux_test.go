@@ -93,6 +93,28 @@ func TestCancellationEndsWait(t *testing.T) {
 	}
 }
 
+// testing/synctest needs Go 1.25, so this test imitates what a query sees under its fake clock: an
+// earlier test has left a miss that lies decades ahead.
+func TestWaitEndsAfterClockWentBack(t *testing.T) {
+	socket := "/nonexistent/earlier/electd.sock"
+	defer noteLeader(socket)
+	noteMiss(socket, time.Now().AddDate(25, 0, 0))
+	ctx, cancel := context.WithTimeout(context.Background(), longWait)
+	defer cancel()
+	_, err := GetView(ctx, Socket(socket), Wait(time.Millisecond))
+	if !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestMissesOutOfOrderAreOneOutage(t *testing.T) {
+	defer noteLeader("a")
+	first := noteMiss("a", time.Now())
+	if got := noteMiss("a", first.Add(-time.Millisecond)); !got.Equal(first) {
+		t.Errorf("the outage began at %v, and not at %v", got, first)
+	}
+}
+
 func TestMissIsForgottenAfterMinuteWithoutQueries(t *testing.T) {
 	defer noteLeader("a")
 	for _, step := range []struct {
