@@ -6,12 +6,14 @@ import os
 import re
 import shlex
 import signal
+import threading
 
 import pytest
 
 from harness import pages
 from harness.electctl import alone, does, hand_over
 from harness.hosts import Cluster, free_ports
+from harness.machine import Network
 from harness.paths import PROGRAMS
 from harness.processes import become, someone
 from harness.scripts import script
@@ -72,7 +74,26 @@ class User:
     def finds_nothing(self):
         eventually("the login names no leader", lambda: self.run(AT_LOGIN) == (0, ["leader: unknown"]))
         eventually("the list fails", lambda: self.run(LIST) in ((4, []), (69, [])))
-        assert self.file().startswith("127.0.0.")
+        eventually("the file is empty", lambda: self.file() == "")
+
+
+@contextlib.contextmanager
+def contents_seen(user):
+    """Yields a set, which collects all that the user's file contains until the block ends."""
+    seen = set()
+    is_over = threading.Event()
+
+    def read():
+        while not is_over.wait(0.002):
+            seen.add(user.file())
+
+    reader = threading.Thread(target=read)
+    reader.start()
+    try:
+        yield seen
+    finally:
+        is_over.set()
+        reader.join()
 
 
 @contextlib.contextmanager
@@ -135,6 +156,39 @@ def test_scripts_survive(trouble):
             old.start()
         for user in users:
             user.finds(cluster, cluster.hosts)
+
+
+@pytest.mark.ci
+def test_file_forgets_a_deposed_leader():
+    """a partition empties the file on the old leader, whereas a transfer or a failover empties no file"""
+    with (
+        Network(3, 4) as network,
+        Cluster(PROGRAMS, network.endpoints, network.inside, ELECTION) as cluster,
+        contextlib.ExitStack() as stack,
+    ):
+        first = cluster.start()
+        second = cluster.others(first)[0]
+        majority = User(first, is_root=True)
+        minority = User(second, is_root=True)
+
+        def names(user, leader):
+            eventually(f"the file names {leader.name}", lambda: user.file() == f"{address(leader)}\n")
+
+        for user in majority, minority:
+            stack.enter_context(user.start(KEEP_FILE))
+            names(user, first)
+        with contents_seen(majority) as seen:
+            hand_over(first, second)
+            names(majority, second)
+            names(minority, second)
+            network.pull_out(cluster.hosts.index(second))
+            successor = cluster.agreed(cluster.others(second), above=second.page().epoch)
+            names(majority, successor)
+            eventually("the old leader's file is empty", lambda: minority.file() == "")
+        assert seen <= {f"{address(host)}\n" for host in cluster.hosts}
+
+        network.plug_in(cluster.hosts.index(second))
+        names(minority, successor)
 
 
 @pytest.mark.ci
