@@ -310,6 +310,16 @@ def the_recipe_for_servers_works(cluster):
 
 
 @pytest.mark.case
+@pytest.mark.example("applications", "from unittest import mock")
+def the_recipe_for_unit_tests_works(tmp_path):
+    """it tests the recipe for servers without a daemon"""
+    recipe = pages.example("applications", "import electd\n\ndef current_view")
+    (tmp_path / "server.py").write_text(f"{recipe}\ndef forward(request, host): raise NotImplementedError\n")
+    (tmp_path / "test_server.py").write_text(pages.example("applications", "from unittest import mock"))
+    installing.run(f"PYTHONPATH='{installing.python_package()}' '{sys.executable}' -Bm pytest", tmp_path)
+
+
+@pytest.mark.case
 @pytest.mark.example("applications", "import hashlib")
 def the_recipe_for_shards_works(cluster, monkeypatch):
     """the shares are even, only those of a host that goes are moved, and a witness or a drained host gets none"""
