@@ -107,9 +107,11 @@ def one_example_in_python():
 @pytest.mark.case
 @pytest.mark.example("README.md", "$ ", "db1# printf ")
 @pytest.mark.example("electctl.1", "$ ", "# electctl ")
+@pytest.mark.example("electd.8", "$ ")
 def asks_electd():
     """each command after a prompt prints the lines below it"""
     sessions = pages.named("README.md", ("$ ", "db1# printf ")) + pages.named("electctl.1", ("$ ", "# electctl "))
+    sessions += pages.named("electd.8", "$ ")
     for step in re.split(r"(?m)^(?:db1)?[$#] ", "".join(pages.take(sessions)))[1:]:
         command, shown = step.split("\n", 1)
         eventually(f"'{command}' prints its lines", lambda: pages.fits(shown, hosts[0].run(command)[1]))
