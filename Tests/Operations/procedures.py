@@ -598,4 +598,5 @@ def no_command_is_forgotten(created):
     printed = set(re.findall(r"`((?:electctl|systemctl) [^`]*)`", text))
     # The text only mentions these, without arguments.
     names = {f"electctl {name}" for name in ("create", "init", "pause", "remove", "run", "set")} | {"systemctl stop"}
-    assert printed - names - executed == set()
+    # patch_each_host runs CHECK as a line of BEFORE.
+    assert printed - names - executed - {CHECK} == set()

@@ -8,7 +8,7 @@ import time
 
 import pytest
 
-from harness.pages import example
+from harness.pages import example, read
 from harness.systemd import ticks
 from harness.systemd.fleet import everywhere, fleet, page
 from harness.systemd.jobs import WANTED
@@ -107,6 +107,19 @@ def empty_target_follows_the_leader():
             target_is_up_on(cut_off(follower))
         finally:
             follower.plug_in()
+
+
+@pytest.mark.case
+def three_steps_reboot_a_host():
+    """the short procedure of electd-operations(7) reboots the leader, after which the next host may stop"""
+    section = read("electd-operations.7").split("=== Patch and reboot a host\n")[1].split("\n=")[0]
+    check, wait = re.findall(r"(?m)^\. Run `(.*?)`", section)
+    with without_units() as (leader, follower):
+        everywhere(check, [leader])
+        leader.reboot()
+        everywhere(wait, [leader])
+        assert fleet.agreed() is not leader
+        everywhere("electctl ok-to-stop", [follower])
 
 
 @pytest.mark.case
