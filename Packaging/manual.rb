@@ -10,10 +10,12 @@ class PageNames < Asciidoctor::Extensions::Preprocessor
 
   def process(document, reader)
     lines = reader.source_lines.map do |sentence|
+      # The target of a link to a guide contains the guide's name too, but the reader does not see it.
+      visible = sentence.gsub(LINK, '\k<text>')
       sentence.gsub(LINK) do |link|
         file, text = Regexp.last_match.captures
         page = name_of(file)
-        text.start_with?('`') || sentence.include?(page) ? link : "#{link} (see xref:#{file}.adoc[#{page}])"
+        text.start_with?('`') || visible.include?(page) ? link : "#{link} (see xref:#{file}.adoc[#{page}])"
       end
     end
     Asciidoctor::PreprocessorReader.new(document, lines, reader.cursor)

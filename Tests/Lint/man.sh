@@ -131,6 +131,17 @@ printf '= a(1)\n\n== NAME\n\na - b\n\n== NOTES\n\nUse xref:electd-recipes.7.adoc
 grep -LF 'Use a probe (see electd-recipes(7)).' "$work/shown" >"$work/said" || true
 silent "a link names its page in a terminal"
 
+# Each sentence that links to a guide shows where that guide is installed.
+for source in man/*.adoc; do
+    LC_ALL=C.UTF-8 MANWIDTH=80 man -l "$work/${source%.adoc}" >"$work/shown"
+    for guide in docs/*.adoc; do
+        links=$(grep -cF "xref:../$guide" "$source") || continue
+        paths=$(grep -oF "/usr/share/doc/electd/${guide%.adoc}.html" "$work/shown" | wc -l)
+        [ "$paths" -ge "$links" ] || echo "$source links to $guide $links times, but shows its path $paths times"
+    done
+done >"$work/said"
+silent "a link names its guide in a terminal"
+
 PYTHONPATH=Tests/Harness python3 -B Tests/Lint/citations.py >"$work/said" 2>&1 || echo "citations.py fails" >>"$work/said"
 silent "the sections that messages cite"
 
