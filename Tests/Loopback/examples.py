@@ -80,21 +80,29 @@ def begins_a_job():
 
 
 @pytest.mark.case
-@pytest.mark.example("README.md", "db1$ kill ")
 def demo_shows_a_failover():
     """the demo, which checks its own results, reaches its last step and fits on about one screen"""
     lines = hosts[0].does(f"ELECTD_BIN='{PROGRAMS}' '{ROOT}/Demo/demo.sh'").splitlines()
     assert {"the job starts on db2", "the job starts on db3"} <= set(lines) and len(lines) <= 50, lines
-    expect_fit(text("README.md", "db1$ kill "), "\n".join(lines))
+
+
+@pytest.mark.case
+@pytest.mark.example("README.md", "electctl wait-leader ")
+def asks_in_a_script():
+    """README's commands print the leader's address and the members on each host, and tell the leader from a follower"""
+    wait, is_leader, members = text("README.md", "electctl wait-leader ").splitlines()
+    for host, status in ((hosts[0], 0), (hosts[1], 3)):
+        assert host.does(wait) == "10.0.0.1\n"
+        assert host.run(is_leader) == (status, "")
+        eventually("all hosts are up", lambda: host.run(members) == (0, "db1\ndb2\ndb3\n"))
 
 
 @pytest.mark.case
 @pytest.mark.example("README.md", "import electd")
 def asks_in_python():
-    """README's program prints the leader's address and the members on a follower"""
+    """README's program prints the leader's address on a follower"""
     command = shlex.join(["env", f"PYTHONPATH={ROOT}/Clients/Python", "python3", "-Bc", text("README.md", "import ")])
-    expected = "leader: 10.0.0.1\nup: ['db1', 'db2', 'db3']\n"
-    eventually("it names the leader", lambda: hosts[1].run(command) == (0, expected))
+    eventually("it names the leader", lambda: hosts[1].run(command) == (0, "10.0.0.1\n"))
 
 
 @pytest.mark.case

@@ -47,7 +47,7 @@ def application_follows_the_readme():
         follow_readme()
         db1 = machines[0]
         readme = (ROOT / "README.md").read_text()
-        helpers = re.search(r"`systemctl stop (.*?)`, and then `systemctl mask`", readme)[1].split()
+        helpers = re.search(r"(?m)^systemctl mask (.*)", pages.read("electd.8"))[1].split()
         users = [("electd", "electd"), *((helper, "root") for helper in helpers)]
         processes = db1.run("ps", "-eo", "unit:40=,user=", check=True).stdout
         assert sorted(re.findall(r"(?m)^(electd[a-z-]*)\.service +(\w+)", processes)) == sorted(users)
