@@ -155,11 +155,13 @@ def keeps_its_epoch(*command):
 @pytest.mark.case
 @pytest.mark.example("electd-recipes.7", "* * * * *")
 def runs_by_cron():
-    """the line of a crontab runs its command on the leader, and prints nothing on other hosts"""
+    """the line of a crontab runs its command on the leader, is silent on a follower, and complains without a daemon"""
     line = text("electd-recipes.7", "* * * * *").split(maxsplit=5)[5]
     world_.program(line.split()[-1], "echo $ELECTD_LEADER")
     assert hosts[0].run(line) == (0, "db1\n"), f"on the leader: {line}"
     assert hosts[1].run(line) == (3, ""), f"on a follower: {line}"
+    status, said = hosts[1].run(f"ELECTD_SOCKET=/none {line}")
+    assert status == 69 and said, "without a daemon, cron has nothing to mail"
 
 
 @pytest.mark.case
@@ -219,6 +221,21 @@ def each_change_of_members():
     finally:
         world.end(process)
     hosts[0].does("electctl set db2 label=")
+
+
+@pytest.mark.case
+@pytest.mark.example("electctl.1", "until up=")
+def waits_for_three_members():
+    """the loop of electctl(1) waits while one of three members is down, and ends when that member is back"""
+    script = text("electctl.1", "until up=")
+    hosts[2].process.terminate()
+    hosts[2].process.wait()
+    eventually("db3 is down", lambda: hosts[0].run("electctl members --up") == (0, "db1\ndb2\n"))
+    status, said = hosts[0].run('timeout 0.5 sh -c "$1"', script)
+    hosts[2].start()
+    assert (status, said) == (124, "")
+    hosts[0].does(script)
+    assert hosts[0].does("electctl members --up") == "db1\ndb2\ndb3\n"
 
 
 # The status file and the lease page.
