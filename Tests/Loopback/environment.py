@@ -109,6 +109,27 @@ def a_check_that_did_not_run_is_no_pass(tmp_path):
 
 
 @pytest.mark.case
+@pytest.mark.parametrize(
+    ("name", "left_to", "status"),
+    [
+        ("large_slow(seed:)", "test-slow", 0),
+        ("large(seed:)", "test-slow", 1),
+        ("large_slow(seed:)", None, 1),
+        ("large_slow(seed:)", "test-long", 1),
+        ("large(seed:)", "test-long", 0),
+    ],
+)
+def a_slow_swift_test_needs_both_marks(tmp_path, name, left_to, status):
+    """the quick suite fails if a test has the trait `.slow` without the suffix `_slow`, or the reverse"""
+    skipped = f"<skipped>left to 'make {left_to}'</skipped>" if left_to else ""
+    report = tmp_path / "report.xml"
+    report.write_text(f'<testsuite><testcase name="quick()"/><testcase name="{name}">{skipped}</testcase></testsuite>')
+    done = subprocess.run([sys.executable, HARNESS / "total.py", "--quick", report], capture_output=True, text=True)
+    assert done.returncode == status, done
+    assert ("needs both" in done.stdout) == bool(status), done
+
+
+@pytest.mark.case
 @pytest.mark.slow
 def restricted_namespaces_are_a_skip(tmp_path):
     """a case is skipped whether the system refuses unshare(2), as Docker does, or a later step, as Ubuntu does"""
