@@ -73,7 +73,7 @@ build: $(DAEMON) release-electsim ## electd, electctl, electd-switch and electsi
 test: test-tools test-programs ## the quick tests, with real daemons; needs no root
 	@BUILD= SKIP= Tests/run.sh
 
-test-slow: $(VENV)/ready test-programs ## the slow tests with real programs, which `make test` leaves out
+test-slow: $(VENV)/ready test-programs ## the tests that take more than a second, which `make test` leaves out
 	@BUILD= SKIP= Tests/run.sh slow
 
 test-long: $(VENV)/ready test-programs ## both of these, the long simulations, and every row of the large tables
@@ -179,6 +179,13 @@ model: model-small ## take each rule out of the model in turn, then search those
 	@EVERY=1 SEEDS=200 Tests/Formal/Model/check.sh traces
 	@Tests/Formal/Model/check.sh mutations
 	@Tests/Formal/Model/check.sh controls
+
+swift-build: needs ## build a small target for each set of compiler flags with Swift Build, the default from Swift 6.4 on
+	Tests/Lint/swift-build.sh
+
+slow-expressions: needs ## build everything, and fail on each expression that takes the type checker more than 2 s
+	ELECTD_WARNINGS_AS_ERRORS=1 Packaging/build.sh .build-expressions/debug --build-tests \
+		-Xswiftc -Xfrontend -Xswiftc -warn-long-expression-type-checking=2000
 
 fuzz: ## test the daemon's parsers with generated input; TIME=60 seconds in all
 	@Packaging/need.sh $(BUILD_NEEDS)

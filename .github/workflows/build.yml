@@ -33,6 +33,19 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: make .venv/ready demo test
 
+  # The same with the Swift that a newcomer installs today. Its new warnings must not hide whether the commands work.
+  newest-swift:
+    runs-on: ubuntu-24.04
+    container:
+      image: swift:latest
+      options: --init
+    timeout-minutes: 90
+    steps:
+      - run: apt-get update && apt-get install -y make
+      - uses: actions/checkout@v7
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: env -u ELECTD_WARNINGS_AS_ERRORS make .venv/ready demo test
+
   # These suites create namespaces, cgroups and loop devices, which a container job may not do.
   ci:
     runs-on: ubuntu-24.04

@@ -23,6 +23,7 @@ jobs:
           - simulate simulate-more
           - fuzz TIME=3600
           - sanitize
+          - slow-expressions
           - mutants
           - chaos turnover lock-turns MINUTES=60
           - long-run steady MINUTES=60
