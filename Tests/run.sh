@@ -5,7 +5,7 @@
 # The suites that compute run first. Those of Loopback and of electctl mostly wait, so more of them run side by side.
 #
 #   Tests/run.sh         the quick suite
-#   Tests/run.sh slow    the slow cases of Loopback, and the Swift tests whose names end in _slow or _sampled
+#   Tests/run.sh slow    the slow cases of Loopback, and the Swift tests whose names end in _slow
 #   Tests/run.sh long    both, the long tests, and every row of the large tables
 #
 #   BESIDE=N    how many suites of Loopback run at the same time (default: three for each processor)
@@ -85,7 +85,7 @@ python_suites() {
 tests=$(swift_tests | grep -Ev "${SKIP:-^$}")
 if [ "$*" = slow ]; then
     # Swift Testing cannot select tests by a trait, so the names tell. Each of these tests is a suite of its own.
-    parts=$(grep -E '_(slow|sampled)\(' <<<"$tests" | sed 's/([^ ]*/[(]/')
+    parts=$(grep -F '_slow(' <<<"$tests" | sed 's/([^ ]*/[(]/')
 else
     # Each module is a suite, except that ProcessTests is split into its own suites.
     parts=$(sed '/^ProcessTests/s|/[^/ ]* |/ |; t; s/\.[^ ]*/./' <<<"$tests")

@@ -51,6 +51,7 @@ def three_daemons_in_a_directory():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def init_with_another_port():
     """init, status and doctor name the missing Listen= first, and the cluster forms with the line that they advise"""
     with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
@@ -103,6 +104,7 @@ def configuration_selects_the_daemon():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def every_command_takes_a_configuration(tmp_path):
     """each command that is about a host reads the file of --config, and so reports a mistake in it"""
     file = tmp_path / "conf"

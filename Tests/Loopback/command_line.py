@@ -110,6 +110,7 @@ def watch_reports_a_hung_daemon(host):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def bash_completes_a_key(host):
     """in a real bash, the value can be typed directly after a completed key"""
     terminal, inner = pty.openpty()

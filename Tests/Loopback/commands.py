@@ -138,6 +138,7 @@ def concurrent_labels():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def entry_point_of_a_container():
     """init with the founding list succeeds after the members changed, and a lost volume is not called a copy"""
     with Cluster(PROGRAMS, election="Lease=2s\nHeartbeat=50ms") as cluster:
@@ -185,6 +186,7 @@ def doctor_after_changes():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def two_clusters_on_one_host():
     """no command uses the socket of one daemon together with the files of another, even if one is stopped"""
     with alone(election=LONG_LEASE) as prod, alone(election=LONG_LEASE) as web:

@@ -86,6 +86,7 @@ def repaired_host_takes_the_job():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def transfer_waits_for_a_recovery():
     """a transfer to a host that has just recovered succeeds after its delay"""
     with Checked("Program=app") as cluster:

@@ -310,6 +310,7 @@ def cut_off(address):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_partition(own_namespaces):
     endpoints = [f"127.0.0.{number}:7377" for number in (11, 12, 13)]
     with Cluster(PROGRAMS, endpoints, election=SHORT_LEASE, names=NAMES) as cluster, contextlib.ExitStack() as stack:

@@ -68,6 +68,7 @@ def changes_nothing(host, lines, reason, under=()):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def unreadable_state_is_not_lost_state(member):
     """no program replaces a state that it cannot read or lock, because the error may pass"""
     lines = ["electd", "init", RECOVER, FOLLOW]
@@ -166,6 +167,7 @@ def failed_rotation_loses_no_key(cluster):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["error=EIO", "delay_enter=4s"])
 def ok_to_stop_tests_the_disks(fault: str) -> None:
     """`ok-to-stop` does not count an idle voter whose syncs fail or hang, and makes no decree to find that out"""

@@ -82,6 +82,7 @@ def new_state_is_synced(tmp_path: Path) -> None:
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def keys_and_departure_are_synced(tmp_path: Path) -> None:
     """a power cut brings back neither an old cluster key nor a member that has left"""
     trace = tmp_path / "trace"

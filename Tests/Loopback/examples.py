@@ -80,6 +80,7 @@ def begins_a_job():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def demo_shows_a_failover():
     """the demo, which checks its own results, reaches its last step and fits on about one screen"""
     lines = hosts[0].does(f"ELECTD_BIN='{PROGRAMS}' '{ROOT}/Demo/demo.sh'").splitlines()
@@ -320,6 +321,7 @@ def follows_the_leader_in_swift():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def links_are_whole():
     """the documentation of ElectClient builds without a warning"""
     compiles(str(ROOT / "Packaging/docs.sh"), str(world_.directory / "docs"))

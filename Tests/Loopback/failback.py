@@ -13,6 +13,7 @@ from harness.waiting import eventually
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def failed_host_is_avoided():
     """the leader says why and for how long it avoids the preferred host, and its advice overrides that"""
     with Cluster(PROGRAMS, election="Lease=4s\nHeartbeat=100ms") as cluster:

@@ -59,6 +59,7 @@ def exits_with_its_command():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def waits_through_jobs_off():
     """the host stays ready, and no turn leaves a process or a pipe behind"""
     with alone(election=LISTED) as host, terminal() as (_, options), forever(host, JOB, **options) as script:

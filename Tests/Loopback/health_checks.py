@@ -147,6 +147,7 @@ def reload_reaches_the_checker():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def restart_keeps_the_tolerance():
     """a follower stays ready if the first run of a new checker fails"""
     with prepared("") as cluster:
@@ -185,6 +186,7 @@ def stall_fails_no_check():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def absent_user_and_address_are_named():
     """--check-config, a reload, the checker and the doctor name the line of an unknown user; electd still starts"""
 
@@ -213,6 +215,7 @@ def absent_user_and_address_are_named():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def links_are_checked_without_netlink():
     """in a sandbox that refuses netlink, a change of an interface counts long before the next interval"""
     inside = ["unshare", "--map-root-user", "--net", "sh", "-c"]

@@ -104,6 +104,7 @@ def a_lost_page_keeps_its_lease(starts, fails_first):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def an_unlisted_program_is_reported():
     """the journal names a program that lacks its Program=, but only once"""
     with leading() as (_, host):
@@ -122,6 +123,7 @@ def an_unlisted_program_is_reported():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_running_program_is_listed_later():
     """Program= and a reload make a hold count that is already open"""
     with leading() as (cluster, leader):
@@ -136,6 +138,7 @@ def a_running_program_is_listed_later():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_child_neither_keeps_nor_ends_a_hold():
     """a child's `close` leaves its parent's hold, and a pool does not delay a hand-over"""
     with leading() as (_, host), electd.Hold() as hold:
@@ -150,6 +153,7 @@ def a_child_neither_keeps_nor_ends_a_hold():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_dropped_hold_lets_go():
     """a program that forgets its hold after `let_go` delays no hand-over, and no thread stays behind"""
     with leading() as (_, host):
@@ -165,6 +169,7 @@ def a_dropped_hold_lets_go():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def closing_ends_the_loop_of_a_thread():
     """leaving `with` ends a thread that iterates, on the leader and on a follower, and frees the hold"""
     with leading() as (cluster, host):
@@ -180,6 +185,7 @@ def closing_ends_the_loop_of_a_thread():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def values_and_errors_cross_processes():
     """answers, errors and a lease can be pickled; a user without permission is told at once"""
     with leading() as (cluster, host), forks.Pool(1) as pool:

@@ -39,6 +39,7 @@ def an_address_hides_no_missing_service():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_lost_address_returns():
     """after a failover to a host without the address, and a restart there, the job returns to the complete host"""
     with attended() as (cluster, complete):
@@ -86,6 +87,7 @@ def runs_of_timers_spread():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_common_failure_allows_a_failover():
     """while one condition fails on all hosts, the leadership still follows the other one"""
     with Cluster(PROGRAMS, election=f"{LONG_LEASE}\n[Ready]\nProgram=never\nProgram=app") as cluster:

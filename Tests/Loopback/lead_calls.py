@@ -451,6 +451,7 @@ def the_lock_never_moves_to_another_directory(monkeypatch, tmp_path, number):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 @pytest.mark.example("Clients/Python", "import electd\n\ndef work", "import os, pytest")
 def the_published_failover_test_passes(tmp_path):
     """with the program and the fixture of the module's README"""

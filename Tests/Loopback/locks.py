@@ -76,6 +76,7 @@ def holding(host, name="deploy"):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def callers_take_turns(hosts, tmp_path):
     """five callers on three hosts never overlap, get growing tokens, and leave no claim"""
     log = tmp_path / "turns"
@@ -362,6 +363,7 @@ def a_restarted_container_frees_no_lock_outside(hosts):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def claims_are_not_labels(host):
     """no query shows a claim as a label, and no change of labels removes one"""
     does(host, "set", "n1", "label=zone=a")
@@ -429,6 +431,7 @@ def removing_a_holder_says_so(hosts, command):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["transfer", "drain"])
 def hand_over_of_a_job_with_a_lock(hosts: list, command: str) -> None:
     """a job can release its lock while a hand-over waits for it"""

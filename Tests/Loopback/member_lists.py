@@ -86,6 +86,7 @@ def selected():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def watched_changes():
     """--watch prints each change once, and continues through a lost majority and a stopped daemon"""
     with Cluster(PROGRAMS, election=EXPIRING_LEASE) as cluster:
@@ -120,6 +121,7 @@ def watched_changes():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def file_changes_with_the_members():
     """the file `members` is replaced for a label, but not for heartbeats, a hand-over or a restart"""
     with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:

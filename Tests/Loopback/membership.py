@@ -55,6 +55,7 @@ def grows_to_seven_and_shrinks_to_one():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def every_member_is_replaced():
     """three hosts can be replaced one by one by three others, and the cluster stays the same"""
     with blank_hosts(6) as cluster:

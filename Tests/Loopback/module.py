@@ -118,6 +118,7 @@ def reads_a_page_in_a_container():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def distrusts_the_directory():
     """in Python and in C, a FIFO does not block, and root follows no link in place of another user's page"""
     directory = pathlib.Path(tempfile.mkdtemp(dir=cluster.directory))
@@ -170,6 +171,7 @@ def watches_and_holds():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 @pytest.mark.example("Clients/Python", "import electd\n\nfence")
 def the_example_fences():
     """the example of the README writes as the leader, and exits if the fence has a newer epoch"""

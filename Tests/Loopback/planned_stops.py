@@ -120,6 +120,7 @@ def test_rolling_restart_follows_priorities(order, reboots):
         assert not any("just recovered" in host.journal for host in cluster.hosts)
 
 
+@pytest.mark.slow
 def test_planned_stop_is_no_shutdown():
     """the decree keeps the text that earlier releases know, but people are not told of a shutdown"""
     with Ranked() as cluster:

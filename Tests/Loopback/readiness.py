@@ -44,6 +44,7 @@ def checks_move_the_leader():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def strict_stops_the_job():
     """with Strict=yes an unready leader stays, and runs no job, even after a restart, until it is ready"""
     with Checked("Program=app\nStrict=yes") as cluster:

@@ -70,6 +70,7 @@ def frozen(process):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def guard_is_slow_to_die():
     """electctl kills the command itself, and does not wait until it has inherited it from the guard"""
     with stubborn_job(hold_limit="2s") as (leader, _, guard, _, child), frozen(guard):
@@ -78,6 +79,7 @@ def guard_is_slow_to_die():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def guard_fails_after_the_start():
     """if the guard exits with an error, here because it cannot open /proc, electctl ends what is left"""
     with stubborn_job("--grace", "100ms") as (_, electctl, guard, command, child):
@@ -97,6 +99,7 @@ def suspended(process):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def watchers_reconnect_late() -> None:
     """a restarted electd waits longer for holders that it knows of, so they still learn that the job must stop"""
     with Checked("Program=app\nStrict=yes", election="Lease=60s\nHeartbeat=100ms") as cluster:

@@ -92,6 +92,7 @@ def the_default_timeout_spares_only_a_run():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_priority_waits():
     """a preferred host that has long been ready takes over only after the run"""
     with Checked("") as cluster:

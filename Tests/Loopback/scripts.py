@@ -67,6 +67,7 @@ def watch_ends_with_its_reader():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 @pytest.mark.example("electctl.1", "#!/bin/bash\ntrap ")
 def loop_stops_once_when_renewals_stop():
     """the manual's loop does not start again on the rest of a lease, and --watch prints an empty line at its end"""
@@ -104,6 +105,7 @@ def interrupted_loop_stops_its_work(send, number):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def member_loop_waits_for_the_daemon():
     """the manual's loop over members --watch may start before electd, as it does at boot"""
     text = pages.example("electd.7", "electctl wait-leader --quiet")
@@ -162,6 +164,7 @@ def stopped_and_removed_hosts_say_so():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def epoch_keeps_its_start():
     """neither a decree nor a restart changes epoch_since, but the next leader does"""
     with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
@@ -181,6 +184,7 @@ def epoch_keeps_its_start():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def dead_leader_is_not_announced():
     """a hook that starts right after a failover hears that the old leader is down, and never that it has joined"""
     with Cluster(PROGRAMS, election=EXPIRING_LEASE) as cluster:

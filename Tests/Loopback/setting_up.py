@@ -70,6 +70,7 @@ def new_hosts_move_a_failing_job():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def an_ephemeral_observer_comes_and_goes():
     """an ephemeral observer is down when it stops, is forgotten, and returns; a new cluster has five votes to give"""
     with new_hosts() as (first, second, _):
@@ -106,6 +107,7 @@ def only_another_run_blocks():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def nothing_is_overwritten():
     """another cluster, name, role or address is refused, and so is founding again after a lost disk"""
     with new_hosts() as (first, second, third):
@@ -139,6 +141,7 @@ def a_floating_address_is_not_the_hosts():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def addresses_are_compared_with_the_host():
     """create ignores fe80::, refuses the name of an interface, and warns of an address that the host lacks"""
     network = "ip link add one type veth peer two && for a in fd00::1 fe80::1; do ip address add $a/64 dev one; done"
@@ -280,6 +283,7 @@ def mount_secret(host, key):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def setup_finds_a_mounted_secret():
     """init and join use the credential and write no key, whereas create and a token with another key are refused"""
     with new_hosts() as (first, second, third):

@@ -16,6 +16,7 @@ MISS = "missed a renewal"
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def stalling_leader_hands_over() -> None:
     """after three stalls that are too short for a failover, another host leads, and each view says why"""
     with Cluster(PROGRAMS, election="Lease=6s\nHeartbeat=100ms") as cluster:

@@ -42,6 +42,7 @@ def an_unlisted_program():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_listed_program():
     """with Program=, the leader is needed until the program waits on a standby"""
     with Checked("Program=run") as cluster:

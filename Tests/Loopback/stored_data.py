@@ -43,6 +43,7 @@ def facts(host):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 @pytest.mark.usefixtures("own_namespaces")
 @pytest.mark.parametrize("archive", sorted(ARCHIVES.iterdir()), ids=lambda path: path.name)
 def stored_data_opens_whole(archive):

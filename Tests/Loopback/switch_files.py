@@ -134,6 +134,7 @@ def a_stop_continues_when_the_list_goes():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def an_endless_name_is_cut():
     """the refusal of a follower's transfer fits into a message, whatever the list of units contains"""
     with Cluster(PROGRAMS, election=f"{LONG_LEASE}\n[Node]\nHoldLimit=1s") as cluster:

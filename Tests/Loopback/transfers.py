@@ -12,6 +12,7 @@ from harness.waiting import eventually
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def whole_job_goes_before_priority():
     """a transfer prefers the host with all units, and otherwise says what the successor lacks"""
     with attended() as (cluster, leader):

@@ -80,6 +80,7 @@ def a_turn_moves_the_leadership_away():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def the_recipe_and_the_procedure_take_turns():
     """a host that is patched by hand and one that upgrades itself use the same lock"""
     [name] = re.findall(r"(?m)^electctl lock (\S+)", pages.read("electd-operations.7"))

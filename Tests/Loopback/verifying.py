@@ -80,6 +80,7 @@ def a_pause_outlasts_the_verification():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_broken_job_is_transferred_back():
     """the job returns to the former leader, and a priority does not attract it again"""
     with Checked("") as cluster:
@@ -106,6 +107,7 @@ def the_timeout_transfers_back():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def the_leader_is_verified_in_place():
     """without a former leader to return to, a failed verification moves nothing"""
     with Checked("") as cluster:

@@ -17,6 +17,7 @@ def without_times(host):
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def journal_names_commands():
     """the journal says which command was done or refused, and never speaks of a slot"""
     with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
@@ -31,6 +32,7 @@ def journal_names_commands():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def a_short_wait_says_why():
     """wait-leader gives the reason even if it times out before it would report its progress"""
     with Cluster(PROGRAMS, election="Lease=2s") as cluster:
@@ -45,6 +47,7 @@ def a_short_wait_says_why():
 
 
 @pytest.mark.case
+@pytest.mark.slow
 def journal_begins_and_ends():
     """the first line says which daemon this is, and the last line why it has exited"""
     with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:

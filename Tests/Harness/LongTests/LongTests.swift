@@ -18,8 +18,7 @@ extension Trait where Self == ConditionTrait {
 }
 
 extension Sequence {
-    /// Thins out a large table for the quick suite. `make test-long` tries every row, and so does
-    /// `make test-slow` if the name of the test ends in `_sampled`.
+    /// Thins out a large table for the quick suite. `make test-long` tries every row.
     public func sampled(every distance: Int) -> [Element] {
         enumerated().filter { runsLongTests || $0.offset.isMultiple(of: distance) }.map(\.element)
     }

@@ -56,8 +56,11 @@ extension ProcessTests {
             #expect(try original.waitForLeader().leader == leader.name)
         }
 
-        @Test("a copy of the leader's disk is detected: both give up, and another host leads")
-        func copiedLeader() throws {
+        @Test(
+            "a copy of the leader's disk is detected: both give up, and another host leads",
+            .slow
+        )
+        func copiedLeader_slow() throws {
             let cluster = try Cluster(["n1", "n2", "n3", "n4"], founders: 3, lease: .expiring)
             let first = try cluster.startAll()
             let original = try cluster[first.leader ?? ""]

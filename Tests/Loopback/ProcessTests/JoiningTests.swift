@@ -4,6 +4,7 @@ import Control
 import ElectClient
 import FoundationEssentials
 import Glibc
+import LongTests
 import Testing
 
 extension ProcessTests {
@@ -14,8 +15,8 @@ extension ProcessTests {
             status.members.filter { $0.role == .voter }.map(\.name)
         }
 
-        @Test("one process is the job from one voter to three to five, and back")
-        func jobContinues() throws {
+        @Test("one process is the job from one voter to three to five, and back", .slow)
+        func jobContinues_slow() throws {
             let cluster = try Cluster(["n1", "n2", "n3", "n4", "n5"], founders: 1)
             _ = try cluster.startAll()
             let n1 = try cluster["n1"]
@@ -106,8 +107,11 @@ extension ProcessTests {
             #expect(try leader.leader().epoch == first.epoch)
         }
 
-        @Test("hosts that all got new addresses while they were down find each other by Join=")
-        func allMoved() throws {
+        @Test(
+            "hosts that all got new addresses while they were down find each other by Join=",
+            .slow
+        )
+        func allMoved_slow() throws {
             let cluster = try Cluster(
                 ["n1", "n2", "n3", "n4", "n5", "n6"],
                 founders: 3,

@@ -129,8 +129,11 @@ extension ProcessTests {
             #expect(followed.text.contains("now end in .lost.1"), "\(followed.text)")
         }
 
-        @Test("two separate recoveries give two clusters with different names, and growing epochs")
-        func twice() throws {
+        @Test(
+            "two separate recoveries give two clusters with different names, and growing epochs",
+            .slow
+        )
+        func twice_slow() throws {
             let cluster = try Cluster(lease: .short)
             _ = try cluster.startAll()
             for host in cluster.hosts { try host.crash() }

@@ -182,7 +182,9 @@ extension ProcessTests {
             return files
         }
 
-        @Test("commands on the files of a host are refused too, and the files stay unchanged")
+        @Test(
+            "commands on the files of a host are refused too, and the files stay unchanged"
+        )
         func filesHere() throws {
             let cluster = try Cluster(["db1"])
             let host = try cluster["db1"]

@@ -99,26 +99,28 @@ extension ProcessTests {
 
         @Test(
             "a cluster recovers after all hosts were killed and started in any order",
-            arguments: orders.sampled(every: 6)
+            .slow,
+            arguments: orders
         )
-        func everyOrder_sampled(down: [String]) throws {
+        func everyOrder_slow(down: [String]) throws {
             let cluster = try Cluster(lease: .short)
             var last = try cluster.startAll()
             let id = try cluster.hosts[0].status().clusterID
-            for up in Self.orders.sampled(every: 5) {
+            for up in Self.orders {
                 for name in down { try cluster[name].crash() }
                 last = try startAgain(cluster, in: up, after: last, id: id)
             }
         }
 
         @Test(
-            "a cluster recovers after each leader was killed and all hosts were started in any order"
+            "a cluster recovers after each leader was killed and all hosts were started in any order",
+            .slow
         )
-        func everyOrderOfLeaders_sampled() throws {
+        func everyOrderOfLeaders_slow() throws {
             let cluster = try Cluster(lease: .short)
             var last = try cluster.startAll()
             let id = try cluster.hosts[0].status().clusterID
-            for up in Self.orders.sampled(every: 5) {
+            for up in Self.orders {
                 let first = try cluster[last.leader ?? ""]
                 try first.crash()
                 // In the next round the first host to start may lack this decree.

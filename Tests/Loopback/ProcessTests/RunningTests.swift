@@ -43,9 +43,10 @@ extension ProcessTests {
 
         @Test(
             "no process of the command outlives the lease, in whatever order its parts end",
-            arguments: Fault.all.sampled(every: 3)
+            .slow,
+            arguments: Fault.all
         )
-        func orders_sampled(first: Fault) throws {
+        func orders_slow(first: Fault) throws {
             let orders = Fault.all.filter { $0.actor != first.actor }.map { [first, $0] }
                 .filter { !Fault.leavesNoWatcher($0) }
             let rounds = try orders.map { try Round($0) }

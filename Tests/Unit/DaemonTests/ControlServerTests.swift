@@ -7,6 +7,7 @@ import FakeElectd
 import ForkIsolation
 import GoldenFile
 @testable import Linux
+import LongTests
 import Testing
 
 /// Calls that arrive complete, in pieces or by the hundred, and invalid input.
@@ -347,9 +348,10 @@ struct DoorTests {
     }
 
     @Test(
-        "beyond the limit a connection is refused with a message, unless it is an administrator's"
+        "beyond the limit a connection is refused with a message, unless it is an administrator's",
+        .slow
     )
-    func full() throws {
+    func full_slow() throws {
         let server = try SocketUnderTest(mayChange: false)
         var callers: [Caller] = []
         for index in 0..<SocketLimit.connections {

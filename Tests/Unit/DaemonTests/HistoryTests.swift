@@ -7,6 +7,7 @@ import FakeElectd
 import FoundationEssentials
 import Linux
 import StateStore
+import LongTests
 import Testing
 
 @testable import Daemon
@@ -112,8 +113,11 @@ struct HistoryTests {
         #expect(times == ["2026-11-21T01:20:01Z", "2026-11-21T01:20:20Z", "2026-11-21T01:21:00Z"])
     }
 
-    @Test("the start of the epoch outlasts any number of decrees, restarts and a step of the clock")
-    func epochStart() throws {
+    @Test(
+        "the start of the epoch outlasts any number of decrees, restarts and a step of the clock",
+        .slow
+    )
+    func epochStart_slow() throws {
         var history = try History(in: temporary.path)
         try history.record(decree(1, epoch: 1, .elected), at: 10, Samples.at(10_000))()
         try history.record(decree(2, epoch: 2, .expired), at: 20, Samples.at(20_000))()
@@ -166,8 +170,8 @@ struct HistoryTests {
         #expect(try lines().count == 5, "the line is also removed from the file")
     }
 
-    @Test("the last 1,024 entries are kept, and the size of the file is limited")
-    func bounded() throws {
+    @Test("the last 1,024 entries are kept, and the size of the file is limited", .slow)
+    func bounded_slow() throws {
         try write(1...3000)
         let slots = try found()
         #expect(slots == Array(1977...3000))
@@ -176,8 +180,8 @@ struct HistoryTests {
         #expect(try found() == Array(1978...3001))
     }
 
-    @Test("locks displace only each other, also across a restart", arguments: [1000, 30])
-    func locks(others: Int) throws {
+    @Test("locks displace only each other, also across a restart", .slow, arguments: [1000, 30])
+    func locks_slow(others: Int) throws {
         try write(1...UInt64(others))
         var history = try History(in: temporary.path)
         try history.begin(Samples.decree(slot: UInt64(others)))?()

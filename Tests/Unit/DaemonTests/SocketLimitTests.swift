@@ -6,6 +6,7 @@ import ElectTypes
 import ForkIsolation
 import Glibc
 import Linux
+import LongTests
 import Testing
 
 @Suite("the time and the memory that replies may take", .closesDescriptors)
@@ -107,8 +108,8 @@ struct ReplyLimitTests {
         #expect(control.count == others.count)
     }
 
-    @Test("a slow reader stays connected as long as it makes progress")
-    func slowReader() throws {
+    @Test("a slow reader stays connected as long as it makes progress", .slow)
+    func slowReader_slow() throws {
         try caller.send(Call(.watch, more: true))
         control.broadcast(Array(repeatElement(event, count: 8 << 10).joined()))
         try server.settle()

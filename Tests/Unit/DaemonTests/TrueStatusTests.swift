@@ -143,8 +143,12 @@ extension Problem {
         #expect(try stage.daemonStatus(on: "n2").cutOff == ["n3"])
     }
 
-    @Test("a rolling restart shows no broken path at any moment", arguments: ["stop", "crash"])
-    func rollingRestart(end: String) throws {
+    @Test(
+        "a rolling restart shows no broken path at any moment",
+        .slow,
+        arguments: ["stop", "crash"]
+    )
+    func rollingRestart_slow(end: String) throws {
         for name in names {
             for (command, looks) in [(end, 30), ("start", 5)] {
                 stage.run("\(command) \(name)")

@@ -7,6 +7,7 @@ import ElectTypes
 import FakeElectd
 import ForkIsolation
 import FoundationEssentials
+import LongTests
 import Testing
 
 @testable import electctl
@@ -261,11 +262,12 @@ struct CommandTests {
 
     @Test(
         "a reader that closes the pipe early does not change the exit status",
+        .slow,
         arguments: [
             "status", "members", "history", "history --json", "timing", "status --json", "metrics",
         ]
     )
-    func earlyEnd(command: String) throws {
+    func earlyEnd_slow(command: String) throws {
         // More than a pipe holds.
         let entries = (0..<2_000).map { _ in Samples.history[0] }
         let metrics = MetricsReply(text: String(repeating: "electd_epoch 8\n", count: 10_000))

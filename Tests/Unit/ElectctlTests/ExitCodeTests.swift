@@ -55,8 +55,8 @@ struct ExitCodeTests {
         #expect(try Set(commandsInHelp()) == known)
     }
 
-    @Test("an unknown option exits with 2", arguments: asking + local)
-    func usage(command: String) throws {
+    @Test("an unknown option exits with 2", .slow, arguments: asking + local)
+    func usage_slow(command: String) throws {
         let said = try electctl("\(command) --nonsense")
         #expect(said.hasPrefix("electctl: "))
         #expect(said.hasSuffix("\nexit 2\n"), "\(said)")
@@ -64,9 +64,10 @@ struct ExitCodeTests {
 
     @Test(
         "the status is 69 if electd is stopped, closes the connection or is full",
-        arguments: asking.sampled(every: 5)
+        .slow,
+        arguments: asking
     )
-    func down_sampled(command: String) throws {
+    func down_slow(command: String) throws {
         // These commands also wait for electd.
         let retriesIfPostponed = ["wait-leader", "wait-ready"].contains(command)
         let typed = command + (retriesIfPostponed ? " --timeout 100ms" : "")
@@ -88,9 +89,10 @@ struct ExitCodeTests {
 
     @Test(
         "the status is 5 without permission for the socket and the public files",
+        .slow,
         arguments: asking
     )
-    func forbidden(command: String) throws {
+    func forbidden_slow(command: String) throws {
         let daemon = try FakeDaemon(in: directory.path) { _, _ in [] }
         setMode(0, of: daemon.socket)
         setMode(0, of: try directory.replace("status.json", with: Samples.status().json))
@@ -99,9 +101,10 @@ struct ExitCodeTests {
 
     @Test(
         "each error of electd has one status for all commands",
-        arguments: asking.sampled(every: 5)
+        .slow,
+        arguments: asking
     )
-    func answered_sampled(command: String) throws {
+    func answered_slow(command: String) throws {
         let answers: [(ControlError, Int)] = [
             (.refused("no"), 5), (.permissionDenied("no"), 5), (.timedOut("late"), 124),
             (.noQuorum("alone", needed: 2, reachable: 1), 4), (.malformed("what"), 1),

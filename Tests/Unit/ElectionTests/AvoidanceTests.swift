@@ -2,6 +2,7 @@
 
 import Paxos
 import Placement
+import LongTests
 import Testing
 
 @testable import Election
@@ -118,10 +119,11 @@ import Testing
 
     @Test(
         "a transfer or ten good minutes clear its record, with or without a job",
+        .slow,
         arguments: ["ask n1 transfer n3", "advance 1200s"],
         ["units", "nounits"]
     )
-    func cleared(step: String, job: String) {
+    func cleared_slow(step: String, job: String) {
         stage.run(job)
         fail()
         stage.run(step, "advance 15s")

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Paxos
+import LongTests
 import Testing
 
 @testable import Election
@@ -164,8 +165,8 @@ import Testing
         #expect(try members(on: "n1")[1].isCutOff)
     }
 
-    @Test("an ephemeral member stays although it canvasses less often than a short lease")
-    func shortLease() {
+    @Test("an ephemeral member stays although it canvasses less often than a short lease", .slow)
+    func shortLease_slow() {
         stage.run("founded n1 n2 n3 n4:observer:ephemeral lease=100ms", "partition n1 | n4")
         stage.run("advance 9s")
         #expect(stage.member("n4")?.isUp == false)

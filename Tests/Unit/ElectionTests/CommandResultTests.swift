@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Paxos
+import LongTests
 import Testing
 
 @testable import Election
@@ -41,10 +42,11 @@ import Testing
 
     @Test(
         "a command completes during a planned hand-over, restart or stop",
+        .slow,
         arguments: ["ask n1 transfer n3", "leave n1 1s", "stop n1"],
         ["n1", "n2", "n3"]
     )
-    func planned(change: String, asker: String) {
+    func planned_slow(change: String, asker: String) {
         for delay in 0...6 {
             let stage = Stage()
             stage.run("founded n1 n2 n3")

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Paxos
+import LongTests
 import Testing
 
 @testable import Election
@@ -73,9 +74,10 @@ import Testing
 
     @Test(
         "labels pass a command that waits for the job, and other commands do not",
+        .slow,
         arguments: ["transfer", "transfer n2", "drain n1"]
     )
-    func passing(command: String) {
+    func passing_slow(command: String) {
         stage.run("held n1", "ask n2 \(command)", "advance 10ms", "ask n2 set max-voters=5")
         for value in UInt64(0)..<30 {
             writeLabels(value..<value + 1)
@@ -129,8 +131,8 @@ import Testing
         #expect(stage["n3"].replica?.commands.all.map(\.ask.command) == [.transfer(to: "n2")])
     }
 
-    @Test("a joining host gets its vote")
-    func promotion() {
+    @Test("a joining host gets its vote", .slow)
+    func promotion_slow() {
         stage.run(
             "spare n4",
             "spare n5",

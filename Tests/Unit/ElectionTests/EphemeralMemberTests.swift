@@ -162,8 +162,11 @@ extension Stage {
         #expect(stage.voters == ["n1", "n2", "n3"])
     }
 
-    @Test("three ephemeral voters are replaced one by one under new names, without a command")
-    func turnover() {
+    @Test(
+        "three ephemeral voters are replaced one by one under new names, without a command",
+        .slow
+    )
+    func turnover_slow() {
         stage.run("founded n1:ephemeral n2:ephemeral n3:ephemeral")
         for (old, new) in [(1, 4), (2, 5), (3, 6)] {
             stage.join("n\(new):ephemeral")
@@ -183,12 +186,13 @@ extension Stage {
 
     @Test(
         "no member is forgotten in a pause, if it is drained, or if hosts must be approved",
+        .slow,
         arguments: [
             ("pause 60s", "resume"), ("drain n4", "undrain n4"),
             ("set admission=approve", "set admission=open"),
         ]
     )
-    func atWork(begin: String, end: String) {
+    func atWork_slow(begin: String, end: String) {
         stage.run(
             "founded n1 n2 n3 n4:observer:ephemeral",
             "ask n1 \(begin)",

@@ -90,8 +90,8 @@ import Testing
         #expect(try members() == ["n1", "n2", "n3"])
     }
 
-    @Test("a host may not join a cluster with the greatest number of members")
-    func full() throws {
+    @Test("a host may not join a cluster with the greatest number of members", .slow)
+    func full_slow() throws {
         stage.run("founded n1")
         let others = (2...200).map { "n\($0):observer" }.joined(separator: " ")
         stage.run("ask n1 members n1 \(others)", "advance 50ms")

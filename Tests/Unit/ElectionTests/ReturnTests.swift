@@ -146,8 +146,11 @@ import Placement
         #expect(leaders.count == 2 && stopped.isEmpty)
     }
 
-    @Test("a recovered copy at another address stops no host, even if the original has just died")
-    func recoveredCopyOfDeadHost() throws {
+    @Test(
+        "a recovered copy at another address stops no host, even if the original has just died",
+        .slow
+    )
+    func recoveredCopyOfDeadHost_slow() throws {
         stage.run("founded n1 n2 n3 lease=400ms", "copy n3 c3", "partition c3 | n1 n2 n3")
         try recover("c3")
         stage.run("advance 12s", "crash n3", "heal")

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Paxos
+import LongTests
 import Testing
 
 @testable import Election
@@ -92,8 +93,8 @@ import Testing
         #expect(stage.leader == "n2")
     }
 
-    @Test("after a long silence, the job is left alone for ten minutes")
-    func longSilence() {
+    @Test("after a long silence, the job is left alone for ten minutes", .slow)
+    func longSilence_slow() {
         preferSuccessor()
         stage.run("pause n2", "advance 900ms")
         #expect(!isJobStopped)
@@ -105,13 +106,14 @@ import Testing
 
     @Test(
         "a move is put off if its successor has failed during the stop, but not after a command",
+        .slow,
         arguments: [
             ("unready n2", "ready n2", true), ("stop n2", "start n2", false),
             ("ask n1 drain n2", "ask n1 undrain n2", false),
             ("ask n1 set n2 priority=50", "ask n1 set n2 priority=200", false),
         ]
     )
-    func interrupted(change: String, reversal: String, isPutOff: Bool) {
+    func interrupted_slow(change: String, reversal: String, isPutOff: Bool) {
         preferSuccessor()
         stage.run(change, "advance 1s")
         #expect(!isJobStopped)
@@ -119,8 +121,8 @@ import Testing
         #expect(isJobStopped != isPutOff)
     }
 
-    @Test("a successor that shuts down whenever the job stops is tried only four times")
-    func shutsDownEachTime() {
+    @Test("a successor that shuts down whenever the job stops is tried only four times", .slow)
+    func shutsDownEachTime_slow() {
         preferSuccessor()
         for _ in 1...4 {
             #expect(isJobStopped)

@@ -46,8 +46,8 @@ func electsim(_ arguments: String) throws -> [String] {
         #expect(said.last == "exit 1")
     }
 
-    @Test("--plan repeats the world that --save has written, and refuses an empty file")
-    func savedPlan() throws {
+    @Test("--plan repeats the world that --save has written, and refuses an empty file", .slow)
+    func savedPlan_slow() throws {
         let path = FileManager.default.temporaryDirectory.path + "/\(UUID()).plan"
         defer { try? FileManager.default.removeItem(atPath: path) }
         let said = try electsim("replay 5 --profile canary --save \(path)")
@@ -81,15 +81,15 @@ func electsim(_ arguments: String) throws -> [String] {
         #expect(again.contains { $0.contains("VIOLATED promisesSurvive") })
     }
 
-    @Test("a seed that passes is not shrunk")
-    func sound() throws {
+    @Test("a seed that passes is not shrunk", .slow)
+    func sound_slow() throws {
         let said = try electsim("shrink 1 --profile calm")
         #expect(said.first == "seed 1 breaks nothing: there is nothing to shrink")
         #expect(said.last == "exit 1")
     }
 
-    @Test("--situations fails if the seeds never reach a situation, and -j counts the same")
-    func situations() throws {
+    @Test("--situations fails if the seeds never reach a situation, and -j counts the same", .slow)
+    func situations_slow() throws {
         let command = "run --seeds 1..2 --profile storm --nodes 1 --safety 1000 --situations"
         let said = try electsim(command)
         #expect(said.contains("  NEVER  R10  a founder is asked by a second candidate"))

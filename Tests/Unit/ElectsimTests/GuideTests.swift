@@ -15,8 +15,8 @@ import Testing
         #expect(example.fits(try electsim(example.command.joined(separator: " "))))
     }
 
-    @Test("the example of 'shrink' in the guide matches the output of one of ten seeds")
-    func shrink() throws {
+    @Test("the example of 'shrink' in the guide matches the output of one of ten seeds", .slow)
+    func shrink_slow() throws {
         let example = try Example.inGuide("shrink")
         let seed = try #require(Int(example.command[1]))
         let isFound = try (seed..<seed + 10).contains { seed in

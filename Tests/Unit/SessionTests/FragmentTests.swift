@@ -3,6 +3,7 @@
 import ElectTypes
 import Paxos
 @testable import Session
+import LongTests
 import Testing
 
 // Messages that are longer than a datagram. Sending one again replaces its lost fragments.
@@ -59,8 +60,8 @@ struct FragmentTests {
         #expect(messages(in: network.hosts[1]) == [message])
     }
 
-    @Test("the order of the fragments does not matter", arguments: 1...10)
-    func anyOrder(seed: UInt64) {
+    @Test("the order of the fragments does not matter", .slow, arguments: 1...10)
+    func anyOrder_slow(seed: UInt64) {
         var network = SessionNetwork.pair(seed: seed)
         network.hosts[1].events = []
         let message = Self.message(30_000)

@@ -2,6 +2,7 @@
 
 import ElectTypes
 @testable import Session
+import LongTests
 import Testing
 
 // UDP may lose, repeat, delay and reorder datagrams. These tests do all of that to a handshake.
@@ -177,9 +178,10 @@ struct RepeatTests {
 
     @Test(
         "hosts that begin again and again over a bad network finally exchange messages",
+        .slow,
         arguments: 1...30
     )
-    func storm(seed: UInt64) {
+    func storm_slow(seed: UInt64) {
         var network = SessionNetwork("alpha", "beta", "gamma", seed: seed)
         network.introduceAll()
         var chance = SeededRandom(seed: seed &* 77)

@@ -156,8 +156,8 @@ struct RotationTests {
         }
     }
 
-    @Test("a member whose release supports only one key is recognised and stays connected")
-    func olderRelease() throws {
+    @Test("a member whose release supports only one key is recognised and stays connected", .slow)
+    func olderRelease_slow() throws {
         var network = try members(["alpha", "beta"])
         network.add("gamma", ring: try ring(Self.old))
         network.introduceAll()

@@ -34,8 +34,8 @@ import Wire
         #expect(world.violation?.property == "leadershipIsStable")
     }
 
-    @Test("over narrow links, a decree that is not decided or that ends the job is reported")
-    mutating func narrowLinks() throws {
+    @Test("over narrow links, a decree that is not decided or that ends the job is reported", .slow)
+    mutating func narrowLinks_slow() throws {
         world.run()
         let newest = try #require(world.history.newest)
         var state = newest.state

@@ -42,24 +42,24 @@ private struct TwoSites {
 }
 
 @Suite("a simulated standby that the leader cannot reach") struct CutOffStandbyTests {
-    @Test("a failed job crosses the broken path", arguments: [false, true])
-    func crosses(usesUnits: Bool) throws {
+    @Test("a failed job crosses the broken path", .slow, arguments: [false, true])
+    func crosses_slow(usesUnits: Bool) throws {
         var sites = try TwoSites(usesUnits: usesUnits, moveAfter: .seconds(3))
         sites.world.breakJob(on: 0)
         sites.world.jobCrossesBrokenPath(to: 1)
         #expect(sites.world.violation == nil && sites.moves == 1)
     }
 
-    @Test("a unit that fails without MoveAfter= stays, which the check reports")
-    func withoutMoveAfter() throws {
+    @Test("a unit that fails without MoveAfter= stays, which the check reports", .slow)
+    func withoutMoveAfter_slow() throws {
         var sites = try TwoSites(usesUnits: true, moveAfter: .zero)
         sites.world.breakJob(on: 0)
         sites.world.jobCrossesBrokenPath(to: 1)
         #expect(sites.world.violation?.property == "jobCrossesBrokenPath" && sites.moves == 0)
     }
 
-    @Test("a unit that was stopped on purpose stays, even on an unready leader")
-    func stoppedUnit() throws {
+    @Test("a unit that was stopped on purpose stays, even on an unready leader", .slow)
+    func stoppedUnit_slow() throws {
         var sites = try TwoSites(usesUnits: true, moveAfter: .seconds(3))
         sites.wait(10)
         sites.world.stopByHand(on: 0)

@@ -54,8 +54,8 @@ import Testing
         #expect(attempts == 10)
     }
 
-    @Test("it is prompt after each clean reboot")
-    mutating func cleanReboots() {
+    @Test("it is prompt after each clean reboot", .slow)
+    mutating func cleanReboots_slow() {
         for _ in 1...3 {
             world.stop(preferred)
             wait(3)
@@ -66,8 +66,8 @@ import Testing
         }
     }
 
-    @Test("it is prompt after a power cut that follows a transfer")
-    mutating func powerCut() {
+    @Test("it is prompt after a power cut that follows a transfer", .slow)
+    mutating func powerCut_slow() {
         for name in ["n1", "n3"] {
             world.order(.transfer(to: name), on: 0)
             wait(3)

@@ -27,9 +27,10 @@ import Testing
 
     @Test(
         "the third host gets the job after two planned stops and a failure on each",
+        .slow,
         arguments: LivenessProbe.Remedy.allCases
     )
-    mutating func escapes(remedy: LivenessProbe.Remedy) {
+    mutating func escapes_slow(remedy: LivenessProbe.Remedy) {
         let stops = world.jobEscapesProbe(
             LivenessProbe(brokenHosts: [0, 1], delay: .seconds(30), remedy: remedy)
         )

@@ -20,8 +20,8 @@ import Testing
         }
     }
 
-    @Test("the founding is measured in leases, and a leader that stays is not measured")
-    func failover() throws {
+    @Test("the founding is measured in leases, and a leader that stays is not measured", .slow)
+    func failover_slow() throws {
         let early = Run(Plan(seed: 1, nodes: 2, profile: .calm, safety: 1))
         let election = try #require(early.election)
         #expect(early.failover == Int(election * 100 / early.plan.lease))

@@ -80,8 +80,8 @@ import Testing
         #expect(writer.objection == nil)
     }
 
-    @Test("a trace ends at its limit")
-    func limit() throws {
+    @Test("a trace ends at its limit", .slow)
+    func limit_slow() throws {
         let plan = Plan(seed: 1)
         let writer = TLATraceWriter(plan, limit: 40)
         _ = Run(plan, traceWriter: writer)
@@ -162,8 +162,8 @@ import Testing
         #expect(job.ended == 2 && job.silences == 3 && job.leaderChanges == 1)
     }
 
-    @Test("a shorter lease does not end the job")
-    func shorter() throws {
+    @Test("a shorter lease does not end the job", .slow)
+    func shorter_slow() throws {
         var shape = shape(trip: 1, sync: 1)
         shape.lease = .milliseconds(5000)
         var world = World(Plan(seed: 1, shape: shape))
