@@ -147,6 +147,22 @@ def a_partition(role):
 
 
 @pytest.mark.case
+def a_cut_off_leader_promises_nothing():
+    """it still counts the other voters for a while after its lease, but does not say that a host may fail"""
+    with Network(3, 4) as network, Cluster(PROGRAMS, network.endpoints, network.inside, EXPIRING_LEASE) as cluster:
+        leader = cluster.start()
+        all_say([leader], "; 1 host may fail")
+        network.pull_out(cluster.hosts.index(leader))
+
+        def has_no_quorum():
+            text = leader.electctl("status")[1]
+            assert not (re.search("(?m)^Leader +unsure", text) and "may fail" in text), text
+            return re.search("(?m)^Quorum +none", text)
+
+        eventually("the quorum is lost", has_no_quorum)
+
+
+@pytest.mark.case
 def all_daemons_dead():
     """nobody is told of a quorum or of a member that is up, and the JSON keeps its keys and types"""
     root, user = users()

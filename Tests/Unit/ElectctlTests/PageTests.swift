@@ -127,6 +127,22 @@ struct StatusPageTests {
         )
     }
 
+    @Test("only a host that knows the leader says that a host may fail", arguments: [nil, 80])
+    func tolerance(width: Int?) {
+        var (status, now) = status()
+        status.members[2].up = true
+        status.members[2].reachable = true
+        status.quorum.reachable = 3
+        func page(at time: UInt64) -> [String] {
+            status.page(at: time, TerminalColours(isOn: false), width: width)
+        }
+        let count = "Quorum   3 of 3 voters reachable, 2 needed"
+        #expect(page(at: now).contains("\(count); 1 host may fail"))
+        #expect(page(at: now + second).contains(count))
+        status.answer = Samples.answer(.unsure)
+        #expect(page(at: now).contains(count))
+    }
+
     @Test("a voter that is down is replaced by a member that waits for its role")
     func repair() {
         var (status, now) = status()

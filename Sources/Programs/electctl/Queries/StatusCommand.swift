@@ -103,7 +103,7 @@ extension Status {
         _ paint: TerminalColours
     ) -> [String] {
         let tolerance = spare > 0 ? "; \(counted(spare, "host")) may fail" : ""
-        let quorum = "Quorum   \(majority(paint, adding: tolerance))"
+        let quorum = "Quorum   \(majority(at: now, paint, adding: tolerance))"
         guard answer.role(at: now) != .unsure, let leader = answer.leader else {
             let lost = answer.role == .unsure ? sinceBoottime : answer.validUntil
             return ["Leader   \(paint.bad("unknown")) for \(brief(now, minus: lost))", quorum]
@@ -137,10 +137,11 @@ extension Status {
         // loss of the quorum.
         let event = change.map { $0.message + ($0.time < since ? " (at \($0.time))" : "") }
         let reason = answer.role == .unsure ? "this host knows no leader" : event ?? text
+        let tolerance: String = "; \(counted(spare, "host")) may fail"
         var lines = [
             "Host     \(selfName.printable), \(standing(at: now, paint))",
             "Leader   \(leadership(at: now, paint))",
-            "Quorum   \(majority(paint, adding: "; \(counted(spare, "host")) may fail"))",
+            "Quorum   \(majority(at: now, paint, adding: tolerance))",
             "Since    \(since) (\(brief(now, minus: sinceBoottime))): \(reason)".printable,
         ]
         if answer.role(at: now) != .unsure, let epochSince {
@@ -244,7 +245,9 @@ extension Status {
     static let pauseEffect =
         "no other member becomes leader automatically; see 'electctl resume --help'"
 
-    private func majority(_ paint: TerminalColours, adding tolerance: String) -> String {
+    private func majority(at now: UInt64, _ paint: TerminalColours, adding tolerance: String)
+        -> String
+    {
         if quorum.voters == 0 { return paint.bad("none: no voter is known yet") }
         if members.contains(where: { $0.condition == .unknown }) {
             return paint.bad("unknown, because this status has expired")
@@ -252,7 +255,8 @@ extension Status {
         let count =
             "\(quorum.reachable) of \(quorum.voters) voters reachable, \(quorum.needed) needed"
         guard quorum.reachable >= quorum.needed else { return paint.bad("none: \(count)") }
-        return count + tolerance
+        // Without a leader, voters count as reachable for a while after this host was cut off.
+        return answer.role(at: now) == .unsure ? count : count + tolerance
     }
 
     private func memberTable(at now: UInt64, _ paint: TerminalColours, width: Int?) -> [String] {
