@@ -135,7 +135,8 @@ struct JobTests {
         for index in status.members.indices { status.members[index].up = false }
         status.answer.role = .follower
         #expect(lines().contains { $0.hasPrefix("Repair") && $0.contains("reach the leader") })
-        #expect(lines().contains { $0.contains("up to 32 times down-after") })
+        // A restart would begin the hold-off of a former leader again, so it is not advised.
+        #expect(lines().contains { $0.hasSuffix("up to 32 times down-after") })
         status.readyAt = UInt64(now + .seconds(252))
         status.readyCommand = "reboot"
         #expect(

@@ -177,7 +177,7 @@ extension Status {
             "this host counts as down",
             remedy: "if this lasts, check that packets from \(selfName) reach the leader "
                 + "\(leader); after repeated outages, a host stays down for up to 32 times "
-                + "down-after, or until 'systemctl restart electd'"
+                + "down-after"
         )
     }
 
