@@ -424,7 +424,7 @@ struct DropNoticesTests {
         #expect(notices.due(at: Samples.at(9000)).count == 1)
     }
 
-    @Test("later warnings come at most every ten seconds, with the number of datagrams")
+    @Test("later warnings come at most once a minute, with the number of datagrams")
     func rarely() throws {
         var notices = DropNotices()
         let counts = try counts(afterStrangers: 4)
@@ -433,8 +433,8 @@ struct DropNoticesTests {
         #expect(notices.deadline == nil)
         notices.record(counts[1], counts[2], from: source)
         notices.record(counts[2], counts[4], from: source)
-        #expect(notices.due(at: Samples.at(12_004)).isEmpty)
-        let said = notices.due(at: Samples.at(12_005))
+        #expect(notices.due(at: Samples.at(62_004)).isEmpty)
+        let said = notices.due(at: Samples.at(62_005))
         #expect(said.first?.hasPrefix("3 datagrams were dropped") == true)
     }
 }

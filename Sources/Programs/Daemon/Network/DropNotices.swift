@@ -20,7 +20,7 @@ struct DropNotices {
     /// Until when an unknown key is expected from each address; see `recordHandshake`.
     private var excusedUntil: [SocketAddress: Instant] = [:]
 
-    static let interval = Span.seconds(10)
+    static let interval = Span.seconds(60)
     /// How long a warning about a key waits for a handshake under another key to succeed.
     static let keyDelay = Span.seconds(2)
 
