@@ -90,6 +90,22 @@ def an_ephemeral_observer_comes_and_goes():
 
 
 @pytest.mark.case
+@pytest.mark.slow
+@pytest.mark.parametrize(("options", "is_fault"), [("--forget-after 10min", False), ("", True)])
+def doctor_excuses_a_scale_in(options, is_fault):
+    """an observer that is down is a remark if it is ephemeral, and otherwise a fault"""
+    with new_hosts() as (first, second, _):
+        token = set_up(first, "create prod").stdout
+        set_up(second, f"join --observer {options}", token)
+        second.send(signal.SIGTERM)
+        second.ended()
+        eventually("n2 is down", lambda: not first.status()["members"][1]["up"])
+        parts = json.loads(first.electctl("doctor", "--json")[1])["examinations"]
+        found = [(one["word"], one["fault"]) for part in parts for one in part["findings"] if "n2" in one["sentence"]]
+        assert found == [("way-silent", is_fault)]
+
+
+@pytest.mark.case
 def only_another_run_blocks():
     """create waits for no lock that any user can take, but refuses beside another run"""
     with new_hosts() as (host, _, _), contextlib.ExitStack() as stack:

@@ -224,6 +224,30 @@ struct DoctorTests {
         #expect(long.findings[0].remedy.contains("'electctl set lease=1200ms'"))
     }
 
+    @Test(
+        "a silent member is a remark only if it is an ephemeral observer that is marked as down",
+        arguments: [
+            (MemberRole.observer, "10min", false, false), (.observer, "10min", true, true),
+            (.observer, nil, false, true), (.observer, "soon", false, true),
+            (.voter, "10min", false, true), (.witness, "10min", false, true),
+        ] as [(MemberRole, String?, Bool, Bool)]
+    )
+    func scaleIn(role: MemberRole, forgetAfter: String?, isUp: Bool, isFault: Bool) {
+        var names = addresses("db2.example:7377")
+        names.unknown = ["db2.example:7377"]
+        names.members[1].role = role
+        names.members[1].up = isUp
+        names.members[1].reachable = false
+        names.members[1].labels = Labels(
+            forgetAfter.map { [Labels.Pair(key: ForgetAfter.label, value: $0)] } ?? []
+        )
+        var paths = ways(host("db1"), host("db2", answered: false))
+        paths.members = names.members
+        let findings = names.examined().findings + paths.examined().findings
+        #expect(findings.map(\.code) == ["address-unknown", "way-silent"])
+        #expect(findings.allSatisfy { $0.isFault == isFault })
+    }
+
     @Test("a label that the cluster does not have is remarked, and one that only it has is not")
     func labels() throws {
         var status = FakeElectd.Samples.status()

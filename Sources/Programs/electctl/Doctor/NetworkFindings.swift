@@ -82,12 +82,13 @@ struct AddressSnapshot {
             }
             for address in member.addresses {
                 if unknown.contains(address) {
-                    findings.addFault(
+                    let fault = Finding.fault(
                         "address-unknown",
                         "this host cannot resolve \(address), the address of \(member.name)",
                         remedy:
                             "add \(address) to DNS or /etc/hosts here, or set a numeric address with 'electctl set'"
                     )
+                    findings.append(fault.excused(ifScaledIn: member))
                 } else if !isOneMachine, isLoopback(address) {
                     findings.addFault(
                         "address-loopback",
@@ -355,28 +356,35 @@ struct PathSnapshot {
         // If this host is the one with the wrong key, only the leader keeps contacting it.
         let isLockedOut = !withOtherKey.isEmpty && silent.count == hosts.count - 1
         return (isLockedOut ? withOtherKey : silent).map { name in
-            if withOtherKey.contains(name) {
-                let message = "\(name) does not answer this host, because their cluster keys differ"
-                return .fault("way-silent", message, remedy: Problem.otherKeyRemedy)
-            }
-            let addresses = members.first { $0.name == name }?.addresses ?? []
-            let rule = addresses.lazy.compactMap { address in
-                let source = try? Endpoint(address).socketAddress
-                return source.flatMap { firewall.rule(dropping: $0, port: port) }
-            }.first
-            if let rule { return dropped(from: name, by: rule) }
-            if stopped.contains(name) {
-                let message: String = "\(name) does not answer, because electd was stopped there"
-                return .fault("way-silent", message, remedy: Problem.startRemedy(name))
-            }
-            return .fault(
-                "way-silent",
-                "\(name) does not answer this host",
-                remedy:
-                    "run 'electctl doctor' on \(name); if electd runs there, check that the firewalls "
-                    + "in between allow UDP, and search 'journalctl -u electd' for another cluster key"
-            )
+            let member: Member? = members.first { $0.name == name }
+            return explainSilence(of: name, at: member?.addresses ?? [], firewall)
+                .excused(ifScaledIn: member)
         }
+    }
+
+    private func explainSilence(of name: String, at addresses: [String], _ firewall: Firewall)
+        -> Finding
+    {
+        if withOtherKey.contains(name) {
+            let message = "\(name) does not answer this host, because their cluster keys differ"
+            return .fault("way-silent", message, remedy: Problem.otherKeyRemedy)
+        }
+        let rule = addresses.lazy.compactMap { address in
+            let source = try? Endpoint(address).socketAddress
+            return source.flatMap { firewall.rule(dropping: $0, port: port) }
+        }.first
+        if let rule { return dropped(from: name, by: rule) }
+        if stopped.contains(name) {
+            let message: String = "\(name) does not answer, because electd was stopped there"
+            return .fault("way-silent", message, remedy: Problem.startRemedy(name))
+        }
+        return .fault(
+            "way-silent",
+            "\(name) does not answer this host",
+            remedy:
+                "run 'electctl doctor' on \(name); if electd runs there, check that the firewalls "
+                + "in between allow UDP, and search 'journalctl -u electd' for another cluster key"
+        )
     }
 
     private func dropped(from sender: String, by rule: String) -> Finding {
@@ -385,5 +393,17 @@ struct PathSnapshot {
             "the firewall of this host drops what \(sender) sends to UDP port \(port): \(rule)",
             remedy: "allow UDP port \(port) from the other members"
         )
+    }
+}
+
+extension Finding {
+    /// Turns a fault into a remark if it concerns an ephemeral observer that the cluster has marked as
+    /// down. Autoscaling removes such hosts all the time, and that must not fail a monitoring check.
+    fileprivate func excused(ifScaledIn member: Member?) -> Finding {
+        guard let member, member.role == .observer, case .down = member.condition,
+            member.labels[ForgetAfter.label].flatMap(ForgetAfter.time) != nil
+        else { return self }
+        let advice: String = "do nothing if this ephemeral observer was shut down on purpose"
+        return .remark(code, message, remedy: "\(advice); otherwise \(remedy)")
     }
 }
