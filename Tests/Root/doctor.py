@@ -6,10 +6,13 @@ import os
 
 import pytest
 
-from harness.electctl import NOISE, doctor, same
-from harness.machine import command, need
+from harness.electctl import NOISE, advised, doctor, same
+from harness.hosts import Cluster
+from harness.machine import Network, command, need
 from harness.outages import three_hosts
+from harness.paths import PROGRAMS
 from harness.processes import someone
+from harness.setting_up import blank, run, set_up, start
 from harness.waiting import eventually
 
 NOISE |= {"process-expendable"}
@@ -45,6 +48,32 @@ def firewall_of_this_host():
         same(found, "no-quorum", "firewall")
         rules(network, at, "accept")
         cluster.agreed()
+
+
+@pytest.mark.case
+@pytest.mark.ci
+def firewall_of_a_joining_host():
+    """join points to the doctor when it gives up, and the doctor names the rule that drops the members' replies"""
+    need("nft")
+    with Network(2, 4) as network, Cluster(PROGRAMS, network.endpoints, network.inside) as cluster:
+        member, joiner = cluster.hosts
+        for host in cluster.hosts:
+            blank(host)
+        token = set_up(member, "create test").stdout
+        rules(network, 1, "drop", 'iif "lo" accept', "tcp dport 22 accept")
+        run(joiner, "join", token)
+        start(joiner)
+        said = run(joiner, "join --timeout 1s", token, status=124).stderr
+
+        blame = "the firewall of this host drops what {} sends to UDP port 7377: policy drop of chain input"
+        assert doctor(joiner).get("firewall") == blame.format("every host")
+        assert advised(said)[-1] == f"doctor --config {joiner.configuration}", said
+        rules(network, 1, "drop", "ip saddr 10.77.1.0/24 accept")
+        assert doctor(joiner).get("firewall") == blame.format(network.addresses[0])
+
+        rules(network, 1, "drop", "ip saddr 10.77.0.0/24 accept")
+        assert "firewall" not in doctor(joiner)
+        run(joiner, "join", token)
 
 
 @pytest.mark.case

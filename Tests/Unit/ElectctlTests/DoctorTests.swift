@@ -374,6 +374,35 @@ struct DoctorTests {
         #expect(rule("accept", "ip saddr 10.0.0.2 return", "udp dport 7377 drop") == nil)
     }
 
+    @Test("a host that cannot join names the rule that drops the reply for which it waits")
+    func failedJoin() throws {
+        var status = FakeElectd.Samples.status(FakeElectd.Samples.answer(.unsure))
+        var snapshot = ways()
+        let join = [try Endpoint("10.0.0.3"), try Endpoint("db2.example")]
+        func found(_ cause: NoLeaderCause, _ policy: String, _ rule: String) -> [String] {
+            status.cause = cause.rawValue
+            snapshot.rules = ruleset(policy, rule)
+            return snapshot.explainFailedJoin(status, at: join).map(\.message)
+        }
+        func dropped(_ sender: String) -> [String] {
+            [
+                "the firewall of this host drops what \(sender) sends to UDP port 7377: "
+                    + "policy drop of chain input"
+            ]
+        }
+        #expect(found(.noDecree, "drop", "tcp dport 22 accept") == dropped("every host"))
+        #expect(found(.genesis, "drop", "tcp dport 22 accept") == dropped("every host"))
+        #expect(found(.noDecree, "drop", "ip saddr 10.0.1.0/24 accept") == dropped("10.0.0.3"))
+        #expect(found(.noDecree, "drop", "ip saddr 10.0.0.0/24 accept") == [])
+        #expect(found(.noDecree, "drop", "ct state established,related accept") == [])
+        #expect(found(.noQuorum, "drop", "tcp dport 22 accept") == [])
+        // A member has answered, so only the leader's reply can be missing.
+        snapshot.members = FakeElectd.Samples.status().members
+        #expect(found(.notMember, "drop", "ip saddr 10.0.0.3 accept") == [])
+        snapshot.members[1].reachable = false
+        #expect(found(.notMember, "drop", "ip saddr 10.0.0.3 accept") == dropped("10.0.0.2"))
+    }
+
     @Test("an active firewall manager is named only for the ports that it does not open")
     func firewallManagers() {
         func closed(_ outputs: [String: String]) -> [Finding] {

@@ -91,9 +91,9 @@ struct NoLeader {
             .noDecree,
             "no cluster yet: no member has admitted this host\(reason)",
             remedy: obstacle?.remedy
-                ?? "check with 'electctl doctor' on the members that they run, listen at their "
-                + "addresses and are allowed UDP by the firewall, or run 'electctl join' with a "
-                + "current token"
+                ?? "check with 'electctl doctor', here and on the members, that electd runs, listens "
+                + "at its addresses and is allowed UDP by the firewall, or run 'electctl join' "
+                + "with a current token"
         )
     }
 

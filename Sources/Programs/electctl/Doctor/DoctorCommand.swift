@@ -111,12 +111,13 @@ extension DoctorReport {
         // a broken network.
         let isOutsider =
             [.notMember, .otherCluster].contains(status.noLeaderCause) || status.awaitsReadmission
+        let paths: PathSnapshot = Self.paths(snapshot, configuration)
         var all: [Examination?] = [
             examine(file, status: status),
             keyFile.map { KeySnapshot(reading: $0, state: setup?.stateDirectory).examined() },
             examine(leaderOf: status, setup),
             Self.addresses(status, setup, configuration),
-            isOutsider ? nil : Self.paths(snapshot, configuration),
+            isOutsider ? nil : paths.examined(),
             ClockSnapshot.here(snapshot.hosts).examined(),
             TimingSnapshot(
                 lease: timing.lease,
@@ -143,6 +144,7 @@ extension DoctorReport {
             )?.examined(),
         ]
         examinations = all.compactMap(\.self)
+        add(paths.explainFailedJoin(status, at: configuration?.join ?? []), to: "ways")
         add(ServiceSnapshot.here(runtime: runtime, isMember: !isOutsider).findings, to: "units")
         add(snapshot.diagnosis)
     }
@@ -177,7 +179,7 @@ extension DoctorReport {
     private static func paths(
         _ snapshot: DaemonSnapshot,
         _ configuration: Configuration?
-    ) -> Examination {
+    ) -> PathSnapshot {
         let outdated = snapshot.setup?.outdated ?? []
         // The diagnosis explains why these hosts do not answer, and the network is not to blame.
         let explained =
@@ -199,7 +201,7 @@ extension DoctorReport {
             port: snapshot.setup?.listen.lazy.compactMap { try? Endpoint($0).port }.first
                 ?? configuration?.listen.first?.port ?? Endpoint.defaultPort,
             rules: HostProbe.program("nft", "list", "ruleset")
-        ).examined()
+        )
     }
 
     init(withoutDaemon file: Result<Configuration, ConfigurationError>, _ reason: ClientError) {

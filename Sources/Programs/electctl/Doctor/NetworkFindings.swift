@@ -387,6 +387,30 @@ struct PathSnapshot {
         )
     }
 
+    /// Names the rules of this host's firewall that keep it from joining. Members do not answer the
+    /// probes of such a host, so its status must tell whose reply is missing.
+    ///
+    /// - Parameter join: the addresses of `Join=`.
+    func explainFailedJoin(_ status: Status, at join: [Endpoint]) -> [Finding] {
+        let awaited: [Endpoint]
+        switch status.noLeaderCause {
+        case .noDecree, .genesis: awaited = join
+        case .notMember:
+            let leader: Member? = members.first { $0.leader && $0.name != selfName }
+            guard let leader, !leader.reachable else { return [] }
+            awaited = leader.addresses.compactMap { try? Endpoint($0) }
+        default: return []
+        }
+        let firewall = Firewall(rules ?? "")
+        if let rule = firewall.rule(dropping: nil, port: port) {
+            return [dropped(from: "every host", by: rule)]
+        }
+        return awaited.compactMap { sender in
+            firewall.rule(dropping: sender.socketAddress, port: port)
+                .map { dropped(from: sender.host, by: $0) }
+        }
+    }
+
     private func dropped(from sender: String, by rule: String) -> Finding {
         .fault(
             "firewall",

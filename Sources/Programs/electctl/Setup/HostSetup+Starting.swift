@@ -30,6 +30,7 @@ extension HostSetup {
         for port in ClosedPort.all(listeningOn: written.listen, reachedAt: addresses) {
             standardError("warning: \(port.message); \(port.remedy)")
         }
+        let option: String = options.file.config.map { " --config \($0)" } ?? ""
         if let service = Service(reading: options.file) {
             try service.systemctl("enable")
             // electd-switch reads `[Switch]` only when it starts.
@@ -39,7 +40,6 @@ extension HostSetup {
             // Restart a daemon that is no member yet: it may have the key of an earlier attempt.
             try service.systemctl(state?.member == nil ? "restart" : "start")
         } else if (try? daemon.status(orFromFiles: false)) == nil {
-            let option = options.file.config.map { " --config \($0)" } ?? ""
             return "\(name) is prepared: start 'electd\(option)', and then see "
                 + "'electctl status\(option)'"
         }
@@ -55,7 +55,8 @@ extension HostSetup {
                 return .done(status.setupSummary)
             }
             let reason = state?.nameConflictAdvice ?? Self.reason(status, members)
-            return .waiting(reason, advice: "electd keeps trying")
+            let check: String = "'electctl doctor\(option)' checks this host and its firewall"
+            return .waiting(reason, advice: "electd keeps trying, and \(check)")
         }
     }
 
