@@ -230,6 +230,26 @@ struct DoctorHereTests {
     }
 
     @Test(
+        "a unit of either target needs electd-switch, and the remedy is for every host",
+        arguments: [["one-job.service"], []]
+    )
+    func unitsWithoutSwitch(leaderUnits: [String]) throws {
+        var snapshot = UnitSnapshot(
+            units: leaderUnits,
+            hasFollowerUnits: leaderUnits.isEmpty,
+            report: UnitReport([]),
+            switchState: .inactive,
+            stopGuard: .milliseconds(200)
+        )
+        let finding = try #require(snapshot.examined().findings.first)
+        #expect(finding.code == "unit-companion" && finding.isFault)
+        #expect(finding.message.contains(leaderUnits.isEmpty ? "follower units" : "leader units"))
+        #expect(finding.remedy.hasPrefix("on every host"))
+        snapshot.switchState = .active
+        #expect(snapshot.examined().findings.isEmpty)
+    }
+
+    @Test(
         "a virtual IP without a service is reported beside an instance's service without one",
         arguments: [
             (["electd-address@10.0.0.1-24.service"], ["web.service"], true),

@@ -86,7 +86,9 @@ extension JobStatus {
         case .stopped: return "it stays stopped until 'systemctl start \(job.unit)' there"
         case .absent: return "install it there, or run 'electctl transfer'"
         case .off: return "'electctl set jobs=on' starts it"
-        case .unknown: return job.unit.isEmpty ? nil : "run 'systemctl status \(job.unit)' there"
+        case .unknown where job.unit.isEmpty: return nil
+        case .unknown:
+            return "run 'systemctl status \(job.unit)' there, or 'electctl doctor' if it is masked"
         case .failed where job.reason.cause == .cannotEnd:
             return "the job cannot move: run 'electctl doctor' there"
         case .failed where job.reason.cause == .notListening:

@@ -75,7 +75,9 @@ package struct SwitchLiveness {
         }
         guard deadline <= now else { return failure }
         deadline = .never
-        return failure ?? "electd-switch does not report: run 'systemctl status electd-switch'"
+        let advice: String =
+            "run 'systemctl status electd-switch', or 'electctl doctor' if it is masked"
+        return failure ?? "electd-switch does not report: \(advice)"
     }
 }
 

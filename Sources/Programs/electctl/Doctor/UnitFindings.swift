@@ -279,9 +279,11 @@ extension Finding {
     }
 }
 
-/// The leader units of this host, as systemd and electd-switch report them.
+/// The leader and follower units of this host, as systemd and electd-switch report them.
 struct UnitSnapshot {
+    /// The leader units.
     var units: [String]
+    var hasFollowerUnits: Bool = false
     var report: UnitReport
     var switchState: ActiveState
     /// `Id=` and `TimeoutStopUSec=` of units without a guard, as systemctl(1) prints them.
@@ -314,11 +316,15 @@ struct UnitSnapshot {
     func examined() -> Examination {
         var findings = report.lines.compactMap(\.finding)
         findings += missingInstances.map(Finding.noInstance) + addressesApart
-        if switchState != .active, !units.isEmpty {
+        if switchState != .active, !units.isEmpty || hasFollowerUnits {
+            let side: Side = units.isEmpty ? .follower : .leader
+            // A gate only blocks starts, so a service that ran before it was attached still runs
+            // on each host that lacks the helpers.
             findings.addFault(
                 "unit-companion",
-                "\(Instance.current.unit(.electdSwitch)) is \(switchState), so leader units do not follow the leadership on this host",
-                remedy: ServiceSnapshot.startHelpers
+                "\(Instance.current.unit(.electdSwitch)) is \(switchState), so \(side) units are neither "
+                    + "started nor stopped on this host",
+                remedy: "on every host, beginning with the leader, \(ServiceSnapshot.startHelpers)"
             )
         }
         // Only the guard kills a unit in time if electd-switch hangs.
@@ -348,7 +354,9 @@ struct UnitSnapshot {
     /// Reads this host's units; nil if there is no systemctl(1) or no leader target.
     static func here(runtime: String, stopGuard: Span) -> UnitSnapshot? {
         let target = Instance.current.target(.leader)
+        let followerTarget: UnitName = Instance.current.target(.follower)
         guard let members = HostProbe.property("ConsistsOf", of: target.text),
+            let followers = HostProbe.property("ConsistsOf", of: followerTarget.text),
             let switchState = state(of: .electdSwitch)
         else { return nil }
         let report = UnitReport(runtime: runtime)
@@ -357,6 +365,7 @@ struct UnitSnapshot {
         let units = Set(members + running).sorted()
         var snapshot = UnitSnapshot(
             units: units,
+            hasFollowerUnits: !followers.isEmpty,
             report: report,
             switchState: switchState,
             stopGuard: stopGuard
