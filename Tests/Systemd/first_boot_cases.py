@@ -6,6 +6,7 @@ import shutil
 import pytest
 
 from harness.systemd.fleet import fleet, status
+from harness.systemd.units import own_processes
 from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(35)
@@ -79,6 +80,18 @@ def joined_at_the_first_boot(image):
     image.write("/root/enrol", "electctl join </root/token\n")
     check_boot_and_clone(image)
     assert image.name in [member["name"] for member in status(fleet.agreed())["members"]]
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("command", ["create trial", "join"])
+def daemon_only_at_the_first_boot(image, command):
+    """with --daemon-only, the first boot ends with one process, and the helpers have never run"""
+    image.write("/root/enrol", f"electctl {command} --daemon-only </root/token\n")
+    image.boot()
+    assert image.is_active("enrol.service"), image.journal("-u", "enrol.service")
+    eventually("only the daemon runs", lambda: own_processes(image) == [("electd", "electd")])
+    assert "Started" not in image.journal("-u", "electd-switch", "-u", "electd-guard")
+    image.run("systemctl", "is-system-running", check=True)
 
 
 @pytest.mark.case

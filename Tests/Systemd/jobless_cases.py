@@ -12,7 +12,17 @@ from harness.pages import example, read
 from harness.systemd import ticks
 from harness.systemd.fleet import everywhere, fleet, page
 from harness.systemd.jobs import WANTED
-from harness.systemd.units import cut_off, doctor_says, findings, installed, prints, transferred, wait_until_ticking
+from harness.systemd.units import (
+    cut_off,
+    doctor_findings,
+    doctor_says,
+    findings,
+    installed,
+    prints,
+    run_quoted,
+    transferred,
+    wait_until_ticking,
+)
 from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(105)
@@ -54,9 +64,7 @@ def gate_files(machine):
 
 def follow_doctor(machine, word):
     """Runs the commands that the doctor gives for this finding."""
-    groups = json.loads(machine.run("electctl", "doctor", "--json").stdout)["examinations"]
-    [step] = [one["step"] for group in groups for one in group["findings"] if one["word"] == word]
-    everywhere("\n".join(re.findall("'(.*?)'", step)), [machine])
+    run_quoted(doctor_findings(machine)[word]["step"], [machine])
 
 
 def switch_process(machine):

@@ -42,11 +42,13 @@ struct ConfigurationOption: ParsableArguments {
         return config
     }
 
-    /// Whether systemd runs here, and the units of electd read this configuration.
-    var belongsToService: Bool {
-        HostProbe.hasSystemd && Configuration.variables.isEmpty
-            && [nil, Configuration.defaultPath].contains(config)
+    /// Whether this is the configuration that the units of electd read.
+    var isDefault: Bool {
+        Configuration.variables.isEmpty && [nil, Configuration.defaultPath].contains(config)
     }
+
+    /// Whether systemd runs here, and the units of electd read this configuration.
+    var belongsToService: Bool { HostProbe.hasSystemd && isDefault }
 
     func read() throws(Failure) -> Configuration {
         let path = try path()

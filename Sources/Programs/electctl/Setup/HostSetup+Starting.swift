@@ -30,12 +30,13 @@ extension HostSetup {
         for port in ClosedPort.all(listeningOn: written.listen, reachedAt: addresses) {
             standardError("warning: \(port.message); \(port.remedy)")
         }
+        try options.prepareHelpers()
         let option: String = options.file.config.map { " --config \($0)" } ?? ""
         if let service = Service(reading: options.file) {
             try service.systemctl("enable")
             // electd-switch reads `[Switch]` only when it starts.
-            if state?.member == nil {
-                try service.systemctl("try-restart", Instance.current.unit(.electdSwitch))
+            if state?.member == nil, !service.isMasked(.electdSwitch) {
+                try service.systemctl("try-restart", [.electdSwitch])
             }
             // Restart a daemon that is no member yet: it may have the key of an earlier attempt.
             try service.systemctl(state?.member == nil ? "restart" : "start")

@@ -66,9 +66,7 @@ struct LeaveCommand: ParsableCommand {
         try files.stop(service)
         try service?.systemctl("disable")
         // Stop the helpers of a named instance. Those of the default instance run on every host.
-        for helper in [Instance.Service.electdSwitch, .guard] where Instance.current != .default {
-            try service?.systemctl("stop", Instance.current.unit(helper))
-        }
+        if Instance.current != .default { try service?.systemctl("stop", Service.helpers) }
         // A removed host exits with a status that systemd lists as a failure.
         if service != nil {
             _ = HostProbe.program("systemctl", "reset-failed", Instance.current.unit(.daemon))

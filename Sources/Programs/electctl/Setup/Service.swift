@@ -7,8 +7,11 @@ import Glibc
 import Linux
 import StateStore
 
-/// Lets the setup commands start and stop `electd.service`.
+/// Lets the setup commands start and stop `electd.service` and its helpers.
 struct Service {
+    /// The services that run as root, to start and stop the units of electd's targets.
+    static let helpers: [Instance.Service] = [.electdSwitch, .guard]
+
     /// Returns nil unless systemd runs here, and the service reads this configuration.
     init?(reading file: ConfigurationOption) {
         guard file.belongsToService else { return nil }
@@ -20,12 +23,15 @@ struct Service {
         do { try MachineBinding.claim(stateDirectory) } catch { throw Failure(error) }
     }
 
-    func systemctl(_ verb: String, _ unit: String = Instance.current.unit(.daemon)) throws(Failure)
-    {
-        let words = ["systemctl", "--quiet", verb, unit]
+    func isMasked(_ service: Instance.Service) -> Bool {
+        HostProbe.property("LoadState", of: Instance.current.unit(service)) == ["masked"]
+    }
+
+    func systemctl(_ verb: String, _ services: [Instance.Service] = [.daemon]) throws(Failure) {
+        let words: [String] = [verb] + services.map(Instance.current.unit)
         let child: Int32
         do {
-            var launch = Launch(words)
+            var launch = Launch(["systemctl", "--quiet"] + words)
             launch.signalAtParentEnd = SIGTERM
             child = try launch.start()
         } catch { throw Failure(error) }
@@ -35,7 +41,7 @@ struct Service {
         if result == 0 { return }
         throw Failure(
             .failure,
-            "cannot \(verb) \(unit); correct that, and repeat this command"
+            "cannot \(words.joined(separator: " ")); correct that, and repeat this command"
         )
     }
 }

@@ -28,6 +28,8 @@ struct SetupOptions: ParsableArguments {
         transform: timeToForget
     )
     var forgetAfter: Span?
+    @Flag(help: "Mask the two root services that move systemd units and virtual IPs.")
+    var daemonOnly: Bool = false
     @Option(
         help: ArgumentHelp(
             "Stop waiting after this time, with status 124; 0 is never. Default: 30s.",
@@ -83,6 +85,7 @@ struct CreateCommand: ParsableCommand {
     mutating func run() throws {
         let cluster = name
         try options.adaptToInstance(cluster: cluster)
+        try options.checkDaemonOnly()
         var host = try HostSetup(cluster, options)
         try host.plan(for: cluster)
         if host.state?.cluster == nil { try prepare(&host) }

@@ -12,7 +12,13 @@ import re
 # This is the name of the cluster in README.md.
 INSTANCE = "prod-db" if os.environ.get("ELECTD_LAB_NAMED") else None
 # These cases are about the default cluster itself.
-SKIPPED = {"installed_unconfigured", "independent_job", "commands_survive_starts", "joined_at_the_first_boot"}
+SKIPPED = {
+    "installed_unconfigured",
+    "independent_job",
+    "commands_survive_starts",
+    "joined_at_the_first_boot",
+    "only_the_daemon_runs",
+}
 # These cases end all jobs of a host, by rescue mode or by removing the package.
 END_ALL_JOBS = {
     "isolated",

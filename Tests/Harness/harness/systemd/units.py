@@ -4,6 +4,7 @@
 import contextlib
 import json
 import pathlib
+import re
 import time
 
 from harness.lease_page import boottime
@@ -104,6 +105,25 @@ def findings(machine):
     groups = json.loads(machine.run("electctl", "doctor", "--json").stdout)["examinations"]
     found = [one for group in groups if group["group"] == "units" for one in group["findings"]]
     return "".join(f"{one['word']}: {one['sentence']}\n" for one in found)
+
+
+def doctor_findings(machine):
+    """All findings of `electctl doctor`, by their words."""
+    groups = json.loads(machine.run("electctl", "doctor", "--json").stdout)["examinations"]
+    return {one["word"]: one for group in groups for one in group["findings"]}
+
+
+def run_quoted(message, machines):
+    """Runs the commands that a message quotes."""
+    commands = re.findall("'(.*?)'", message)
+    assert commands, f"there is no command in: {message}"
+    everywhere("\n".join(commands), machines)
+
+
+def own_processes(machine):
+    """The unit and the user of each process of electd's services."""
+    listed = machine.run("ps", "-eo", "unit:60=,user=", check=True).stdout
+    return sorted(re.findall(r"(?m)^(electd\S*)\.service +(\S+)", listed))
 
 
 def doctor_says(machine, text):
