@@ -37,7 +37,7 @@ files() { # PART
         # Drop-ins may use this name. As a hard link, it would get the SELinux label of a library for all names.
         echo ../../libexec/electd/electctl /usr/lib/electd/electctl
         into /usr/bin electctl
-        into /usr/lib/electd services.sh
+        into /usr/lib/electd services.sh needrestart.conf
         into /usr/libexec/electd online.sh
         into "$units" systemd/*.service systemd/*.socket systemd/*.target
         into /usr/lib/systemd/system-generators systemd/electd-generator
@@ -83,9 +83,14 @@ into() { # DIRECTORY FILE...
 
 pages() { for page; do into "/usr/share/man/man${page##*.}" "$page"; done; }
 
+# Whether a package owns a file.
+is_packaged() { [ -z "$root" ] && { dpkg-query -S "$1" || rpm -qf "$1"; } >/dev/null 2>&1; } # FILE
+
 # Removes the files that standard input lists, and then the empty directories of electd.
 remove() {
     while read -r file; do
+        # A removed Debian package keeps its files in /etc, and would not bring them back at its next installation.
+        case $file in /etc/*) ! is_packaged "$file" || continue ;; esac
         rm -f "$root$file"
         while file=${file%/*} && [ "${file#*/elect}" != "$file" ]; do rmdir "$root$file" 2>/dev/null || break; done
     done
@@ -100,10 +105,18 @@ boot_units() { # PART
     esac
 }
 
-# Whether a package owns the first file of a part.
-is_packaged() { # PART
-    first=$(files "$1" | sed -n '1s/.* //p')
-    { dpkg-query -S "$first" || rpm -qf "$first"; } >/dev/null 2>&1
+first_file() { files "$1" | sed -n '1s/.* //p'; } # PART
+
+# The list alone does not prove an installation: a package may have replaced the files, and been removed since.
+is_installed() { [ -e "$lists/$1.files" ] && [ -e "$root$(first_file "$1")" ]; } # PART
+
+# A removed Debian package remembers the units that it has enabled. Its purge would disable them, and its next
+# installation would leave them disabled after --uninstall.
+release_debian_units() { # PART
+    sed -n "s,^$units/,,p" "$lists/$1.files" | while read -r unit; do
+        [ -e "/var/lib/systemd/deb-systemd-helper-enabled/$unit.dsh-also" ] || continue
+        DPKG_MAINTSCRIPT_PACKAGE=$1 deb-systemd-helper purge "$unit"
+    done
 }
 
 has_services() { [ -z "$root" ] && [ -n "$(boot_units "$1")" ] && command -v systemctl >/dev/null; } # PART
@@ -114,6 +127,9 @@ live_systemctl() { [ -n "$root" ] || [ ! -d /run/systemd/system ] || systemctl "
 install_part() { # PART
     list=$lists/$1.files
     before=$(cat "$list" 2>/dev/null || true)
+    mkdir -p "$lists"
+    # If this run fails, the next one must still enable the units.
+    if has_services "$1" && ! is_installed "$1"; then touch "$lists/$1.new"; fi
     files "$1" | while read -r source target; do
         mode=644
         [ ! -x "$source" ] || mode=755
@@ -128,15 +144,12 @@ install_part() { # PART
         install -m $mode "$source" "$root$target"
         last_source=$source last_target=$root$target
     done
-    mkdir -p "$lists"
     files "$1" | cut -d' ' -f2 >"$list"
     # An earlier release may have had more files.
     echo "$before" | grep . | grep -vxFf "$list" | remove
     [ "$1" != electd ] || mkdir -p "$root/etc/electd"
 
     has_services "$1" || return 0
-    # If the first run fails from here on, the next one must still enable the units.
-    [ -n "$before" ] || touch "$lists/$1.new"
     if [ "$1" = electd ]; then
         /usr/lib/electd/services.sh installed
     else
@@ -145,6 +158,7 @@ install_part() { # PART
         live_systemctl try-restart $(boot_units "$1") || true
     fi
     if [ -e "$lists/$1.new" ]; then
+        release_debian_units "$1"
         systemctl --quiet enable $(boot_units "$1")
         rm "$lists/$1.new"
         live_systemctl start $(boot_units "$1")
@@ -153,7 +167,7 @@ install_part() { # PART
 
 # shellcheck disable=SC2046
 uninstall_part() { # PART
-    if has_services "$1"; then
+    if has_services "$1" && is_installed "$1"; then
         if [ "$1" = electd ]; then /usr/lib/electd/services.sh removing; else live_systemctl stop $(boot_units "$1"); fi
         systemctl --quiet disable $(boot_units "$1")
         # Releases up to 0.9.0 enabled this helper too. systemctl would not disable it while it is masked.
@@ -181,7 +195,7 @@ fi
 [ -n "$parts" ] || fail "cannot uninstall, because this script has installed nothing here"
 for part in $parts; do
     case " $all " in *" $part "*) ;; *) fail "there is no part '$part'; use --uninstall, or any of: $all" ;; esac
-    if [ -z "$root" ] && is_packaged "$part"; then
+    if is_packaged "$(first_file "$part")"; then
         fail "cannot $verb $part, because a package has installed it; use the package manager"
     elif [ $verb = uninstall ]; then
         [ -e "$lists/$part.files" ] || fail "cannot uninstall $part, because this script has not installed it"

@@ -1,19 +1,27 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The tar file and the RPM package are installed, upgraded and removed."""
+"""The tar file and the RPM package are installed, upgraded and removed, also before and after the Debian package."""
 
+import contextlib
 import re
 import shutil
 
 import pytest
 
 from harness.paths import ROOT
-from harness.systemd.fleet import DIST, fleet, status
-from harness.systemd.setting_up import UNITS, follow_readme, fresh_hosts, job_began_once, serves
+from harness.systemd.fleet import DIST, fleet, package, status
+from harness.systemd.setting_up import UNITS, become, follow_readme, fresh_hosts, job_began_once, serves
 from harness.waiting import eventually
 
 pytestmark = pytest.mark.order(60)
 
 HTTP_STAND_IN = "#!/bin/sh\nsystemd-notify --ready\nexec sleep 1d\n"
+NEEDRESTART = "/etc/needrestart/conf.d/electd.conf"
+# For each kind of installation: its file in dist/, and the commands that install and remove it.
+KINDS = {
+    "tar": ("electd-*.tar.gz", "tar xf electd-*.tar.gz && electd-*/install.sh", "electd-*/install.sh --uninstall"),
+    "rpm": ("electd-[0-9]*.rpm", "rpm --install --nosignature --nodeps electd-[0-9]*.rpm", "rpm --erase electd"),
+    "deb": ("electd_*.deb", "dpkg --install electd_*.deb", "dpkg --purge electd"),
+}
 
 
 def newest(pattern, target):
@@ -48,7 +56,7 @@ def whole_life(file, install, upgrade, remove):
                 assert machine.show("electd.service", "MainPID") != daemon, "the old daemon still runs"
                 serves([db1])
             job_began_once(db1)
-            exception = db1.file("/etc/needrestart/conf.d/electd.conf")
+            exception = db1.file(NEEDRESTART)
             assert exception.read_text() == (ROOT / "Packaging/needrestart.conf").read_text()
 
             does(db1, remove)
@@ -102,3 +110,112 @@ def installed_from_the_rpm():
     install = f"{command} {options}"
     upgrade = install.replace("--install", "--reinstall")
     whole_life(newest("electd-[0-9]*.rpm", "rpm"), install, upgrade, "rpm --erase electd")
+
+
+@contextlib.contextmanager
+def also_installable(machine, *kinds):
+    """Copies the files of these kinds to a machine, and at the end removes what they have installed."""
+    for kind in kinds:
+        shutil.copy(newest(KINDS[kind][0], kind), machine.root / "root")
+    try:
+        yield
+    finally:
+        machine.plug_in()
+        for kind in kinds:
+            machine.run("sh", "-c", f"cd /root; {KINDS[kind][2]}")
+        # The purge of `fresh_hosts` then deletes the state.
+        fleet.install(machine)
+
+
+def install_from(machine, kind):
+    does(machine, KINDS[kind][1])
+
+
+def remove_from(machine, kind):
+    does(machine, KINDS[kind][2])
+
+
+def check_complete(machine):
+    """The installation starts at the boot, and has its exception for needrestart."""
+    states = machine.run("systemctl", "is-enabled", "electd.service", "electd.socket").stdout.split()
+    assert states == ["enabled", "enabled"]
+    assert machine.file(NEEDRESTART).read_text() == (ROOT / "Packaging/needrestart.conf").read_text()
+
+
+def replace_package(leader, kind):
+    """Removes the Debian package from the leader, installs electd in another way, and moves the job back there."""
+    does(leader, "apt-get remove --yes electd")
+    install_from(leader, kind)
+    does(leader, "systemctl start electd; electctl wait-ready --timeout 1min")
+    eventually("it leads again", lambda: leader.run("electctl", "transfer", "--to", "db1").returncode == 0, within=60)
+    serves([leader])
+
+
+def check_failover_and_return(leader):
+    leader.pull_out()
+    serves(fleet.others(leader))
+    leader.reboot()
+    become(leader, "db1", "10.0.0.1")
+    eventually("db1 is back by itself", lambda: status(leader).get("role") == "follower")
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("kind", ["tar", "rpm"])
+def purge_spares_a_later_installation(kind):
+    """the purge of a removed package changes nothing on a leader that has been installed in another way since"""
+    everything = """
+        find /etc/electd /etc/systemd/system /var/lib/electd/identity /run/electd/lease /run/electd-switch/pid
+        grep ^electd /etc/passwd /etc/group; systemctl show -P MainPID electd electd-switch electd-guard one-job"""
+    with fresh_hosts() as (db1, _, _), also_installable(db1, kind):
+        follow_readme()
+        replace_package(db1, kind)
+        before = does(db1, everything).stdout
+        assert "so they stay" in does(db1, "apt-get purge --yes '~c'").stdout
+        assert does(db1, everything).stdout == before
+        check_complete(db1)
+        check_failover_and_return(db1)
+
+
+@pytest.mark.case
+def old_purge_is_disarmed():
+    """after the steps of UPGRADING.md, not even the purge of release 0.9.1 harms a later installation"""
+    steps = re.search(r"`(rm /var/lib/dpkg/.*?)`", (ROOT / "UPGRADING.md").read_text())[1]
+    old = package("electd", DIST / "old/01b08813", "old-release")
+    with fresh_hosts(old) as (db1, _, _), also_installable(db1, "tar"):
+        follow_readme(any_release=True)
+        replace_package(db1, "tar")
+        does(db1, steps)
+        install_from(db1, "tar")
+        check_complete(db1)
+        check_failover_and_return(db1)
+
+
+@pytest.mark.case
+def package_returns_after_install_sh():
+    """a removed package is complete again if install.sh has installed and uninstalled electd in the meantime"""
+    with fresh_hosts() as (db1, _, _), also_installable(db1, "tar"):
+        does(db1, "electctl create prod-db; apt-get remove --yes electd")
+        install_from(db1, "tar")
+        remove_from(db1, "tar")
+        fleet.install(db1)
+        check_complete(db1)
+        does(db1, "electctl wait-leader --timeout 1min")
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("kind", ["deb", "rpm"])
+def package_replaces_install_sh(kind):
+    """install.sh leaves a package alone that has replaced its files, and works again when that package is gone"""
+    with fresh_hosts() as (db1, _, _), also_installable(db1, kind, "tar"):
+        remove_from(db1, "deb")
+        for last_step in (install_from, remove_from):
+            install_from(db1, "tar")
+            install_from(db1, kind)
+            refusal = db1.run("sh", "-c", f"cd /root; {KINDS['tar'][2]}")
+            assert "use the package manager" in refusal.stderr, refusal
+            check_complete(db1)
+            remove_from(db1, kind)
+            last_step(db1, "tar")
+            if last_step is install_from:
+                check_complete(db1)
+        assert not does(db1, "find /usr -name '*elect[cd]*'").stdout
