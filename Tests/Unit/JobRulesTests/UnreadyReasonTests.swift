@@ -3,8 +3,6 @@
 import ElectTypes
 import Testing
 
-@testable import JobRules
-
 @Suite("the reasons for not being ready, as text")
 struct UnreadyReasonTests {
     @Test("each reason is printed as it was released, and is read back")

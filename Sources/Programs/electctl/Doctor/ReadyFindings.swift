@@ -3,7 +3,6 @@
 import Config
 import Control
 import ElectTypes
-import JobRules
 import Linux
 
 /// Examines this host's readiness; nil if it has no health checks and there is nothing to report.

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package import ElectTypes
-
 /// The reasons why a host is not ready for which `electctl doctor` has advice. The status carries them
 /// only as text, also from daemons of other releases, so the wording must stay.
 package enum UnreadyReason: Equatable {
