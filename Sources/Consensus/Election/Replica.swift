@@ -113,7 +113,7 @@ public struct Replica<Hash: DigestFunction, Policy: LeaderPolicy>: Hashable, Sen
             announce(at: now)
             deadline = nextDeadline
         } while hasHeard || (deadline ?? .never) <= now
-        if case .endingJob(let waiters) = handover {
+        if case .endingHolds(let waiters) = handover {
             invariant(!waiters.isEmpty && phase == .holdingBallot, "\(handover) while \(phase)")
         }
         let record = beginWrite(at: now)
@@ -156,7 +156,7 @@ public struct Replica<Hash: DigestFunction, Policy: LeaderPolicy>: Hashable, Sen
         }
         // Stop repeating an earlier Release if this host was re-elected and is already handing over
         // again.
-        if handover.endsJob { stopResending(.release) }
+        if handover.endsHolds { stopResending(.release) }
     }
 
     private var nextDeadline: Instant? {

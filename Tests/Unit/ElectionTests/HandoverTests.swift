@@ -17,7 +17,7 @@ import Testing
         stage.run("held n1", "unready n1", "ask n1 transfer n2", "advance 10ms")
         #expect(handover?.waiters.count == 2)
         stage.run("ready n1", "advance 200ms")
-        #expect(handover?.waiters.count == 1 && handover?.endsJob == true)
+        #expect(handover?.waiters.count == 1 && handover?.endsHolds == true)
         stage.run("crash n2", "advance 2s")
         #expect(handover == .idle)
     }
@@ -26,7 +26,7 @@ import Testing
     func newVoters() {
         let stage = Stage("founded n1 n2:observer n3:observer")
         stage.run("outdated n2 n3", "held n1", "ask n1 members n1 n2 n3", "advance 1s")
-        #expect(stage["n1"].replica?.handover == .endingJob(for: [.chosenDecree]))
+        #expect(stage["n1"].replica?.handover == .endingHolds(for: [.chosenDecree]))
         stage.run("letgo n1", "advance 50ms")
         #expect(stage["n1"].replica?.handover == .idle)
     }
@@ -34,7 +34,7 @@ import Testing
     @Test("a stop cannot be aborted, and keeps its deadline whatever else is asked")
     func stopIsFinal() {
         var handover = Handover.stopping(until: .never)
-        handover.endJob(for: .leader)
+        handover.endHolds(for: .leader)
         handover.propose()
         handover.abort()
         #expect(handover == .stopping(until: .never))
@@ -46,7 +46,7 @@ import Testing
         if isChosen { stage.run("held n1", "deliver n2>n1", "advance 5ms") }
         var replica = try #require(stage["n1"].replica)
         replica.endRelease(at: replica.lastStep)
-        #expect(replica.handover == (isChosen ? .endingJob(for: [.chosenDecree]) : .proposing))
+        #expect(replica.handover == (isChosen ? .endingHolds(for: [.chosenDecree]) : .proposing))
         var renewed = replica
         var abandoned = replica
         var halted = replica
@@ -64,7 +64,7 @@ import Testing
         let n2 = stage["n2"].member.id
         let release = BallotRelease(ballot: .zero, successor: nil, isUnfit: false)
         replica.ask(n2, .release, .release(release), at: replica.lastStep)
-        replica.handover = .endingJob(for: [.chosenDecree])
+        replica.handover = .endingHolds(for: [.chosenDecree])
         _ = replica.step(.deadline, at: replica.lastStep)
         #expect(!replica.isAsking(n2, .release))
     }

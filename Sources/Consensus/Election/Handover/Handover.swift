@@ -2,19 +2,21 @@
 
 /// The stage of a planned hand-over, on the leader that gives up (R18, release).
 ///
-///                ┌───────── no program holds the leadership ─────────┐
-///                │                                                   ▼
-///     ┌──────▶ idle ── wanted ──▶ endingJob ─ programs ended ──▶ proposing ── chosen ──▶ releasing
-///     │          │  ◀── aborted ──┘                                                       ▲   │
-///     │          └───── SIGTERM, and programs ended ──▶ stopping ── chosen, or given up ──┘   │
-///     └────────────────────── the next leader is heard, or a lease has passed ────────────────┘
+///              ┌───────── no program holds the leadership ────────┐
+///              │                                                  ▼
+///     ┌────▶ idle ── wanted ──▶ endingHolds ─ holders ended ─▶ proposing ── chosen ──▶ releasing
+///     │        │  ◀── aborted ──┘                                                       ▲   │
+///     │        └───── SIGTERM, and holders ended ──▶ stopping ─── chosen, or given up ──┘   │
+///     └───────────────────── the next leader is heard, or a lease has passed ───────────────┘
 ///
-/// The state is not stored: after a crash the next run is idle, so the job starts again on this
-/// host, and a command must be repeated. A leader that loses its ballot in `endingJob` or
+/// The *holders* are the local programs that work under the lease; see `Leader.isHeld`.
+///
+/// The state is not stored: after a crash the next run is idle, so the holders start again on this
+/// host, and a command must be repeated. A leader that loses its ballot in `endingHolds` or
 /// `proposing` is idle again too. If it gives up while programs still hold its leadership, it skips
 /// `releasing`, and the voters wait for the lease.
 enum Handover: Hashable, Sendable {
-    /// The reason for a hand-over that is waiting for this host's job to stop.
+    /// The reason for a hand-over that is waiting for this host's holders to end.
     enum Waiter: Hashable, Sendable {
         /// An operator's command that names another leader, such as `transfer` or `drain`.
         case command(RequestID)
@@ -25,9 +27,9 @@ enum Handover: Hashable, Sendable {
     }
 
     case idle
-    /// The lease is still renewed while the job ends. The list is never empty. No successor is
+    /// The lease is still renewed while the holders end. The list is never empty. No successor is
     /// fixed yet, because the best one may fail in the meantime.
-    case endingJob(for: [Waiter])
+    case endingHolds(for: [Waiter])
     /// The voters are asked to accept a decree that names the successor.
     case proposing
     /// The daemon is stopping, and tries until the deadline to name a successor. Unlike the other
@@ -37,9 +39,9 @@ enum Handover: Hashable, Sendable {
     case releasing(until: Instant)
 
     /// Whether programs must let go of the leadership, and no new ones may take it.
-    var endsJob: Bool {
+    var endsHolds: Bool {
         switch self {
-        case .endingJob, .proposing, .stopping: true
+        case .endingHolds, .proposing, .stopping: true
         case .idle, .releasing: false
         }
     }
@@ -47,22 +49,22 @@ enum Handover: Hashable, Sendable {
     var deadline: Instant? {
         switch self {
         case .stopping(let deadline), .releasing(let deadline): deadline
-        case .idle, .endingJob, .proposing: nil
+        case .idle, .endingHolds, .proposing: nil
         }
     }
 
-    var waiters: [Waiter] { if case .endingJob(let waiters) = self { waiters } else { [] } }
+    var waiters: [Waiter] { if case .endingHolds(let waiters) = self { waiters } else { [] } }
 
-    mutating func endJob(for waiter: Waiter) {
+    mutating func endHolds(for waiter: Waiter) {
         if case .stopping = self { return }
-        if !waiters.contains(waiter) { self = .endingJob(for: waiters + [waiter]) }
+        if !waiters.contains(waiter) { self = .endingHolds(for: waiters + [waiter]) }
     }
 
-    /// This waiter no longer wants a hand-over. The job may start again unless another one does.
+    /// This waiter no longer wants a hand-over. Holders may start again unless another one does.
     mutating func withdraw(_ waiter: Waiter) {
         guard waiters.contains(waiter) else { return }
         let others = waiters.filter { $0 != waiter }
-        self = others.isEmpty ? .idle : .endingJob(for: others)
+        self = others.isEmpty ? .idle : .endingHolds(for: others)
     }
 
     mutating func propose() {
@@ -70,10 +72,10 @@ enum Handover: Hashable, Sendable {
         self = .proposing
     }
 
-    /// Lets the job continue on this host, unless the hand-over has come too far for that.
+    /// Lets the holders continue on this host, unless the hand-over has come too far for that.
     mutating func abort() {
         switch self {
-        case .endingJob, .proposing: self = .idle
+        case .endingHolds, .proposing: self = .idle
         case .idle, .stopping, .releasing: break
         }
     }

@@ -13,7 +13,7 @@ extension Replica {
 
     /// Whether this leader will hand over soon. Programs that hold its leadership should end, and
     /// no other program should start to hold it.
-    public var handsOver: Bool { handover.endsJob }
+    public var handsOver: Bool { handover.endsHolds }
 
     /// Whether a chosen decree has yet to take effect. It cannot be refused, so a hand-over that it
     /// needs is tried again after each abort.

@@ -14,7 +14,7 @@ extension Replica {
         // could otherwise be named as the successor while it is stopping.
         commands.finish(by: acceptsCommands(at: now) ? now + settings.lease : now)
         if isHalted { return emit(.stopped) }
-        // Hand over only if the job has stopped. If programs still hold the leadership at this
+        // Hand over only if the holders have ended. If programs still hold the leadership at this
         // point, the daemon has already given up waiting for them.
         if acceptsCommands(at: now), !leader.isHeld {
             handover = .stopping(until: now + settings.lease)

@@ -44,7 +44,7 @@ extension Replica {
             maintenance.waitInTurn(until: turnEnd)
             // Begin the hand-over now if that interrupts nothing. A program in a crash loop could
             // otherwise make this host ready again just before each confirmation.
-            if !report.isReady, report.local.isIdle { handover.endJob(for: .leader) }
+            if !report.isReady, report.local.isIdle { handover.endHolds(for: .leader) }
             return nil
         }
         maintenance.takeTurn(at: now)

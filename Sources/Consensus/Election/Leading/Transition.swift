@@ -63,7 +63,7 @@ struct Transition: Hashable, Sendable {
 
 extension Replica {
     /// Learns a decree that was chosen under this host's ballot. If that could end the lease under
-    /// the job, the decree first goes through a `Transition` (R24, change of voters).
+    /// its holders, the decree first goes through a `Transition` (R24, change of voters).
     mutating func conclude(_ decree: Decree, at now: Instant) {
         guard leader.transition == nil else { return }
         let staysLeader = decree.leader == me
@@ -82,7 +82,7 @@ extension Replica {
         guard let decree = leader.transition?.decree else { return }
         // A host that stops does not need its lease once its programs have ended.
         guard leader.advanceTransition(of: me, at: now) || (isStopping && !leader.isHeld) else {
-            if leader.transition?.interrupts == true { handover.endJob(for: .chosenDecree) }
+            if leader.transition?.interrupts == true { handover.endHolds(for: .chosenDecree) }
             return
         }
         // Pending Prepares are obsolete, because their slot is now decided.

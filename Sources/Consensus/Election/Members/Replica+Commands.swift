@@ -14,7 +14,10 @@ extension Replica {
     mutating func handleLocalRequest(_ request: LocalRequest, at now: Instant) {
         switch request {
         case .restart(let grace): prepareRestart(grace: grace, at: now)
-        case .report(let local): update(local, at: now)
+        case .report(let local):
+            // The hold is the only part of a report on which safety depends (R18, release).
+            leader.hold(local.isHeld)
+            update(local, at: now)
         case .abortHandover(let why): abortHandover(why, at: now)
         case .stepDown(let why): stepDown(why, at: now)
         case .stop: stop(at: now)
@@ -114,7 +117,7 @@ extension Replica {
                     if let why = queued.abortedHandover { throw Refused(why) }
                     // The command's timeout begins only when the programs have ended.
                     queue.putBack(queued, until: now + settings.commandTimeout)
-                    handover.endJob(for: .command(queued.id))
+                    handover.endHolds(for: .command(queued.id))
                     if handover.waiters.isEmpty || queue.firstLabelChange == nil { return nil }
                     continue
                 }

@@ -116,7 +116,7 @@ extension Replica {
     private mutating func endJob(for move: Move, deadline: Instant?, at now: Instant) {
         // The job may take minutes to stop, and the reason must last until it has.
         if move.reason == .missedRenewals { misses.keepGivingWay(settings, at: now) }
-        handover.endJob(for: .leader)
+        handover.endHolds(for: .leader)
         maintenance.pendingMove = PendingMove(move: move, deadline: deadline)
     }
 

@@ -73,7 +73,6 @@ extension Replica {
 
     mutating func update(_ local: LocalJob, at now: Instant) {
         let old = report.local
-        leader.hold(local.isHeld)
         report.local = local
         report.local.state?.since =
             old.state.flatMap { $0.kind == local.state?.kind ? $0.since : nil } ?? now
