@@ -33,10 +33,6 @@ struct Peer: Hashable, Sendable {
     var heartbeatHistory = HeartbeatHistory()
     /// The members that the peer still hears, although the decree marks them as down.
     private(set) var alsoHears: [NodeID] = []
-    private(set) var alsoReady: [NodeID] = []
-    /// When the peer's last canvass arrived, if it offered to run the job. This is not part of
-    /// `report`, which heartbeats overwrite with the leader's older knowledge.
-    var offeredToRunAt: Instant?
     /// When other hosts last began to name this peer in their `alsoHears`.
     var heardByOthersSince: Instant?
     var joinRefusal = RepeatedNotice()
@@ -99,9 +95,8 @@ struct Peer: Hashable, Sendable {
 
     mutating func answered(_ beat: UInt64, with ack: Ack, gap: Span, at now: Instant) {
         heartbeatHistory.answered(beat, gap: gap, at: now)
-        if !ack.isReady { heartbeatHistory.wasUnready(at: now) }
         alsoHears = ack.alsoHears
-        alsoReady = ack.alsoReady
+        report.answered(with: ack, at: now)
     }
 
     /// Updates the peer from its entry in the leader's heartbeat.
@@ -174,8 +169,6 @@ struct Peer: Hashable, Sendable {
         offeredSlot = 0
         offeredAt = .zero
         alsoHears = []
-        alsoReady = []
-        offeredToRunAt = nil
         heardByOthersSince = nil
         joinRefusal = RepeatedNotice()
         contradictedAt = nil

@@ -218,8 +218,7 @@ extension Replica {
             versions: own.versions,
             writeRun: peer(node)?.copyDetector.writeRun
         )
-        hello.isReady = report.isReady
-        hello.hasJob = report.local.hasJob
+        hello.hints = ownHints
         hello.outlived = electorate.filter(recovery.outlived.contains)
         hello.generation = learner.decided?.state.generation ?? 0
         hello.timeSinceRecovery = recovery.timeInRecoveredCluster(at: lastStep)

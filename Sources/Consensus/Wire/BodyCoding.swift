@@ -136,10 +136,10 @@ extension Heartbeat {
         if !table.isEmpty { row.put(Tag.table, table.encoded) }
         for name in applicants { row.put(Tag.applicant, name) }
         if isForFutureVoter { row.put(Tag.futureVoter, true) }
-        let unready = table.indices.filter { !table[$0].isReady }.map { UInt8($0) }
+        let unready = table.indices.filter { !table[$0].hints.isReady }.map { UInt8($0) }
         if !unready.isEmpty { row.put(Tag.unready, unready) }
-        row.put(units: table.map(\.hasJob))
-        if let job { row.put(Tag.job, job.encode) }
+        row.put(units: table.map(\.hints.hasJob))
+        if let job = hints.job { row.put(Tag.job, job.encode) }
         guard let tableVersion else { return }
         row.put(Tag.tableVersion, number: tableVersion)
         changes?.encode(into: &row, version: tableVersion)
@@ -159,12 +159,12 @@ extension Heartbeat {
         )
         for index in try row.optional(Tag.unready)?.bytes(atMost: memberLimit) ?? [] {
             guard Int(index) < table.count else { throw .value(tag: Tag.unready) }
-            table[Int(index)].isReady = false
+            table[Int(index)].hints.isReady = false
         }
         for (index, hasJob) in try row.units(of: table.count).enumerated() {
-            table[index].hasJob = hasJob
+            table[index].hints.hasJob = hasJob
         }
-        job = try row.optionalRow(Tag.job, JobState.init)
+        hints.job = try row.optionalRow(Tag.job, JobState.init)
         tableVersion = try row.optional(Tag.tableVersion)?.boundedNumber()
         if let tableVersion { changes = try TableChanges(from: &row, version: tableVersion) }
     }
@@ -216,12 +216,12 @@ extension Ack {
         row.put(Tag.writeNumber, number: writeNumber)
         for node in alsoHears { row.put(Tag.alsoHears, node) }
         if let leaderAddress { row.put(Tag.leaderAddress, leaderAddress) }
-        if !isReady { row.put(Tag.ready, false) }
-        row.put(units: [hasJob])
+        if !hints.isReady { row.put(Tag.ready, false) }
+        row.put(units: [hints.hasJob])
         if let tableVersion { row.put(Tag.tableVersion, number: tableVersion) }
-        if isRecovering { row.put(Tag.recovering, true) }
-        if isSuspect { row.put(Tag.suspect, true) }
-        for node in alsoReady { row.put(Tag.alsoReady, node) }
+        if hints.isRecovering { row.put(Tag.recovering, true) }
+        if hints.isSuspect { row.put(Tag.suspect, true) }
+        for node in hints.alsoReady { row.put(Tag.alsoReady, node) }
     }
 
     init(from row: inout FieldReader) throws(FieldError) {
@@ -233,14 +233,14 @@ extension Ack {
             durableSlot: try row.required(Tag.durableSlot).boundedNumber(),
             writeNumber: try row.required(Tag.writeNumber).boundedNumber(),
             alsoHears: try row.list(Tag.alsoHears, atMost: memberLimit, Field.node),
-            leaderAddress: try row.optional(Tag.leaderAddress)?.address(),
-            isReady: try row.optional(Tag.ready)?.flag() ?? true,
-            hasJob: try row.units(of: 1).first ?? nil
+            leaderAddress: try row.optional(Tag.leaderAddress)?.address()
         )
+        hints.isReady = try row.optional(Tag.ready)?.flag() ?? true
+        hints.hasJob = try row.units(of: 1).first ?? nil
         tableVersion = try row.optional(Tag.tableVersion)?.boundedNumber()
-        isRecovering = try row.optional(Tag.recovering)?.flag() ?? false
-        isSuspect = try row.optional(Tag.suspect)?.flag() ?? false
-        alsoReady = try row.list(Tag.alsoReady, atMost: memberLimit, Field.node)
+        hints.isRecovering = try row.optional(Tag.recovering)?.flag() ?? false
+        hints.isSuspect = try row.optional(Tag.suspect)?.flag() ?? false
+        hints.alsoReady = try row.list(Tag.alsoReady, atMost: memberLimit, Field.node)
     }
 }
 
@@ -290,9 +290,9 @@ extension Hello {
         invariant(heard.count <= ClusterState.memberLimit, "heard of \(heard.count) nodes")
         for entry in heard { row.put(Tag.heard, number: entry.number, of: entry.node) }
         if let writeRun { row.put(Tag.writeRun, writeRun) }
-        if !isReady { row.put(Tag.ready, false) }
+        if !hints.isReady { row.put(Tag.ready, false) }
         if isStopping { row.put(Tag.stopping, true) }
-        row.put(units: [hasJob])
+        row.put(units: [hints.hasJob])
         for node in outlived { row.put(Tag.outlived, node) }
         if let resignation { row.put(Tag.resignation, resignation.rawValue) }
         if generation > 0 { row.put(Tag.generation, generation) }
@@ -310,9 +310,9 @@ extension Hello {
             versions: versions,
             writeRun: try row.optional(Tag.writeRun)?.number()
         )
-        isReady = try row.optional(Tag.ready)?.flag() ?? true
+        hints.isReady = try row.optional(Tag.ready)?.flag() ?? true
         isStopping = try row.optional(Tag.stopping)?.flag() ?? false
-        hasJob = try row.units(of: 1).first ?? nil
+        hints.hasJob = try row.units(of: 1).first ?? nil
         outlived = try row.list(Tag.outlived, atMost: memberLimit, Field.node)
         // An unknown reason is read as nil, because a later release may add reasons.
         let reason = try row.optional(Tag.resignation)?.number(UInt8.self)
@@ -327,7 +327,7 @@ extension Canvass {
     func encode(into row: inout FieldWriter) {
         if let list { row.put(Tag.list, list) }
         for name in names { row.put(Tag.listed, name) }
-        if canRunJob { row.put(Tag.canRunJob, true) }
+        if hints.canRunJob { row.put(Tag.canRunJob, true) }
     }
 
     init(from row: inout FieldReader) throws(FieldError) {
@@ -335,7 +335,7 @@ extension Canvass {
             list: try row.optional(Tag.list)?.digest(),
             names: try row.list(Tag.listed, atMost: memberLimit, Field.hostName)
         )
-        canRunJob = try row.optional(Tag.canRunJob)?.flag() ?? false
+        hints.canRunJob = try row.optional(Tag.canRunJob)?.flag() ?? false
     }
 }
 

@@ -32,8 +32,10 @@ extension TableChanges.Change {
     fileprivate var encoded: [UInt8] {
         var flags: UInt8 = 0
         if entry.isHeard { flags |= EntryFlag.heard }
-        if entry.isReady { flags |= EntryFlag.ready }
-        if let hasJob = entry.hasJob { flags |= hasJob ? EntryFlag.hasUnits : EntryFlag.hasNoUnits }
+        if entry.hints.isReady { flags |= EntryFlag.ready }
+        if let hasJob = entry.hints.hasJob {
+            flags |= hasJob ? EntryFlag.hasUnits : EntryFlag.hasNoUnits
+        }
         var bytes = [UInt8(index), flags]
         bytes.append(bigEndian: entry.writeNumber)
         return bytes
@@ -45,11 +47,14 @@ extension Field {
         let (head, rest) = try split(at: 2)
         let both: UInt16 = try head.number()
         func has(_ flag: UInt8) -> Bool { both & UInt16(flag) != 0 }
+        let hints = HostHints(
+            isReady: has(EntryFlag.ready),
+            hasJob: has(EntryFlag.hasUnits | EntryFlag.hasNoUnits) ? has(EntryFlag.hasUnits) : nil
+        )
         let entry = Heartbeat.TableEntry(
             writeNumber: try rest.split(at: 8).head.boundedNumber(),
             isHeard: has(EntryFlag.heard),
-            isReady: has(EntryFlag.ready),
-            hasJob: has(EntryFlag.hasUnits | EntryFlag.hasNoUnits) ? has(EntryFlag.hasUnits) : nil
+            hints: hints
         )
         return TableChanges.Change(index: Int(both >> 8), entry: entry)
     }

@@ -158,7 +158,7 @@ import Testing
     @Test("a command that one leader may have got is not refused because the next is too old")
     func olderLeader() {
         var hello = Hello(run: 1, writeNumber: 1, heard: [], versions: 1...1)
-        hello.hasJob = true
+        hello.hints.hasJob = true
         host.hear(.hello(hello), slot: 5, from: n1)
         give(.settings([.jobs: 0]))
         learn(6, leader: n3)

@@ -55,7 +55,7 @@ import Testing
     @Test("an idle heartbeat has one entry, and a change is in the next heartbeat")
     mutating func idle() {
         var indices = exchange(2, with: 9)
-        whole.table[12].isReady = false
+        whole.table[12].hints.isReady = false
         indices += exchange(2, with: 9)
         #expect(indices == [nil, [9], [9, 12], [9]])
     }

@@ -53,8 +53,10 @@ struct MessageSample: CustomTestStringConvertible {
             sentAt: sentAt,
             lease: lease,
             leaseLeft: .milliseconds(430),
-            table: [true, false, nil].map { .init(writeNumber: 12, isHeard: true, hasJob: $0) },
-            job: job
+            table: [true, false, nil].map {
+                .init(writeNumber: 12, isHeard: true, hints: HostHints(hasJob: $0))
+            },
+            hints: HeartbeatHints(job: job)
         )
         let story = "A timer's service is at work on the leader."
         return [MessageSample("heartbeat-run", story, .heartbeat(heartbeat))]
@@ -72,9 +74,18 @@ struct MessageSample: CustomTestStringConvertible {
         heartbeat.changes = TableChanges(
             since: 7,
             entries: [
-                .init(index: 0, entry: .init(writeNumber: 17, isHeard: true, hasJob: true)),
-                .init(index: 1, entry: .init(writeNumber: 12, isHeard: true, isReady: false)),
-                .init(index: 2, entry: .init(writeNumber: 3, isHeard: false, hasJob: false)),
+                .init(
+                    index: 0,
+                    entry: .init(writeNumber: 17, isHeard: true, hints: HostHints(hasJob: true))
+                ),
+                .init(
+                    index: 1,
+                    entry: .init(writeNumber: 12, isHeard: true, hints: HostHints(isReady: false))
+                ),
+                .init(
+                    index: 2,
+                    entry: .init(writeNumber: 3, isHeard: false, hints: HostHints(hasJob: false))
+                ),
             ]
         )
         var ack = Ack(
@@ -94,16 +105,16 @@ struct MessageSample: CustomTestStringConvertible {
             ),
             MessageSample("ack-table-version", "db2 has version 8 of the table.", .ack(ack)),
         ]
-        ack.isReady = false
-        ack.isRecovering = true
+        ack.hints.isReady = false
+        ack.hints.isRecovering = true
         samples.append(MessageSample("ack-recovering", "db2 waits after a failure.", .ack(ack)))
-        ack.isSuspect = true
+        ack.hints.isSuspect = true
         samples.append(MessageSample("ack-suspect", "db2 is also suspect.", .ack(ack)))
         ack.alsoHears = [Sample.db3]
-        ack.alsoReady = [Sample.db3]
+        ack.hints.alsoReady = [Sample.db3]
         samples.append(MessageSample("ack-also-ready", "db2 passes on db3's offer.", .ack(ack)))
         var offer = Canvass()
-        offer.canRunJob = true
+        offer.hints.canRunJob = true
         samples.append(MessageSample("canvass-offer", "db3 can run the job.", .canvass(offer)))
         for index in samples.indices { samples[index].message.abilities = .tableChanges }
         return samples
@@ -412,7 +423,7 @@ struct MessageSample: CustomTestStringConvertible {
                     lease: lease,
                     durableSlot: 1,
                     writeNumber: 12,
-                    isReady: false
+                    hints: AckHints(isReady: false)
                 )
             )
         ),
@@ -427,7 +438,7 @@ struct MessageSample: CustomTestStringConvertible {
                     lease: lease,
                     leaseLeft: .milliseconds(430),
                     table: [true, false, true].map {
-                        .init(writeNumber: 12, isHeard: true, isReady: $0)
+                        .init(writeNumber: 12, isHeard: true, hints: HostHints(isReady: $0))
                     }
                 )
             )
@@ -443,7 +454,7 @@ struct MessageSample: CustomTestStringConvertible {
                     lease: lease,
                     durableSlot: 1,
                     writeNumber: 12,
-                    hasJob: true
+                    hints: AckHints(hasJob: true)
                 )
             )
         ),
@@ -458,13 +469,15 @@ struct MessageSample: CustomTestStringConvertible {
                     lease: lease,
                     leaseLeft: .milliseconds(430),
                     table: [true, false, nil].map {
-                        .init(writeNumber: 12, isHeard: true, hasJob: $0)
+                        .init(writeNumber: 12, isHeard: true, hints: HostHints(hasJob: $0))
                     },
-                    job: JobState(
-                        .failed,
-                        unit: "app.service",
-                        reason: JobReason(text: "signal"),
-                        movesAt: sentAt + .seconds(18)
+                    hints: HeartbeatHints(
+                        job: JobState(
+                            .failed,
+                            unit: "app.service",
+                            reason: JobReason(text: "signal"),
+                            movesAt: sentAt + .seconds(18)
+                        )
                     )
                 )
             )

@@ -57,7 +57,7 @@ extension Replica {
     var phaseOneQuorum: Quorum { learner.decided?.quorum ?? .everyone(of: founding.ids) }
 
     /// Whether this node may become a candidate.
-    private var mayStand: Bool {
+    var mayStand: Bool {
         guard !isStopping, mayRespond else { return false }
         guard let decided = learner.decided else { return isFounder && own.member.mayLead }
         return mayStand(by: decided)
@@ -114,7 +114,7 @@ extension Replica {
 
     private var canvassRequest: Canvass {
         var request: Canvass = founding.canvassRequest
-        request.canRunJob = mayStand && canRunJob
+        request.hints = canvassHints
         return request
     }
 

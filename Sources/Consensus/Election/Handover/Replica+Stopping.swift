@@ -73,7 +73,7 @@ extension Replica {
             heard: [],
             versions: own.versions
         )
-        last.isReady = report.isReady
+        last.hints = stoppingHints
         last.isStopping = true
         for node in electorate where node != me && isMember(me) { send(to: node, .hello(last)) }
         halt()

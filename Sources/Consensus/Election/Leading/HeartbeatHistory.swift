@@ -10,7 +10,6 @@ struct HeartbeatHistory: Hashable, Sendable {
     private var heardAt: Instant?
     /// Since when the member has answered heartbeats without interruption.
     private(set) var steadySince = Instant.zero
-    private var unreadyAt = Instant.zero
     private(set) var streak = 0
     private var lastHeartbeat: UInt64 = 0
 
@@ -25,11 +24,6 @@ struct HeartbeatHistory: Hashable, Sendable {
         streak = beat == lastHeartbeat + 1 ? streak + 1 : 1
         lastHeartbeat = beat
     }
-
-    mutating func wasUnready(at now: Instant) { unreadyAt = now }
-
-    /// Since when the member has been both answering and ready without interruption.
-    var readySince: Instant { max(steadySince, unreadyAt) }
 
     mutating func heard(at now: Instant) { heardAt = now }
 

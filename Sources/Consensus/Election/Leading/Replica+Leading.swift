@@ -215,7 +215,7 @@ extension Replica {
             send(to: joiner.member.id, .heartbeat(heartbeat))
         }
         for node in future { sendHeartbeat(to: node, at: now) }
-        if let state = heartbeat.job { policy.observe(state, on: me, at: now) }
+        observeOwnState(at: now)
         maintenance.recordHeartbeat(at: now, wait: settings.livenessWindow)
         leader.renewal.begin(timeout: renewalTimeout(at: now), at: now)
         leader.scheduleHeartbeat(at: now + own.clocks.shortened(settings.heartbeat))
@@ -248,9 +248,8 @@ extension Replica {
 
     private func heartbeat(under ballot: Ballot, by decided: Decree, at now: Instant) -> Heartbeat {
         let answer = answer(at: now)
-        let jobExists = jobExists
         let window = settings.livenessWindow
-        return Heartbeat(
+        var heartbeat = Heartbeat(
             ballot: ballot,
             slot: decided.slot,
             sentAt: now,
@@ -264,13 +263,13 @@ extension Replica {
                     writeNumber: node == me
                         ? recordState.written : peer?.copyDetector.writeNumber ?? 0,
                     isHeard: node == me || isHeard,
-                    isReady: node == me ? report.isReady : peer?.report.isReady ?? true,
-                    hasJob: jobExists ? hasJob(node) : nil
+                    hints: node == me ? ownHints : peer?.report.hints ?? HostHints()
                 )
             },
-            applicants: maintenance.applicants.isEmpty ? [] : applicants(at: now),
-            job: report.local.state
+            applicants: maintenance.applicants.isEmpty ? [] : applicants(at: now)
         )
+        completeHints(of: &heartbeat)
+        return heartbeat
     }
 
     mutating func handleAck(_ ack: Ack, from node: NodeID, at now: Instant) {

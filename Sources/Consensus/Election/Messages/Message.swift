@@ -18,6 +18,7 @@ public import Paxos
 ///   R8, voter guard).
 /// - `isForFutureVoter`: the receiver votes by the next decree, and should reply like a voter
 ///   already (R24, change of voters). Release 0.1.0 ignores this.
+/// - `hints`: what the message carries for the job; see `Policy/Hints.swift`.
 public struct Message: Hashable, Sendable {
     /// The sender's cluster; nil if the sender has no decree.
     public var cluster: ClusterID?
@@ -82,13 +83,9 @@ public struct Hello: Hashable, Sendable {
     /// that two of its runs have used the same number. Nil if the sender does not know the run, or
     /// runs release 0.1.0.
     public var writeRun: UInt64?
-    /// Whether the sender can do the leader's work. Acks say this too, but without it here a new
-    /// member would count as ready until its first ack.
-    public var isReady = true
     /// Whether the sender is stopping cleanly. This is then its last message, and gets no reply.
     public var isStopping = false
-    /// Whether the sender has leader units, as in `Ack.hasJob`.
-    public var hasJob: Bool?
+    public var hints = HostHints()
     /// The voters on which `electctl recover` was run although the sender's cluster still had a
     /// leader. The receiver need not give way to them (R25, recovery).
     public var outlived: [NodeID] = []
@@ -144,8 +141,7 @@ public struct Canvass: Hashable, Sendable {
     public var list: Digest?
     /// The sorted names of the initial members, so that a mismatch can be shown to operators.
     public var names: [String]
-    /// Whether the sender offers to take over a job that is down; see `IndirectMoves`.
-    public var canRunJob: Bool = false
+    public var hints = CanvassHints()
 
     public init(list: Digest? = nil, names: [String] = []) {
         self.list = list
@@ -296,8 +292,7 @@ public struct Heartbeat: Hashable, Sendable {
     /// Hosts that wait until an operator admits them, for `electctl status`.
     public var applicants: [String]
     public var isForFutureVoter: Bool
-    /// The state of the leader's job, with times on the leader's clock; nil from an older release.
-    public var job: JobState?
+    public var hints: HeartbeatHints
 
     public static let applicantLimit = 8
 
@@ -309,16 +304,12 @@ public struct Heartbeat: Hashable, Sendable {
         public var writeNumber: UInt64
         /// Whether the member has answered the leader within the last two leases.
         public var isHeard: Bool
-        public var isReady: Bool
-        /// Whether the member has leader units. Nil if the leader does not know, or if no member
-        /// has any.
-        public var hasJob: Bool?
+        public var hints: HostHints
 
-        public init(writeNumber: UInt64, isHeard: Bool, isReady: Bool = true, hasJob: Bool? = nil) {
+        public init(writeNumber: UInt64, isHeard: Bool, hints: HostHints = HostHints()) {
             self.writeNumber = writeNumber
             self.isHeard = isHeard
-            self.isReady = isReady
-            self.hasJob = hasJob
+            self.hints = hints
         }
     }
 
@@ -332,7 +323,7 @@ public struct Heartbeat: Hashable, Sendable {
         table: [TableEntry] = [],
         applicants: [String] = [],
         isForFutureVoter: Bool = false,
-        job: JobState? = nil
+        hints: HeartbeatHints = HeartbeatHints()
     ) {
         self.ballot = ballot
         self.slot = slot
@@ -343,7 +334,7 @@ public struct Heartbeat: Hashable, Sendable {
         self.table = table
         self.applicants = applicants
         self.isForFutureVoter = isForFutureVoter
-        self.job = job
+        self.hints = hints
     }
 }
 
@@ -359,20 +350,10 @@ public struct Ack: Hashable, Sendable {
     /// Members that the sender still hears, although the decree marks them as down. The leader must
     /// not give their names to new identities.
     public var alsoHears: [NodeID]
-    /// The members in `alsoHears` that offer to run the job.
-    public var alsoReady: [NodeID] = []
     /// The source address of the leader's messages, if the decree does not list it. The leader
     /// needs this report, because a host cannot see the address under which others hear it.
     public var leaderAddress: String?
-    /// Whether the sender can do the leader's work. The grant does not depend on it.
-    public var isReady: Bool
-    /// Whether the sender is unready only because it is waiting out the delay that follows a
-    /// failure.
-    public var isRecovering = false
-    /// Whether the sender has recently missed three renewals of its lease as the leader.
-    public var isSuspect = false
-    /// Whether the sender has units for the leader; nil from an older release.
-    public var hasJob: Bool?
+    public var hints: AckHints
     /// The version of the leader's table that the sender has; nil if it needs the whole table.
     public var tableVersion: UInt64?
 
@@ -385,8 +366,7 @@ public struct Ack: Hashable, Sendable {
         writeNumber: UInt64,
         alsoHears: [NodeID] = [],
         leaderAddress: String? = nil,
-        isReady: Bool = true,
-        hasJob: Bool? = nil
+        hints: AckHints = AckHints()
     ) {
         self.ballot = ballot
         self.slot = slot
@@ -396,8 +376,7 @@ public struct Ack: Hashable, Sendable {
         self.writeNumber = writeNumber
         self.alsoHears = alsoHears
         self.leaderAddress = leaderAddress
-        self.isReady = isReady
-        self.hasJob = hasJob
+        self.hints = hints
     }
 }
 

@@ -31,14 +31,14 @@ extension Replica {
 
     /// Whether the node has made that offer in a canvass that is still current.
     func offersToRunJob(_ node: NodeID, at now: Instant) -> Bool {
-        peer(node)?.offeredToRunAt.map { now - $0 <= settings.contactWindow } ?? false
+        peer(node)?.report.offeredToRunAt.map { now - $0 <= settings.contactWindow } ?? false
     }
 
     /// Whether the host is cut off from this leader, and another voter has passed its offer on.
     func mayTakeIndirectMove(_ host: HostHealth, at now: Instant) -> Bool {
         guard host.isCutOff else { return false }
         let voters: [NodeID] = hosts(hearing: host.id, at: now).filter(electorate.contains)
-        return voters.contains { peer($0)?.alsoReady.contains(host.id) == true }
+        return voters.contains { peer($0)?.report.alsoReady.contains(host.id) == true }
     }
 
     /// Completes an indirect move once the job has ended, unless a successor answers after all.

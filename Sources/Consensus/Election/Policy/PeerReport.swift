@@ -15,6 +15,13 @@ struct PeerReport: Hashable, Sendable {
     /// Whether the peer has leader units, from the same sources as `isReady`. Nil if that is
     /// unknown, for example because the peer runs an older release.
     private(set) var hasJob: Bool?
+    /// When the peer last answered a regular heartbeat as an unready host.
+    private(set) var unreadyAt = Instant.zero
+    /// When the peer's last canvass arrived, if it offered to run the job. The offer is kept apart
+    /// from `isReady`, which heartbeats overwrite with the leader's older knowledge.
+    private(set) var offeredToRunAt: Instant?
+    /// The members in `Peer.alsoHears` whose offers the peer has passed on.
+    private(set) var alsoReady: [NodeID] = []
     var inventory = InventoryExchange()
     /// When this host last heard the peer as the leader.
     private(set) var ledAt: Instant?
@@ -22,30 +29,43 @@ struct PeerReport: Hashable, Sendable {
     /// peer lead.
     private(set) var failedHandovers = 0
 
+    /// What the leader's table says about the peer.
+    var hints: HostHints { HostHints(isReady: isReady, hasJob: hasJob) }
+
     mutating func restarted() {
         isRecovering = false
         inventory = InventoryExchange()
     }
 
     mutating func read(_ hello: Hello) {
-        isReady = hello.isReady
-        if !hello.isStopping { hasJob = hello.hasJob }
+        isReady = hello.hints.isReady
+        if !hello.isStopping { hasJob = hello.hints.hasJob }
+    }
+
+    mutating func read(_ canvass: Canvass, at now: Instant) {
+        offeredToRunAt = canvass.hints.canRunJob ? now : nil
     }
 
     mutating func read(_ ack: Ack) {
-        isReady = ack.isReady
-        hasJob = ack.hasJob
-        isRecovering = ack.isRecovering
-        isSuspect = ack.isSuspect
+        isReady = ack.hints.isReady
+        hasJob = ack.hints.hasJob
+        isRecovering = ack.hints.isRecovering
+        isSuspect = ack.hints.isSuspect
+    }
+
+    /// Called after `read` if the ack answers a regular heartbeat, and not a retry.
+    mutating func answered(with ack: Ack, at now: Instant) {
+        if !ack.hints.isReady { unreadyAt = now }
+        alsoReady = ack.hints.alsoReady
     }
 
     mutating func read(_ entry: Heartbeat.TableEntry, of heartbeat: Heartbeat) {
         // A leader of an older release reports no jobs, so its silence means nothing.
-        let hasLostJob = heartbeat.job != nil && entry.isHeard && hasJob == true
-        hasJob = entry.hasJob ?? (hasLostJob ? false : hasJob)
+        let hasLostJob = heartbeat.hints.job != nil && entry.isHeard && hasJob == true
+        hasJob = entry.hints.hasJob ?? (hasLostJob ? false : hasJob)
         // An unready peer becomes ready only if the leader has heard it, because a leader that has
         // just started reports all unheard members as ready.
-        isReady = entry.isReady && (entry.isHeard || isReady)
+        isReady = entry.hints.isReady && (entry.isHeard || isReady)
     }
 
     mutating func nominated() { failedHandovers += 1 }
@@ -55,5 +75,10 @@ struct PeerReport: Hashable, Sendable {
         ledAt = now
     }
 
-    mutating func forgetIncidentals() { ledAt = nil }
+    mutating func forgetIncidentals() {
+        unreadyAt = .zero
+        offeredToRunAt = nil
+        alsoReady = []
+        ledAt = nil
+    }
 }

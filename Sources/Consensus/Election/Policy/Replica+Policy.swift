@@ -11,6 +11,11 @@ extension Replica {
 
     mutating func updatePolicy() { policy.update(with: reports()) }
 
+    /// Shows the policy the state that this host's heartbeats carry.
+    mutating func observeOwnState(at now: Instant) {
+        if let state = report.local.state { policy.observe(state, on: me, at: now) }
+    }
+
     /// The hand-over that this leader should make now, if any.
     ///
     /// - Parameter isAwaited: Which hosts to consider although they cannot take over yet. They come

@@ -26,7 +26,7 @@ struct HeardState: Hashable, Sendable {
     /// Returns nil if the heartbeat has no job state. The times are converted only when they
     /// change, so that they do not jitter with the delay of each heartbeat.
     init?(_ heartbeat: Heartbeat, after last: HeardState?, at now: Instant) {
-        guard let job = heartbeat.job else { return nil }
+        guard let job = heartbeat.hints.job else { return nil }
         sent = job
         state = job
         if let last, last.sent.since == job.since, last.sent.movesAt == job.movesAt {
@@ -141,7 +141,8 @@ extension Peer {
             host.failures = report.inventory.lists.failures
         }
         host.sendsInventory = abilities.contains(.inventories) ? true : versions.map { _ in false }
-        host.readyFor = heartbeatHistory.answeredAt.map { _ in now - heartbeatHistory.readySince }
+        let readySince = max(heartbeatHistory.steadySince, report.unreadyAt)
+        host.readyFor = heartbeatHistory.answeredAt.map { _ in now - readySince }
         host.ledAgo = report.ledAt.map { now - $0 }
         host.failedHandovers = report.failedHandovers
     }

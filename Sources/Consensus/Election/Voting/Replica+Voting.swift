@@ -129,6 +129,7 @@ extension Replica {
             after = voter.grant(heartbeat, &recordState, at: now)
             if node != me { yieldBallots(for: heartbeat.ballot) }
         }
+        let alsoHears = downMembersStillHeard(of: decided, at: now)
         var ack = Ack(
             ballot: heartbeat.ballot,
             slot: heartbeat.slot,
@@ -136,14 +137,10 @@ extension Replica {
             lease: grants ? heartbeat.lease : .zero,
             durableSlot: recordState.decided?.slot ?? 0,
             writeNumber: recordState.number(after),
-            alsoHears: downMembersStillHeard(of: decided, at: now),
+            alsoHears: alsoHears,
             leaderAddress: newAddress(of: node, by: decided),
-            isReady: report.isReady,
-            hasJob: report.local.hasJob
+            hints: ackHints(alsoHears: alsoHears, at: now)
         )
-        ack.alsoReady = ack.alsoHears.filter { offersToRunJob($0, at: now) }
-        ack.isRecovering = report.local.isRecovering
-        ack.isSuspect = misses.isSuspect(at: now)
         ack.tableVersion = heardTable.version(under: heartbeat.ballot)
         send(to: node, .ack(ack), after: after)
     }
@@ -199,7 +196,7 @@ extension Replica {
     /// Tells a candidate whether this host would vote for it. The reply promises nothing, so
     /// nothing is written (R19, canvass).
     mutating func handleCanvass(_ canvass: Canvass, from node: NodeID, at now: Instant) {
-        withPeer(node) { $0.offeredToRunAt = canvass.canRunJob ? now : nil }
+        withPeer(node) { $0.report.read(canvass, at: now) }
         let serves: Bool
         let wait = voter.voterGuard.waitOfProposer(node, promised: voter.promised, at: now)
         let blank = founding.blank(own.member)
