@@ -16,7 +16,7 @@ extension Replica {
         recordState.forgetIncidentals()
         candidate.forgetIncidentals(promised: voter.promised, at: now)
         leader.forgetIncidentals(at: now)
-        misses = MissedRenewals()
+        job.forgetIncidentals()
         maintenance = Maintenance()
         joining = Joining(wasMember: joining.wasMember)
         queue.forgetIncidentals()

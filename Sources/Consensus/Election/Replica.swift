@@ -21,9 +21,7 @@ public struct Replica<Hash: DigestFunction, Policy: LeaderPolicy>: Hashable, Sen
     var phase = Phase.resting
     var candidate = Candidate()
     var leader = Leader()
-    var misses = MissedRenewals()
     var handover = Handover.idle
-    var indirectMoves = IndirectMoves()
     var founding = Founding()
     var peers: [Peer] = []
     var heardLeader: HeardLeader?
@@ -38,7 +36,7 @@ public struct Replica<Hash: DigestFunction, Policy: LeaderPolicy>: Hashable, Sen
     var commands = PendingCommands()
     var commandLog = CommandLog()
     var isStopping = false
-    var report = OwnReport()
+    var job = JobTracking()
 
     var random: SplitMix64
     var lastStep = Instant.zero
@@ -60,13 +58,6 @@ public struct Replica<Hash: DigestFunction, Policy: LeaderPolicy>: Hashable, Sen
 
     /// The settings of the newest decree, or this host's own settings before the first decree.
     var settings: Settings { learner.decided?.state.settings ?? own.settings }
-
-    /// Whether the cluster's `jobs` setting lets the job run. `jobs=off` applies as soon as this
-    /// host learns of it, whereas `jobs=on` applies only once its decree is on disk and can be
-    /// published.
-    public var runsJobs: Bool {
-        settings.runsJobs && recordState.decided?.state.settings.runsJobs ?? true
-    }
 
     /// Takes one input and returns the things to do now.
     ///
@@ -264,10 +255,7 @@ public struct Replica<Hash: DigestFunction, Policy: LeaderPolicy>: Hashable, Sen
         publishing = Publishing(floor: record.decided?.slot, published: answer(at: now))
         candidate.startPauseTimer(record.decided?.state.pause, at: now)
         updatePeers(at: now)
-        if record.decided != nil {
-            let keepsLease = recovered.inherited != nil
-            policy.start(from: recovered.savedPolicy, keepsLease: keepsLease, with: reports())
-        }
+        if record.decided != nil { startPolicy(from: recovered) }
         emit(
             .started(
                 slot: learner.slot,

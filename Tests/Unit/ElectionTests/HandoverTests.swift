@@ -174,7 +174,7 @@ import Testing
     @Test("a state of the job begins when its kind changes, or with the leadership")
     func since() throws {
         func since(_ host: String) throws -> Instant {
-            try #require(stage[host].replica?.report.local.state).since
+            try #require(stage[host].replica?.job.report.local.state).since
         }
         stage.run("units n1 n2")
         let (first, second) = try (since("n1"), since("n2"))

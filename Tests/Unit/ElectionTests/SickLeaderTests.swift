@@ -16,7 +16,7 @@ import Testing
         }
     }
 
-    private var misses: Int? { stage["n1"].replica?.misses.times.count }
+    private var misses: Int? { stage["n1"].replica?.job.misses.times.count }
 
     @Test("it gives way at the third miss, and stays ready", arguments: ["300ms", "410ms"])
     func givesWay(time: String) {

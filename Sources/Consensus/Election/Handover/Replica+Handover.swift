@@ -25,16 +25,14 @@ extension Replica {
             switch waiter {
             case .command(let id):
                 if let queued = queue.remove(id) { refuse(queued, .refused(why)) }
-            case .leader:
-                maintenance.backOffHandover(at: now)
-                policy.moveFailed(.jobDidNotStop, at: now)
+            case .leader: backOffMove(at: now)
             case .chosenDecree: leader.abortTransition(at: now)
             }
         }
         // An operator whose `transfer` hangs tends to repeat it. If each repetition got its own
         // attempt, the job would stay down until the last one had failed.
         queue.recordAbortedHandover(why)
-        misses.stopGivingWay()
+        stopGivingWay()
         handover.abort()
     }
 

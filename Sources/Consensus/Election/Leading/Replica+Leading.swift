@@ -279,7 +279,7 @@ extension Replica {
             recordWrite(ack.writeNumber, of: node, at: now)
             sentTable.acknowledged(ack, by: node)
             recordAck(ack, of: node, at: now)
-            if misses.shouldGiveWay(at: now) { maintenance.scheduleCheck(at: now) }
+            if shouldGiveWay(at: now) { maintenance.scheduleCheck(at: now) }
         }
         guard isElector(node) else { return }
         count(node, under: ack.ballot, sentAt: ack.sentAt, lease: ack.lease, at: now)

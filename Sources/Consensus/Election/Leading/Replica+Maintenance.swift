@@ -10,7 +10,7 @@ extension Replica {
         // The next heartbeat is due now, so the other hosts learn at once who leads.
         leader.scheduleHeartbeat(at: now)
         maintenance.begin(epoch: epoch, at: now)
-        report.local.state?.since = now
+        resetAgeOfReport(at: now)
         for index in peers.indices { peers[index].heartbeatHistory.begin() }
     }
 
@@ -42,9 +42,7 @@ extension Replica {
         }
         if now < turnEnd, awaitsConfirmations(of: decided, at: now) {
             maintenance.waitInTurn(until: turnEnd)
-            // Begin the hand-over now if that interrupts nothing. A program in a crash loop could
-            // otherwise make this host ready again just before each confirmation.
-            if !report.isReady, report.local.isIdle { handover.endHolds(for: .leader) }
+            beginMoveIfIdle()
             return nil
         }
         maintenance.takeTurn(at: now)
@@ -95,7 +93,7 @@ extension Replica {
         if updateLiveness(&state, at: now) { return state }
         if let state = newMembers(state, after: decided, at: now) { return state }
         if let state = forgetMember(state, after: decided, at: now) { return state }
-        if misses.shouldGiveWay(at: now) {
+        if shouldGiveWay(at: now) {
             // A longer lease is the last resort, because a healthy successor does not need it.
             var moved = state
             moved.settings = decided.state.settings

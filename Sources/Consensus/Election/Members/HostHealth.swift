@@ -42,7 +42,7 @@ extension Replica {
     var ownHealth: HostHealth {
         var host = HostHealth(id: me, isHeard: true, isUpToDate: true, isReportFresh: true)
         host.versions = own.versions
-        host.predatesJobsSetting = report.local.hasJob == nil
+        host.predatesJobsSetting = hasJob(me) == nil
         return host
     }
 

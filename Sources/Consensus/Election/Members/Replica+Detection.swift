@@ -26,7 +26,7 @@ extension Replica {
             session: session
         )
         if let run = peer(node)?.copyDetector.run, run != hello.run, isElector(node) {
-            misses.voterRestarted(settings, at: now)
+            excuseMiss(at: now)
         }
         if peer(node)?.copyDetector.run != hello.run { sentTable.startOver(for: node) }
         let isCopy = withPeer(node) {

@@ -24,9 +24,9 @@ extension Replica {
     /// Whether this host offers to take over a job that is down. The wait after an earlier failure is
     /// no obstacle, because it protects only a job that runs.
     var canRunJob: Bool {
-        let lacksUnits: Bool = report.local.hasJob == false && jobExists
+        let lacksUnits: Bool = job.report.local.hasJob == false && jobExists
         return learner.decided != nil && !lacksUnits
-            && (report.isReady || report.local.isRecovering)
+            && (job.report.isReady || job.report.local.isRecovering)
     }
 
     /// Whether the node has made that offer in a canvass that is still current.
@@ -48,7 +48,7 @@ extension Replica {
         let mayWait = now < confirmationDeadline
         let move = dueMove(by: decided, awaiting: { mayWait && $0.isReportFresh }, at: now)
         guard let move, move.isIndirect else { return false }
-        indirectMoves.record(at: now)
+        job.indirectMoves.record(at: now)
         release(to: move.successor, at: now)
         publishing.setCeaseReason(.gaveWay)
         // The successor misses the Release, so it needs up to a lease to find the voters free, and

@@ -95,37 +95,53 @@ struct MissedRenewals: Hashable, Sendable {
 
 extension Replica {
     /// Whether this host has recently missed three renewals of its lease as the leader.
-    package func isSuspect(at now: Instant) -> Bool { misses.isSuspect(at: now) }
+    package func isSuspect(at now: Instant) -> Bool { job.misses.isSuspect(at: now) }
 
-    package var lastMissedRenewal: Instant? { misses.times.last }
+    package var lastMissedRenewal: Instant? { job.misses.times.last }
+
+    /// Whether this leader is suspect and has just missed a renewal, so that it should hand over.
+    func shouldGiveWay(at now: Instant) -> Bool { job.misses.shouldGiveWay(at: now) }
+
+    mutating func stopGivingWay() { job.misses.stopGivingWay() }
+
+    /// Called when a voter has restarted, which may explain a late renewal.
+    mutating func excuseMiss(at now: Instant) { job.misses.voterRestarted(settings, at: now) }
 
     /// Notices that the renewal is overdue. This host is blamed only if the other voters that
     /// answered before form a quorum, because otherwise one sick follower would explain the miss too.
     mutating func checkForMiss(at now: Instant) {
-        guard misses.dueAt <= now else { return }
-        let since = misses.arrivedAt - usualLease
+        guard job.misses.dueAt <= now else { return }
+        let since = job.misses.arrivedAt - usualLease
         let isOwnFault = renewingVoters.isMet { voter in
             guard voter != me, let granted = leader.renewal.lastGranted(by: voter) else {
                 return false
             }
             return granted >= since && peer(voter)?.liveness.hasStopped == false
         }
-        misses.overdue(isOwnFault: isOwnFault, settings)
+        job.misses.overdue(isOwnFault: isOwnFault, settings)
     }
 
     mutating func trackRenewals(in answer: Answer, at now: Instant) {
-        if answer.standing == .follower { misses.otherHostLeads(at: now) }
-        guard answer.standing == .leader else { return misses.expectNoRenewal() }
-        guard misses.isRenewal(sentAt: renewedAt, validUntil: answer.validUntil) else { return }
-        let warning = JobEnd.Warning(stopGuard: report.local.stopGuard)
-        misses.renewed(sentAt: renewedAt, validUntil: answer.validUntil, warning, settings, at: now)
-        if misses.shouldGiveWay(at: now) { giveWay(at: now) }
+        if answer.standing == .follower { job.misses.otherHostLeads(at: now) }
+        guard answer.standing == .leader else { return job.misses.expectNoRenewal() }
+        guard job.misses.isRenewal(sentAt: renewedAt, validUntil: answer.validUntil) else { return }
+        let warning = JobEnd.Warning(stopGuard: job.report.local.stopGuard)
+        job.misses.renewed(
+            sentAt: renewedAt,
+            validUntil: answer.validUntil,
+            warning,
+            settings,
+            at: now
+        )
+        if shouldGiveWay(at: now) { giveWay(at: now) }
     }
 
     /// Whether a better successor may be about to answer. A miss ends with the first acks that form a
     /// majority, and the fastest voter need not be the best one.
     func awaitsAcksAfterMiss(by decided: Decree, at now: Instant) -> Bool {
-        guard let last = misses.times.last, now - last < settings.heartbeat else { return false }
+        guard let last = job.misses.times.last, now - last < settings.heartbeat else {
+            return false
+        }
         return Succession.successors(of: decided).contains {
             peer($0)?.liveness.isReporting(within: settings.freshnessWindow, at: now) == false
         }

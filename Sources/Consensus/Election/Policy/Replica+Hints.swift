@@ -5,25 +5,27 @@ import Paxos
 // The hints that this host puts into its messages.
 
 extension Replica {
-    var ownHints: HostHints { HostHints(isReady: report.isReady, hasJob: report.local.hasJob) }
+    var ownHints: HostHints {
+        HostHints(isReady: job.report.isReady, hasJob: job.report.local.hasJob)
+    }
 
     /// For the last Hello of a host that stops. Its peers keep what they know about its units.
-    var stoppingHints: HostHints { HostHints(isReady: report.isReady) }
+    var stoppingHints: HostHints { HostHints(isReady: job.report.isReady) }
 
     var canvassHints: CanvassHints { CanvassHints(canRunJob: mayStand && canRunJob) }
 
     func ackHints(alsoHears: [NodeID], at now: Instant) -> AckHints {
-        var hints = AckHints(isReady: report.isReady, hasJob: report.local.hasJob)
+        var hints = AckHints(isReady: job.report.isReady, hasJob: job.report.local.hasJob)
         hints.alsoReady = alsoHears.filter { offersToRunJob($0, at: now) }
-        hints.isRecovering = report.local.isRecovering
-        hints.isSuspect = misses.isSuspect(at: now)
+        hints.isRecovering = job.report.local.isRecovering
+        hints.isSuspect = job.misses.isSuspect(at: now)
         return hints
     }
 
     /// Adds the state of the job to a heartbeat. If no member has leader units, the table says
     /// nothing about them, which keeps the heartbeat short.
     func completeHints(of heartbeat: inout Heartbeat) {
-        heartbeat.hints.job = report.local.state
+        heartbeat.hints.job = job.report.local.state
         guard !jobExists else { return }
         for index in heartbeat.table.indices { heartbeat.table[index].hints.hasJob = nil }
     }

@@ -50,14 +50,14 @@ extension Replica {
 
     mutating func sendInventory(at now: Instant) {
         for topic in Inventory.Topic.allCases {
-            let version = report.inventory.versions[topic]
+            let version = job.report.inventory.versions[topic]
             guard version > 0, isVoter else { continue }
             for index in peers.indices
             where peers[index].report.inventory.acknowledged[topic] < version {
                 guard isDue(topic, toPeerAt: index, at: now) else { continue }
                 peers[index].report.inventory.sent[topic] = version
                 var update = InventoryUpdate(run: own.run, topic: topic, version: version)
-                update.items = report.inventory.lists[topic]
+                update.items = job.report.inventory.lists[topic]
                 ask(peers[index].id, .inventory(topic), .inventory(update), at: now)
             }
         }
@@ -68,7 +68,7 @@ extension Replica {
         guard peers[index].abilities.contains(.inventories), peers[index].copyDetector.run != nil,
             topic.isForObservers ? isMember(node) : learner.decided?.quorum.contains(node) == true
         else { return false }
-        if peers[index].report.inventory.sent[topic] < report.inventory.versions[topic] {
+        if peers[index].report.inventory.sent[topic] < job.report.inventory.versions[topic] {
             return true
         }
         // If retransmission has given up, send the update again once the peer is reachable.

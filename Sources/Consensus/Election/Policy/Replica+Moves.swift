@@ -52,7 +52,7 @@ extension Replica {
     private mutating func awaitsBetterHost(than move: Move, by decided: Decree, at now: Instant)
         -> Bool
     {
-        let isPlanned = report.isReady || move.reason == .shutdown
+        let isPlanned = job.report.isReady || move.reason == .shutdown
         guard isPlanned, now < confirmationDeadline else { return false }
         let best = dueMove(by: decided, awaiting: \.isReportFresh, at: now) ?? move
         return best.successor != move.successor
@@ -70,6 +70,18 @@ extension Replica {
         endJob(for: move, deadline: now + settings.lease + roundTrip, at: now)
     }
 
+    /// Begins the move of an unready leader early, if that interrupts nothing. A program in a crash
+    /// loop could otherwise make this host ready again just before each confirmation of a decree.
+    mutating func beginMoveIfIdle() {
+        if !job.report.isReady, job.report.local.isIdle { handover.endHolds(for: .leader) }
+    }
+
+    /// Called when a move is aborted because the job did not stop.
+    mutating func backOffMove(at now: Instant) {
+        maintenance.backOffHandover(at: now)
+        policy.moveFailed(.jobDidNotStop, at: now)
+    }
+
     /// Whether changes of labels must wait, because each would leave the successor a decree behind.
     /// Any other command may be meant to change the move, so it is not delayed.
     func holdsLabelsBack(at now: Instant) -> Bool {
@@ -81,7 +93,7 @@ extension Replica {
     /// Lets the job start here again if the wait for a successor has run out.
     mutating func abandonOverdueMove(at now: Instant) {
         guard let end = maintenance.pendingMove?.deadline, end <= now else { return }
-        misses.stopGivingWay()
+        stopGivingWay()
         stopWaitingForMove()
     }
 
@@ -95,7 +107,7 @@ extension Replica {
         guard let move = dueMove(by: decided, awaiting: \.isHeard, at: now) else {
             if let failure = failure(of: pending.move, by: decided, at: now) {
                 policy.moveFailed(failure, at: now)
-                misses.stopGivingWay()
+                stopGivingWay()
             }
             return stopWaitingForMove()
         }
@@ -115,7 +127,7 @@ extension Replica {
 
     private mutating func endJob(for move: Move, deadline: Instant?, at now: Instant) {
         // The job may take minutes to stop, and the reason must last until it has.
-        if move.reason == .missedRenewals { misses.keepGivingWay(settings, at: now) }
+        if move.reason == .missedRenewals { job.misses.keepGivingWay(settings, at: now) }
         handover.endHolds(for: .leader)
         maintenance.pendingMove = PendingMove(move: move, deadline: deadline)
     }

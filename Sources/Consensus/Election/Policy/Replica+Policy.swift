@@ -9,11 +9,16 @@ extension Replica {
         policy.ranking(of: reports(withObservers: withObservers))
     }
 
+    mutating func startPolicy(from recovered: Recovered) {
+        let keepsLease = recovered.inherited != nil
+        policy.start(from: recovered.savedPolicy, keepsLease: keepsLease, with: reports())
+    }
+
     mutating func updatePolicy() { policy.update(with: reports()) }
 
     /// Shows the policy the state that this host's heartbeats carry.
     mutating func observeOwnState(at now: Instant) {
-        if let state = report.local.state { policy.observe(state, on: me, at: now) }
+        if let state = job.report.local.state { policy.observe(state, on: me, at: now) }
     }
 
     /// The hand-over that this leader should make now, if any.
@@ -25,14 +30,14 @@ extension Replica {
         awaiting isAwaited: (HostHealth) -> Bool = { _ in false },
         at now: Instant
     ) -> Move? {
-        guard misses.shouldGiveWay(at: now) || policy.considersMove(report.local, settings) else {
+        guard shouldGiveWay(at: now) || policy.considersMove(job.report.local, settings) else {
             return nil
         }
         let hosts = candidatesForMove(by: decided, at: now).filter { $0.understands(settings) }
         let awaited = hosts.filter { !$0.isLive && !$0.isCutOff && isAwaited($0) }
         let candidates = hosts.filter(\.isLive) + awaited
         var reports: Reports = reports()
-        if now - maintenance.since >= indirectMoves.delay(at: now) {
+        if now - maintenance.since >= job.indirectMoves.delay(at: now) {
             reports.cutOffCandidates = hosts.filter { mayTakeIndirectMove($0, at: now) }.map(\.id)
         }
         return policy.move(to: candidates.map(\.id), with: reports)

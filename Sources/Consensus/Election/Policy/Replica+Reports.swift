@@ -40,10 +40,17 @@ struct HeardState: Hashable, Sendable {
 }
 
 extension Replica {
+    /// Whether the cluster's `jobs` setting lets the job run. `jobs=off` applies as soon as this
+    /// host learns of it, whereas `jobs=on` applies only once its decree is on disk and can be
+    /// published.
+    public var runsJobs: Bool {
+        settings.runsJobs && recordState.decided?.state.settings.runsJobs ?? true
+    }
+
     /// The state of the job; nil without a leader, or with a leader of an older release.
     public func jobState(at now: Instant) -> JobState? {
         switch answer(at: now).standing {
-        case .leader: report.local.state
+        case .leader: job.report.local.state
         case .follower: heardLeader?.report?.state
         case .unsure: nil
         }
@@ -51,46 +58,49 @@ extension Replica {
 
     /// Whether any member has units for the leader, by its last report.
     public var jobExists: Bool {
-        report.local.hasJob == true
+        job.report.local.hasJob == true
             || peers.indices.contains { peers[$0].report.hasJob == true && isMember(peers[$0].id) }
     }
 
     /// The members that are up and were last reported as not ready, in the order of the decree.
     public var unreadyMembers: [NodeID] {
-        if report.isReady, peers.indices.allSatisfy({ peers[$0].report.isReady }) { return [] }
+        if job.report.isReady, peers.indices.allSatisfy({ peers[$0].report.isReady }) { return [] }
         return (recordState.decided?.state.members ?? []).filter { member in
             !isReady(member.id) && (member.isUp || member.id == me)
         }.map(\.id)
     }
 
     func isReady(_ node: NodeID) -> Bool {
-        node == me ? report.isReady : index(of: node).map { peers[$0].report.isReady } ?? true
+        node == me ? job.report.isReady : index(of: node).map { peers[$0].report.isReady } ?? true
     }
 
     func hasJob(_ node: NodeID) -> Bool? {
-        node == me ? report.local.hasJob : index(of: node).flatMap { peers[$0].report.hasJob }
+        node == me ? job.report.local.hasJob : index(of: node).flatMap { peers[$0].report.hasJob }
     }
 
     mutating func update(_ local: LocalJob, at now: Instant) {
-        let old = report.local
-        report.local = local
-        report.local.state?.since =
+        let old = job.report.local
+        job.report.local = local
+        job.report.local.state?.since =
             old.state.flatMap { $0.kind == local.state?.kind ? $0.since : nil } ?? now
-        report.inventory.update(local)
+        job.report.inventory.update(local)
         updatePolicy()
         guard leaseEnd(at: now) != nil else { return }
-        if report.local.state != old.state { leader.scheduleHeartbeat(at: now) }
+        if job.report.local.state != old.state { leader.scheduleHeartbeat(at: now) }
         // While the leader is unready or is stopping its job to hand over, the service is down. So
         // check for a hand-over now instead of at the next heartbeat.
-        let isDown = !report.isReady || handover.waiters.contains(.leader)
+        let isDown = !job.report.isReady || handover.waiters.contains(.leader)
         if isDown, local.mayAffectHandover(since: old) { maintenance.scheduleCheck(at: now) }
         // The successors may only have yet to confirm the last decree, and a turn waits for that.
-        if !report.isReady, old.unreadyReason == nil, maintenance.turnEndsAt == nil,
+        if !job.report.isReady, old.unreadyReason == nil, maintenance.turnEndsAt == nil,
             let decided = learner.decided, dueMove(by: decided, at: now) == nil
         {
             maintenance.beginTurn(until: now + settings.commandTimeout)
         }
     }
+
+    /// Called when this host begins to lead, because the state that it reports counts from then.
+    mutating func resetAgeOfReport(at now: Instant) { job.report.local.state?.since = now }
 
     /// What is known about each voter. `withObservers` is for commands, which can promote an
     /// observer and make it the leader in one decree.
@@ -103,7 +113,7 @@ extension Replica {
             now: lastStep,
             ledFor: lastStep - maintenance.since,
             decree: learner.decided,
-            own: report.local,
+            own: job.report.local,
             hosts: members.map { hostReport(of: $0) },
             jobExists: jobExists
         )
@@ -116,12 +126,12 @@ extension Replica {
         host.isDrained = member.isDrained
         host.priority = Int(member.priority)
         if member.id == me {
-            host.isReady = report.isReady
-            host.hasJob = report.local.hasJob
-            host.units = report.inventory.lists[.units]
-            host.failures = report.local.failures
-            host.isSuspect = misses.isSuspect(at: lastStep)
-            host.shouldGiveWay = misses.shouldGiveWay(at: lastStep)
+            host.isReady = job.report.isReady
+            host.hasJob = job.report.local.hasJob
+            host.units = job.report.inventory.lists[.units]
+            host.failures = job.report.local.failures
+            host.isSuspect = job.misses.isSuspect(at: lastStep)
+            host.shouldGiveWay = job.misses.shouldGiveWay(at: lastStep)
         } else if let index = index(of: member.id) {
             peers[index].fill(&host, withLists: member.role.votes, at: lastStep)
         }
