@@ -10,39 +10,50 @@ package import Paxos
 /// two continuations.
 ///
 /// Each part of the state is a type that owns its fields. The extensions of `Replica` connect them
-/// and keep the rules of `Sources/PROTOCOL.md`. Which of the hosts that may lead is the best one is
-/// not among those rules, so the replica leaves that to its `Policy`.
+/// and keep the rules of `Sources/PROTOCOL.md`; the README of `Consensus` lists the files. Which of
+/// the hosts that may lead is the best one is not among those rules, so the replica leaves that to
+/// its `Policy`.
 public struct Replica<Hash: DigestFunction, Policy: LeaderPolicy>: Hashable, Sendable {
+    // This host, and what it has learned, promised and stored.
     var own = OwnHost()
+    var phase = Phase.resting
+    var isStopping = false
     var learner = Learner<Decree>()
     var recentDecrees = RecentDecrees()
     var voter = Voter()
     var recordState = RecordState()
-    var phase = Phase.resting
+
+    // Becoming the leader, leading, and handing over.
+    var founding = Founding()
     var candidate = Candidate()
     var leader = Leader()
+    var maintenance = Maintenance()
     var handover = Handover.idle
-    var founding = Founding()
+
+    // The other hosts, and this host's membership among them.
     var peers: [Peer] = []
     var heardLeader: HeardLeader?
     var sentTable = SentTable()
     var heardTable = HeardTable()
-    var publishing = Publishing()
-    var memberListValidity = MemberListValidity()
-    var maintenance = Maintenance()
     var joining = Joining()
     var recovery = RecoveryWatch()
+
+    // Commands: those that wait for this leader, those given here, and those carried out.
     var queue = CommandQueue()
     var commands = PendingCommands()
     var commandLog = CommandLog()
-    var isStopping = false
-    var job = JobTracking()
 
+    // What a step gets from the shell, and gives to it.
     var random: SplitMix64
     var lastStep = Instant.zero
     /// When `step(.deadline)` must be called at the latest; nil if it need not be.
     public internal(set) var deadline: Instant?
     var outgoing = Outgoing()
+    var publishing = Publishing()
+    var memberListValidity = MemberListValidity()
+
+    // The job, whose code is in the directory `Policy`.
+    var job = JobTracking()
     /// This field comes last. Its generic type hides the size of `Replica` from the compiler, which
     /// then works on a replica in place instead of copying it for each method call.
     public internal(set) var policy = Policy()
