@@ -59,7 +59,7 @@ extension Placement {
             return Move(successor: host.id, reason: .noJob)
         }
         if let why = leader.job.unreadyReason {
-            let reason: MoveReason = why == MoveReason.shutdownDetail ? .shutdown : .unready(why)
+            let reason: MoveReason = why == .shutdown ? .shutdown : .unready(why.text)
             return healthierHost(among: heard, for: reason, leader).map {
                 Move(successor: $0.id, reason: reason)
             }

@@ -118,7 +118,7 @@ extension Stage {
             updateJob(host) { $0.isHeld = verb == "held" }
         case "ready", "unready":
             annotate("\(host.label) is " + (verb == "ready" ? "ready" : "not ready"))
-            updateJob(host) { $0.unreadyReason = verb == "ready" ? nil : "" }
+            updateJob(host) { $0.unreadyReason = verb == "ready" ? nil : .other("") }
         case "idle":
             annotate("\(host.label) runs nothing")
             updateJob(host) { $0.isIdle = true }

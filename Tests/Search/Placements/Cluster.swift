@@ -65,7 +65,7 @@ struct Cluster {
             )
             report.memory.update(view)
         }
-        report.job.unreadyReason = hosts[leader].health == .ready ? nil : ""
+        report.job.unreadyReason = hosts[leader].health == .ready ? nil : .other("")
         report.job.isIdle = hosts[leader].health == .cannotRun
         if hosts[leader].health == .unitFails { report.job.fault = .unit(moveAfter: .seconds(30)) }
         report.job.state = JobState(view.lacksJob(view[Self.nodes[leader]]) ? .absent : .running)

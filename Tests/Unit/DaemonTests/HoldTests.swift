@@ -303,7 +303,11 @@ struct HoldTests {
         try server.connect().sendAndGo(
             SetReady(name: "electd:x", isReady: false, reason: long, milliseconds: 60_000).bytes()
         )
-        #expect(server.jobControl.readiness.reasons == ["a b" + String(repeating: "c", count: 197)])
+        #expect(
+            server.jobControl.readiness.reasons.map(\.text) == [
+                "a b" + String(repeating: "c", count: 197)
+            ]
+        )
     }
 
     @Test("a hold needs no permission to change things; a oneway or single-reply call is refused")

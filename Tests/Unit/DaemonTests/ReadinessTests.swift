@@ -11,7 +11,7 @@ import Testing
         var readiness = Readiness()
         var now = Instant.zero
         var leads: Bool
-        var reasons: [String] { readiness.reasons }
+        var reasons: [String] { readiness.reasons.map(\.text) }
 
         init(_ lines: String, leads: Bool = false) throws {
             self.leads = leads
@@ -166,7 +166,7 @@ import Testing
         let host = try Host("Program=app")
         for isReady in [true, false, true] { host.state("app", isReady) }
         #expect(host.reasons.first?.contains("just recovered") == true)
-        #expect(host.readiness.cause == "Program=app: a b")
+        #expect(host.readiness.cause?.text == "Program=app: a b")
         host.pass(2000)
         #expect(host.readiness.cause == nil)
     }

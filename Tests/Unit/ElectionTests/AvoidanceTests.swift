@@ -27,7 +27,7 @@ import Testing
         }
     }
 
-    private func fail(_ reason: String = "") {
+    private func fail(_ reason: UnreadyReason = .other("")) {
         #expect(stage.leader == "n3")
         stage.updateJob(stage["n3"]) { $0.unreadyReason = reason }
         stage.run("advance 15s", "ready n3", "advance 40s")
@@ -111,9 +111,9 @@ import Testing
 
     @Test("a shutdown counts only if it is the fourth in a row")
     func shutdown() {
-        fail(MoveReason.shutdownDetail)
+        fail(.shutdown)
         #expect(stage.leader == "n3" && stage.newest?.epoch == 4)
-        for _ in 2...4 { fail(MoveReason.shutdownDetail) }
+        for _ in 2...4 { fail(.shutdown) }
         #expect(delay == "n3 shutdown 10min")
     }
 

@@ -53,7 +53,7 @@ import Testing
         if isSuccessorHung { stage.run("unready n3", "disk n2 slow", "advance 200ms") }
         writeLabels(0..<1)
         stage.updateJob(stage["n1"]) {
-            $0.unreadyReason = "app has exited"
+            $0.unreadyReason = .other("app has exited")
             $0.isIdle = true
         }
         #expect(stage["n1"].replica?.handsOver == true)

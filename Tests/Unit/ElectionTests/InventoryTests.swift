@@ -26,7 +26,7 @@ import Placement
     private func fail(_ checks: String..., on hosts: String..., preventsJob: Bool = false) {
         for host in hosts {
             stage.updateJob(stage[host]) {
-                $0.unreadyReason = "broken"
+                $0.unreadyReason = .other("broken")
                 $0.failures = Failures(checks: checks, preventsJob: preventsJob)
             }
         }

@@ -179,7 +179,7 @@ import Placement
 
     private func fail(_ host: String, isRecovering: Bool = false, isIdle: Bool = false) {
         stage.updateJob(stage[host]) {
-            $0.unreadyReason = "broken"
+            $0.unreadyReason = .other("broken")
             $0.isRecovering = isRecovering
             $0.isIdle = isIdle
         }

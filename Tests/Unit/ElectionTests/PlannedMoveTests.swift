@@ -9,7 +9,7 @@ import Testing
 @Suite("the successor after a planned stop") struct PlannedMoveTests {
     private let stage = Stage("founded n1:200 n2:150 n3:1")
 
-    private func stopProgram(on host: String, reason: String = MoveReason.shutdownDetail) {
+    private func stopProgram(on host: String, reason: UnreadyReason = .shutdown) {
         #expect(stage.leader == host)
         stage.updateJob(stage[host]) { $0.unreadyReason = reason }
         stage.run("advance 500ms", "ready \(host)", "advance 500ms")
@@ -17,9 +17,9 @@ import Testing
 
     @Test(
         "the priorities choose after a planned stop, whereas hosts take turns after a crash",
-        arguments: [(MoveReason.shutdownDetail, "n1"), ("crashed", "n3")]
+        arguments: [(UnreadyReason.shutdown, "n1"), (.other("crashed"), "n3")]
     )
-    func rollingRestart(reason: String, successor: String) {
+    func rollingRestart(reason: UnreadyReason, successor: String) {
         for host in ["n1", "n2"] { stopProgram(on: host, reason: reason) }
         #expect(stage.leader == successor)
     }

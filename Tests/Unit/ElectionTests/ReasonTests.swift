@@ -11,7 +11,7 @@ import Testing
     @Test("the decree says whether readiness, a priority or a command has moved the leader")
     func reasons() {
         stage.run("founded n1 n2 n3", "advance 1s")
-        stage.updateJob(stage["n1"]) { $0.unreadyReason = "Unit=app: not active" }
+        stage.updateJob(stage["n1"]) { $0.unreadyReason = .other("Unit=app: not active") }
         stage.run("advance 1s")
         #expect(stage.newest?.reason == "unready: Unit=app: not active")
         stage.run("ask n1 set n3 priority=200", "ask n1 set preempt-after=500ms", "advance 2s")

@@ -51,7 +51,7 @@ import Testing
     func mainReason() {
         configureChecks()
         host.change { $0.state("electd:switch", "broken") }
-        #expect(host.jobs.local.unreadyReason == "broken")
+        #expect(host.jobs.local.unreadyReason == .other("broken"))
     }
 
     @Test(
@@ -70,7 +70,9 @@ import Testing
         readiness.close(1)
         readiness.configure(settings, isWorking: false, at: .zero)
         readiness.update(JobControl.Facts(), staysLeader: false, at: .zero)
-        #expect(readiness.reasons.map { $0.prefix { $0 != ":" } } == ["Program=gone", "Link=eth0"])
+        #expect(
+            readiness.reasons.map { $0.text.prefix { $0 != ":" } } == ["Program=gone", "Link=eth0"]
+        )
     }
 
     @Test("a skipped helper is named, although the job runs")

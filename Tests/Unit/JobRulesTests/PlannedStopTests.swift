@@ -8,7 +8,7 @@ import Testing
 @Suite("a program that was told to stop") struct PlannedStopTests {
     private let host = JobUnderTest(leads: true)
 
-    private var isPlanned: Bool { host.jobs.local.unreadyReason == MoveReason.shutdownDetail }
+    private var isPlanned: Bool { host.jobs.local.unreadyReason == .shutdown }
 
     init() {
         var ready = ReadySettings()
@@ -38,7 +38,9 @@ import Testing
         #expect(host.isReady)
         host.change { $0.jobs.close(1) }
         #expect(isPlanned)
-        #expect(host.jobs.readiness.reasons == ["Program=app: no such program has reported"])
+        #expect(
+            host.jobs.readiness.reasons.map(\.text) == ["Program=app: no such program has reported"]
+        )
         host.change { $0.facts.leadership = .elsewhere }
         #expect(!isPlanned)
         host.state("app")

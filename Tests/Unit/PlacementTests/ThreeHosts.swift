@@ -73,7 +73,7 @@ struct ThreeHosts {
     mutating func fail(checks: [String] = [], fault: JobFault? = nil, isIdle: Bool = false) {
         a.fail(checks)
         a.failures.preventsJob = fault != nil
-        leader.job.unreadyReason = ""
+        leader.job.unreadyReason = .other("")
         leader.job.fault = fault
         leader.job.isIdle = isIdle
     }

@@ -7,7 +7,7 @@ public struct LocalJob: Hashable, Sendable {
     /// and the voters are not released. This is the only field on which safety depends.
     public var isHeld = false
     /// Why this host cannot do the leader's work; nil if it is ready.
-    public var unreadyReason: String?
+    public var unreadyReason: UnreadyReason?
     public var failures = Failures()
     /// Whether all checks pass, and only the wait after an earlier failure keeps this host unready.
     public var isRecovering = false

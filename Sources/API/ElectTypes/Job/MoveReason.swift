@@ -17,10 +17,6 @@ public enum MoveReason: Hashable, Sendable {
     /// A reason that only a newer release knows.
     case other(String)
 
-    /// The reason for being unready in a planned stop. Earlier releases recognize this text, so it
-    /// also stands for a program that has stopped while its host stays up.
-    package static let shutdownDetail = "this host is shutting down"
-
     /// What the next leader records after a step-down, because the old leader sends it no details.
     package static let resignation: Self = .steppedDown("electd-switch could not end the units")
 
@@ -31,7 +27,7 @@ public enum MoveReason: Hashable, Sendable {
         case .lostUnit: "lost unit"
         case .missedRenewals: "missed renewals"
         case .unready(let detail): detail.isEmpty ? "unready" : "unready: \(detail)"
-        case .shutdown: Self.unready(Self.shutdownDetail).text
+        case .shutdown: Self.unready(UnreadyReason.shutdown.text).text
         case .steppedDown(let detail): detail.isEmpty ? "abdicated" : "abdicated: \(detail)"
         case .other(let text): text
         }

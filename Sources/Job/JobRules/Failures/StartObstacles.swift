@@ -31,7 +31,8 @@ package struct StartObstacles {
             // which `HoldLimit=` could cut their stop short.
             if seen.files.listed == nil { stoppedAt = stoppedAt ?? now }
             let wait = seen.lease == nil ? .zero : JobTimeout.daemonStop
-            obstacle = stoppedAt.map { $0 + wait <= now } == true ? MoveReason.shutdownDetail : nil
+            let hasWaited = stoppedAt.map { $0 + wait <= now } ?? false
+            obstacle = hasWaited ? UnreadyReason.shutdown.text : nil
         } else if let leftover, now - (blockedSince ?? now) >= JobTimeout.killedUnits {
             obstacle = "\(leftover) cannot be ended, so the job cannot start here"
         } else {

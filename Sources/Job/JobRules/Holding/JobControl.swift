@@ -366,7 +366,7 @@ package struct JobControl {
         job.isHolderStopping = job.hasHolder && !stoppingWork.isEmpty
         job.awaitsHolders = former.mayReconnect
         job.silence = readiness.switchLiveness.unavailableReason
-        job.block = readiness.isBlocked ? readiness.reasons.first : nil
+        job.block = readiness.isBlocked ? readiness.reasons.first?.text : nil
         hasSeenHolder = hasSeenHolder || job.hasHolder
         job.mayWorkUnseen = readiness.mayProgramsWork ?? !(hasSeenHolder || job.jobExists)
         if case .unit = readiness.fault { job.hasFailedForLong = true }

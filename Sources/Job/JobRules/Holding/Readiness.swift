@@ -23,7 +23,7 @@ package struct Readiness {
         var connection: UInt64?
         var until = Instant.never
         /// Why the check fails; nil if it passes.
-        var failure: String?
+        var failure: UnreadyReason?
         /// Whether the report has expired, and `until` has been extended because this host
         /// leads.
         var isLate = false
@@ -71,10 +71,10 @@ package struct Readiness {
     private var carrierToleranceEndsAt = Instant.never
     package private(set) var switchLiveness = SwitchLiveness()
     /// Why this host is not ready; empty if it is ready.
-    package private(set) var reasons: [String] = []
+    package private(set) var reasons: [UnreadyReason] = []
     /// The most important of `reasons`. Health checks rank last, because they may fail on all hosts
     /// alike. During the wait after a recovery, this still names the earlier failure.
-    package private(set) var cause: String?
+    package private(set) var cause: UnreadyReason?
     /// Whether `Strict=yes` forbids the leader's jobs.
     private(set) var isBlocked = false
     /// The present failure that one of electd's own programs reports, if any.
@@ -193,7 +193,8 @@ package struct Readiness {
             )
         }
         reports.removeAll { $0.name == name && ($0.connection ?? connection) == connection }
-        var report = Report(name: name, connection: connection, failure: failure)
+        let reason = failure.map(UnreadyReason.init(reported:))
+        var report = Report(name: name, connection: connection, failure: reason)
         if let time {
             // The back-off of units ends with electd-switch, which keeps it.
             if name != Self.unitsName { report.connection = nil }
@@ -247,14 +248,14 @@ package struct Readiness {
         failures = recent.adding(to: describe(failing), hasBackoff: backoff != nil)
         cause = reasons.dropFirst(failing.count).first ?? reasons.first ?? cause
         guard counted.isEmpty, fault == nil else { return fail(at: now) }
-        if isInPlannedStop { cause = MoveReason.shutdownDetail }
+        if isInPlannedStop { cause = .shutdown }
         if phase == .failing { phase = .recovering(until: now + wait) }
         if case .recovering(let until) = phase, until <= now || staysLeader { phase = .ready }
         guard reasons.isEmpty else { return }
         if phase == .ready {
             cause = nil
         } else {
-            reasons = [UnreadyReason.recovering(seconds: Int(wait.wholeSeconds)).text]
+            reasons = [.recovering(seconds: Int(wait.wholeSeconds))]
         }
     }
 
@@ -275,16 +276,16 @@ package struct Readiness {
         _ facts: JobControl.Facts,
         staysLeader: Bool,
         at now: Instant
-    ) -> [String] {
+    ) -> [UnreadyReason] {
         let tolerance = staysLeader ? min(facts.survivableOutage, Self.carrierLimit) : .zero
         let spared = toleratesCarrier(for: tolerance, at: now) ? Self.addressName : nil
         let own = reports.filter {
             $0.name.hasPrefix(ReadySettings.ownPrefix) && $0.name != spared && $0.failure != nil
         }
         let present = own.filter { !$0.isBackoff }
-        var found = present.compactMap(\.failure).sorted()
+        var found = present.compactMap(\.failure).sorted { $0.text < $1.text }
         if let reason = switchLiveness.update(facts, staysLeader: staysLeader, at: now) {
-            found.append(reason)
+            found.append(UnreadyReason(reported: reason))
         }
         fault = found.isEmpty ? nil : .host
         if present.contains(where: { $0.name == Self.unitsName }) {
@@ -351,10 +352,10 @@ package struct Readiness {
 
     /// Why the condition fails; nil if it passes. If several processes report under the same name,
     /// it passes as long as one of them is ready.
-    private func failure(of condition: ReadySettings.Condition) -> String? {
+    private func failure(of condition: ReadySettings.Condition) -> UnreadyReason? {
         let name = condition.name
         if reports.contains(where: { $0.name == name && $0.failure == nil }) { return nil }
-        let reported = reports.filter { $0.name == name }.compactMap(\.failure).min()
-        return UnreadyReason.failing(condition, report: reported).text
+        let reported = reports.filter { $0.name == name }.compactMap(\.failure?.text).min()
+        return .failing(condition.kind, shownAs: condition.description, report: reported)
     }
 }

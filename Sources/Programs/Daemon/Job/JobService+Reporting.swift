@@ -61,7 +61,7 @@ extension JobService {
     /// Reports changes of the readiness of all members.
     func reportReadiness() {
         let old = reporter.readiness
-        let reasons = host.control.readiness.reasons
+        let reasons = host.control.readiness.reasons.map(\.text)
         let new = JobReporter.ShownReadiness(
             reasons: reasons,
             unready: node.replica.inspect { $0.unreadyMembers },

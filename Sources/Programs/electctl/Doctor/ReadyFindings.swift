@@ -59,15 +59,15 @@ extension Finding {
                     "wait, because the host becomes ready by itself; 'journalctl -u electd' says what "
                     + "had failed"
             )
-        case .failing(let condition, _) where condition.kind == .program:
+        case .failing(.program, _, _):
             fault(remedy: "start or repair that program on this host")
-        case .failing(_, nil):
+        case .failing(_, _, nil):
             fault(
                 remedy:
                     "run 'systemctl reload electd', which starts the health checks; see 'journalctl -u "
                     + "electd-check'"
             )
-        case .failing(let condition, _) where condition.kind == .command:
+        case .failing(.command, _, _):
             fault(
                 remedy:
                     "run 'electctl check --once' as root to see the user and the output of the command"
@@ -78,7 +78,7 @@ extension Finding {
                     "repair the unit; this host then becomes ready after the wait that 'electctl status' "
                     + "shows, or at once with 'systemctl restart electd-switch'"
             )
-        case .failing, nil:
+        case .failing, .shutdown, .other:
             fault(
                 remedy:
                     "repair what has failed; 'journalctl -u electd -u electd-check' shows when it began"

@@ -28,7 +28,7 @@ extension World {
     /// Passes the job to the replica, with the fault `readiness` applied.
     mutating func pass(_ local: LocalJob, to host: Int) {
         var local = local
-        if hosts[host].process?.isReady == false { local.unreadyReason = "" }
+        if hosts[host].process?.isReady == false { local.unreadyReason = .other("") }
         step(host, .asked(.report(local)))
     }
 
