@@ -22,13 +22,14 @@ struct TrackRecord: Hashable, Sendable {
     /// How many leaders in a row have given the job up after it had failed.
     var failedLeaders = 0
 
-    /// A job that has run for this long is no longer blamed for its earlier failures.
-    private static var runThatProvesHost: Span { .seconds(60) }
+    /// A job that has run for this long is no longer blamed for its earlier failures. A shorter run
+    /// can prove a host too; see `changeLeader`.
+    private static var steadyRun: Span { .seconds(60) }
 
     mutating func observe(_ state: JobState, at now: Instant) {
         if state.kind == .failed { outcome = .fails }
         guard state.kind == .running else { return }
-        if now - state.since >= Self.runThatProvesHost {
+        if now - state.since >= Self.steadyRun {
             outcome = .steady
             failedLeaders = 0
         } else if outcome == nil {
