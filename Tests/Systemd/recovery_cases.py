@@ -189,7 +189,9 @@ def first_host_is_reinstalled():
             eventually("h1 is down", lambda: not status(h2)["members"][0]["up"], within=30)
             assert advised(electctl(h1, "status", code=69)) == ["create", "join"], "status gives other advice"
             assert advised(electctl(h1, "create prod", code=5)) == ["token", "join"], "create gives other advice"
-            electctl(h2, advised(electctl(h1, "join --timeout 5s", token_of(h2), code=124))[-1])
+            *_, replace, doctor = advised(electctl(h1, "join --timeout 5s", token_of(h2), code=124))
+            assert doctor == "doctor", "join does not point to the doctor"
+            electctl(h2, replace)
             assert "1 of 3 hosts may fail" in electctl(h1, "join", token_of(h2)), "h1 is not back"
 
 
