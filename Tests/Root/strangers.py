@@ -30,6 +30,8 @@ garbage = [
     + random.randbytes(random.choice([0, 10, 150, 186, 186, 500, 1198, 1400]))
     for _ in range(1000)
 ]
+# A handshake under another key comes first, because any other warning would delay that one by a minute.
+garbage[0] = bytes([1, 1]) + random.randbytes(186)
 out = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 out.connect(("127.0.0.1", port))
 began, sent = time.monotonic(), 0
