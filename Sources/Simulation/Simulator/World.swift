@@ -1,9 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 import Election
 import Paxos
-import Session
 import RecordFormat
+import Session
+
+// The properties of the list of members.
+
+struct MemberRecords {
+    /// For each slot from 1, when a host first published it or a later one.
+    var publishedAt: [Moment] = []
+}
 
 /// A simulated cluster: hosts, network, true time, and faults.
 ///
@@ -263,11 +271,4 @@ struct World {
         violation = Violation(property: property, detail: detail, moment: now)
         trace.record(now, -1, .violation, 0, "VIOLATED \(property): \(detail)")
     }
-}
-
-package struct Violation: Hashable, Sendable {
-    package let property: String
-    package let detail: String
-    /// True time in nanoseconds.
-    package let moment: Int64
 }

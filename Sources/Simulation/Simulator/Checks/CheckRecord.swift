@@ -24,12 +24,3 @@
     /// Stops sharing the value with other copies of the world.
     mutating func detach() { storage = Storage(storage.value) }
 }
-
-/// What the checks remember about one host, across its restarts and lost disks.
-struct HostRecords {
-    /// The grants of this host that leaders have counted.
-    var counted: [CountedGrant] = []
-    /// The latest epoch for which the host has shown a leader, and its cluster.
-    var shownEpoch: UInt64 = 0
-    var shownCluster = 0
-}

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
+import Election
+import Paxos
+
 // The fault `control`: an operator switches the job off, or pauses elections for a day. After the
 // last fault the operator gives control back, and the job must run again:
 //
 //      paused? ── resume ──▶ a leader, in time      off? ── the job ends ── jobs=on ──▶ `expectJob`
-
-import ElectTypes
-import Election
-import Paxos
 
 enum ControlStep {
     case poll
@@ -41,8 +41,6 @@ extension World {
             violate("jobsStayOff", "\(hosts[host].node) still runs the job")
         }
     }
-
-    private var isPaused: Bool { history.newest?.state.pause != nil }
 
     private mutating func pollControl() {
         // A command from the time of the faults can wait behind a hand-over.

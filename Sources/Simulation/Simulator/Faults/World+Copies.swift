@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
+import JobHost
+import JobRules
 import Paxos
+import Placement
+import RecordFormat
+import Session
 
 // Copied disks and older images break an assumption of the protocol, and hosts must notice them
 // (R23, copies and old images).
@@ -47,15 +52,7 @@ extension World {
     }
 }
 
-extension Host {
-    fileprivate mutating func copyState(_ other: Host) {
-        node = other.node
-        incarnation = other.incarnation
-        stateOwner = other.stateOwner
-        member = other.member
-        drive = other.drive
-        record = other.record
-        drive.sync()
-        stored = RecordID(0)
-    }
+struct DiskImage {
+    let drive: Drive
+    let node: NodeID
 }

@@ -3,6 +3,10 @@
 import Election
 import Paxos
 
+extension World {
+    func host(of node: NodeID) -> Int? { hosts.indices.first { hosts[$0].node == node } }
+}
+
 // Nearly all messages are heartbeats and acks, so random delays and crashes seldom hit the few
 // messages of an election. These two faults begin with such a message.
 //
@@ -110,17 +114,5 @@ extension World {
         if dice.one(in: 2) { return queue.plan(.turn(host: host, away: time), at: now) }
         let others = hosts.indices.filter { $0 != host && !dice.one(in: 4) }
         cut(others.flatMap { [host * 256 + $0, $0 * 256 + host] }, for: time)
-    }
-}
-
-extension Packet {
-    fileprivate var kind: MessageKind? {
-        let bytes: [UInt8]? =
-            switch content {
-            case .letter(let letter, _): letter.bytes
-            case .sealed(let datagram): datagram.message
-            case .first, .second: nil
-            }
-        return bytes.flatMap(World.decode).flatMap { MessageKind($0.body) }
     }
 }

@@ -1,8 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import JobRules
 import Election
+import JobRules
 import Paxos
+
+extension World {
+    /// How long the last checks wait for work that is under way. An election and a few decrees must fit.
+    var settleTimeout: Int64 { max(.seconds(30), plan.sync.upperBound * 40) }
+
+    /// A connected majority has a leader in time.
+    func boundedElection() {
+        violate(
+            "boundedElection",
+            "no agreement \(Span(nanoseconds: bound)) after the last fault; " + activities
+        )
+    }
+
+    var reasonToWait: Waiver? {
+        // New addresses are written after some seconds, and a removed host asks ever less often.
+        if !addressesAreWritten { return .newAddress }
+        if remainingHost != nil { return .removal }
+        guard !agree else { return nil }
+        // A leader that sometimes loses its lease makes it longer after a while.
+        if plan.profile == .far { return .longerLease }
+        // Hosts that meet a survivor without a leader give way only after a second (R25).
+        return histories.count > 1 && now < ending.settledAt + .seconds(1) ? .givingWay : nil
+    }
+}
 
 // The events that take a world through the phases of its `Ending`.
 
@@ -26,12 +50,6 @@ extension World {
         if plan.profile == .jobs { return expectJob() }
         queue.plan(.agreementDue, at: now + bound)
         detectAgreement()
-    }
-
-    mutating func mendAllPaths() {
-        for from in cuts.indices {
-            for to in cuts.indices { cuts[from][to] = 0 }
-        }
     }
 
     /// In half of the worlds a minority of the voters stays down: a majority must be enough.
@@ -126,38 +144,5 @@ extension World {
             waive(.notIdle)
         }
         beginReturnTrial()
-    }
-
-    /// Leaves the cluster idle until it is back to normal, which may take ten minutes on a slow clock.
-    /// That is many times the length of a world, so outside the profile `sick` only a sample waits.
-    mutating func awaitNormal() {
-        guard violation == nil, histories.count == 1, !hasCopies, isElectable, abnormality != nil
-        else { return }
-        let isSampled =
-            plan.seed.isMultiple(of: 25) && plan.settings.heartbeat >= .milliseconds(100)
-        let waits = plan.profile == .sick || (isSampled && traceWriter == nil)
-        if waive(.longRecovery, if: !waits) { return }
-        let timeout = Moment.minutes(12)
-        let deadline = now + timeout
-        var leaseDeadline = deadline
-        while violation == nil, abnormality != nil,
-            now < (hostAbnormality == nil ? leaseDeadline : deadline), let before = history.newest
-        {
-            _ = pass(plan.lease)
-            // When a suspicion ends, a priority may bring the job back. That leader has other round
-            // trips, so it measures for ten minutes of its own before it shortens the lease.
-            if now < deadline, history.newest?.preempts(before) == true {
-                leaseDeadline = now + timeout
-            }
-        }
-        clusterReturnsToNormal()
-    }
-
-    mutating func count(_ host: Int, _ bytes: Int, to node: NodeID) {
-        guard let newest = history.newest, newest.state.member(hosts[host].node) != nil,
-            newest.state.member(node) != nil
-        else { return }
-        hosts[host].idle.messages += 1
-        hosts[host].idle.bytes += Int64(bytes)
     }
 }

@@ -12,11 +12,11 @@ struct Installation {
     fileprivate var withoutAddress: Set<Int> = []
     fileprivate var withoutService: Set<Int> = []
     fileprivate(set) var hasChanged = false
-    fileprivate var epoch: UInt64 = 0
+    var epoch: UInt64 = 0
     /// Whether an operator has named the leader of that epoch.
-    fileprivate(set) var isNamed = false
+    var isNamed = false
     /// How many epochs in a row have begun with a hand-over by an unready leader.
-    fileprivate(set) var unreadyMoves = 0
+    var unreadyMoves = 0
 
     init(_ plan: Plan) {
         var dice = Dice(seed: plan.seed, 21)
@@ -66,37 +66,6 @@ extension World {
         )
         installation.hasChanged = true
         wakeParts(of: host)
-    }
-
-    /// Returns false if the report has changed, and /run is full.
-    mutating func writeUnitReport(_ host: Int) -> Bool {
-        let machine = hosts[host].machine
-        guard machine.seen.isCurrent else { return true }
-        let hasTimer = setup.has(.persistentTimer) && hasService(host)
-        let lastRuns = hasTimer ? [JobSetup.timer: machine.timerFiredAt] : [:]
-        let report = UnitReport(
-            machine.seen.targetLine + machine.seen.states
-                + machine.seen.memberLines(lastRuns: lastRuns) + machine.failures.lines
-        )
-        guard report != machine.unitReport else { return true }
-        guard machine.fullUntil <= now else { return false }
-        machine.unitReport = report
-        schedule(.daemon, on: host)
-        return true
-    }
-
-    mutating func recordEpoch() {
-        guard plan.profile == .jobs, let state = history.newest?.state,
-            state.epoch != installation.epoch
-        else { return }
-        installation.epoch = state.epoch
-        installation.isNamed =
-            state.cause == .transfer && state.initiator.memberName != nil
-        switch state.reason.map(MoveReason.init) {
-        case .unready, .shutdown: installation.unreadyMoves += 1
-        default: installation.unreadyMoves = 0
-        }
-        if installation.isNamed { jobWatch.progress.wasComplete = false }
     }
 
     func hasAllUnits(_ host: Int) -> Bool {

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ElectTypes
+import Election
+import JobRules
 import Paxos
+
 // The job in a simulated world. The real values decide, and these files are only their shells:
 //
 //      Replica ◀─▶ JobControl ── hold, page, files ─┬─▶ Tenure ────────────────▶ a command
@@ -9,9 +12,6 @@ import Paxos
 //                   checker                         └─▶ GuardRules ─┘
 //
 // Most profiles have only the command. The profile `jobs` has all parts, and their faults.
-
-import Election
-import JobRules
 
 /// The processes of a host that take turns beside the replica.
 enum Part: Int, CaseIterable {
@@ -124,108 +124,5 @@ final class Machine {
     subscript(unit: UnitName) -> UnitState {
         get { units[unit] ?? UnitState() }
         set { units[unit] = newValue }
-    }
-}
-
-extension World {
-    /// The time in which a process reacts to an event.
-    static let reaction: Moment = 50_000
-    static let second: Moment = 1_000_000_000
-
-    mutating func schedule(_ part: Part, on host: Int, at moment: Moment? = nil) {
-        guard plan.hasJobs, setup.parts.contains(part) else { return }
-        let machine = hosts[host].machine
-        let moment = max(moment ?? now + Self.reaction, now, machine[part].absentUntil)
-        guard moment < machine[part].next ?? .max else { return }
-        machine[part].next = moment
-        queue.plan(.job(part, host: host), at: moment)
-    }
-
-    mutating func schedule(_ part: Part, on host: Int, by deadline: Instant) {
-        if deadline != .never {
-            schedule(part, on: host, at: hosts[host].clock.moment(of: deadline))
-        }
-    }
-
-    mutating func wakeParts(of host: Int) {
-        for part in setup.parts { schedule(part, on: host, at: now) }
-    }
-
-    mutating func turn(of part: Part, on host: Int) {
-        let machine = hosts[host].machine
-        guard machine[part].next == now else { return }
-        machine[part].next = nil
-        guard machine[part].absentUntil <= now else { return schedule(part, on: host) }
-        if machine[part].isDead {
-            guard mayStart(part, on: host) else {
-                return schedule(part, on: host, at: now + Self.second / 5)
-            }
-            machine[part].isDead = false
-            trace.record(now, host, .partStarts, UInt64(part.rawValue), "the \(part) starts")
-        }
-        switch part {
-        case .daemon: stepJobControl(host)
-        case .program: runProgram(host)
-        case .electdSwitch: runSwitch(host)
-        case .guardian: runGuard(host)
-        case .checker: runChecker(host)
-        case .systemd: runSystemd(host)
-        case .sidecar: runSidecar(host)
-        }
-    }
-
-    private func mayStart(_ part: Part, on host: Int) -> Bool {
-        guard systemdAnswers(host) else { return false }
-        guard part == .electdSwitch else { return true }
-        // It begins by writing a file, and `After=electd.service` puts a stop of electd first.
-        return hosts[host].machine.defect != .noSwitch && hosts[host].machine.fullUntil <= now
-            && hosts[host].process?.isStopping != true
-    }
-
-    /// The silence that `electctl timing` promises.
-    func silence(roundTrip: Span = .zero) -> Span {
-        let lease = plan.settings.lease
-        let heartbeat = plan.settings.heartbeat
-        return JobMargin(lease: lease, heartbeat: heartbeat, roundTrip: roundTrip).silence
-    }
-
-    /// The lease of this host as its page shows it, even if it has expired.
-    func leaseOnPage(_ host: Int) -> JobControl.Lease? {
-        let page = hosts[host].page
-        guard page.standing == .leader, let epoch = page.decree?.epoch else { return nil }
-        return .init(
-            epoch: epoch,
-            writtenAt: hosts[host].machine.writtenAt,
-            validUntil: page.validUntil
-        )
-    }
-}
-
-struct JobStart {
-    let host: Int
-    let epoch: UInt64
-    let time: Moment
-}
-
-extension World {
-    mutating func jobStarts(_ host: Int) {
-        let machine = hosts[host].machine
-        guard let decree = hosts[host].page.decree ?? machine.decree else { return }
-        trace.record(
-            now,
-            host,
-            .jobStart,
-            decree.epoch,
-            "the job starts under epoch \(decree.epoch)"
-        )
-        if !setup.usesUnits, machine.decree?.epoch == decree.epoch { jobsEnded += 1 }
-        startedJobs.append(JobStart(host: host, epoch: decree.epoch, time: now))
-        machine.decree = decree
-        jobsNeverOverlap(host)
-    }
-
-    mutating func rest(_ part: Part, on host: Int, until deadline: Instant) {
-        guard deadline <= local(host) else { return schedule(part, on: host, by: deadline) }
-        violate("hostsComeToRest", "the \(part) of \(hosts[host].node) has a deadline in the past")
     }
 }

@@ -1,17 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// How systemd passes starts, stops and restarts between the service and its dependency.
-
 import ElectTypes
 import JobRules
-
-extension UnitState {
-    static var running: UnitState {
-        var state = UnitState(active: .active, sub: .running)
-        state.hasProcesses = true
-        return state
-    }
-}
 
 extension World {
     /// Called when the dependency has got a job, or is restarted automatically.
@@ -49,10 +39,5 @@ extension World {
             machine.dueAt[service] = now + Self.second / 20
         }
         return false
-    }
-
-    mutating func crashDependency(on host: Int, failingStarts: Int) {
-        hosts[host].machine.dependencyFailures = failingStarts
-        kill([JobSetup.dependency], on: host)
     }
 }

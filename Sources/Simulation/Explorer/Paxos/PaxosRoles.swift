@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Paxos
+
+/// The value that a proposer wants for a slot.
+struct ProposedValue: Chained, CustomStringConvertible {
+    let slot: Slot
+    let by: Int
+
+    var description: String { "p\(by + 1)'s value for slot \(slot)" }
+}
+
+/// An acceptor: the real one or, in a test, a broken one.
+protocol Accepting: Hashable, Sendable {
+    init()
+    var slot: Slot { get }
+    var promised: Ballot { get }
+    var accepted: Proposal<ProposedValue>? { get }
+    mutating func receive(_ prepare: Prepare) -> Acceptor<ProposedValue>.PrepareAnswer
+    mutating func receive(_ accept: Accept<ProposedValue>) -> Acceptor<ProposedValue>.AcceptAnswer
+    mutating func open(_ slot: Slot)
+}
+
+extension Acceptor<ProposedValue>: Accepting {
+    init() { self.init(slot: 1) }
+}
+
+protocol Proposing: Hashable, Sendable {
+    init(ballot: Ballot)
+    var ballot: Ballot { get }
+    var proposed: Accept<ProposedValue>? { get }
+    mutating func receive(_ promise: Promise<ProposedValue>, from node: NodeID)
+    func isPrepared(for slot: Slot, by quorum: Quorum) -> Bool
+    func hasPromise(of node: NodeID, for slot: Slot) -> Bool
+    mutating func propose(_ own: ProposedValue, for slot: Slot, quorum: Quorum) -> Accept<
+        ProposedValue
+    >
+    mutating func receive(_ accepted: Accepted, from node: NodeID)
+    func chosen(by quorum: Quorum) -> ProposedValue?
+}
+
+extension Proposer<ProposedValue>: Proposing {}

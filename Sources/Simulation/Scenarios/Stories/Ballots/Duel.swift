@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Paxos
+
+// Paxos needs one distinguished proposer, and the paper does not say how to get it. In the second
+// act all hosts know the order of succession from the decree. The next host in it waits until it
+// would have heard of the one before, and a voter that has just promised rejects other candidates
+// for a moment (R19).
+
+extension Scenario {
+    static let duel = Scenario(
+        "duel",
+        "Two proposers block each other forever; with an order of succession one ballot is enough.",
+        source: "L. Lamport, Paxos Made Simple, 2001, section 2.4"
+    ) { [duelWithoutSuccession(), duelWithSuccession()] }
+
+    private static func duelWithoutSuccession() -> Act {
+        var stage = PaperNode.stage(["n1", "n2", "n3"], values: ["A", "-", "B"])
+        var proposer = "n1"
+        var rival = "n3"
+        let rounds = 4
+        stage.run(on: proposer) { $0.stand() }
+        stage.deliver(proposer, to: "n2", rival, word: "prepare")
+        for _ in 0..<rounds {
+            // The rival takes a higher ballot in the meantime.
+            stage.deliver("n2", to: proposer, word: "promise")
+            stage.run(on: rival) { $0.stand() }
+            stage.deliver(rival, to: "n2", proposer, word: "prepare")
+            stage.deliver(proposer, to: "n2", word: "accept")
+            stage.deliver("n2", to: proposer, word: "no")
+            swap(&proposer, &rival)
+        }
+        stage.claim(
+            "\(rounds + 1) ballots were promised by a majority, each above the one before",
+            stage.roles[1].acceptor.promised.round == UInt64(rounds) + 1
+        )
+        stage.claim(
+            "no host accepted the value of another one, and nothing is chosen",
+            stage.roles[1].acceptor.accepted == nil && stage.roles.allSatisfy { $0.chosen == nil }
+        )
+        return stage.act("Without succession")
+    }
+
+    private static func duelWithSuccession() -> Act {
+        let stage = Stage("founded n1 n2 n3", "show canvass")
+        stage.run("crash n1")
+        let before = stage["n3"].record.promised
+        stage.claim("n2 leads, n3 follows", soon: stage.commonLeader == "n2")
+        let after = stage["n3"].record.promised
+        stage.claim(
+            "it took one ballot: the next round after the old leader's",
+            after.round == before.round + 1 && after.owner.name == "n2"
+        )
+        return stage.act("With succession")
+    }
+}

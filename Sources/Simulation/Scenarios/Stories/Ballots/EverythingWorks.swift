@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Paxos
+
+// Nothing goes wrong here. In each of the other stories something does. The lease begins with the
+// first heartbeat that a majority answers, not with the decree (R3, R10 to R15).
+
+extension Scenario {
+    static let everythingWorks = Scenario(
+        "everything-works",
+        "Three hosts found a cluster, choose their first decree, and one leads by a lease.",
+        source: "L. Lamport, Paxos Made Simple, 2001, section 2"
+    ) {
+        let stage = Stage("nodes n1 n2 n3", "show canvass heartbeat ack")
+        stage.run("start")
+        stage.claim("n1 leads, n2 and n3 follow it", soon: stage.commonLeader == "n1")
+        stage.claim(
+            "all three hold the same decree 1 on disk",
+            stage.hosts.allSatisfy { $0.slot == 1 && $0.record.decided == stage.decrees[1] }
+        )
+        stage.claim("the epoch is 1", stage["n1"].epoch == 1)
+        return [stage.act()]
+    }
+}

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Paxos
+
+// If one host may fail and messages may take any time, no protocol that is always safe can
+// guarantee to decide. The adversary delays every Accept until a higher ballot has been promised.
+// This costs time and nothing else: no two values are chosen, and no host believes that it leads.
+
+extension Scenario {
+    static let neverDeciding = Scenario(
+        "never-deciding",
+        "An adversary delays one message after the other. Until it stops, Paxos does not decide.",
+        source:
+            "M. Fischer, N. Lynch, M. Paterson, Impossibility of Distributed Consensus with One "
+            + "Faulty Process, 1985"
+    ) {
+        let stage = Stage("founded n1 n2 n3")
+        stage.run("crash n1", "hold *>* accept")
+        var ballots: [Ballot] = []
+        let rounds = 4
+        for _ in 0..<rounds {
+            // The adversary holds the proposal until both hosts have promised a higher ballot.
+            stage.run(until: !stage.heldBack.isEmpty)
+            let ballot = max(stage["n2"].record.promised, stage["n3"].record.promised)
+            ballots.append(ballot)
+            stage.run(until: ["n2", "n3"].allSatisfy { stage[$0].record.promised > ballot })
+            stage.run("deliver")
+        }
+        stage.claim(
+            "after \(rounds) ballots, each above the one before, nothing is chosen",
+            ballots == ballots.sorted() && Set(ballots).count == rounds && stage.decrees[2] == nil
+        )
+        stage.claim("no host led in this time", !stage.tells("leads"))
+        stage.run("# the adversary stops: from here on every message comes in time", "unhold")
+        let fair = stage.now
+        stage.run(until: stage.commonLeader != nil)
+        stage.claim(
+            "within two leases after that, one host leads and the other follows",
+            stage.now - fair < stage.settings.lease * 2
+        )
+        return [stage.act()]
+    }
+}

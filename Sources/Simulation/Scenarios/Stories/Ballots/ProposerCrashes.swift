@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Paxos
+
+// Only n3 has received the proposal of n2. One acceptance chooses nothing, but the next proposer
+// cannot know how many there were. If n3 is among the voters that promise, the next proposer must
+// propose this decree. So the dead n2 is the leader for one slot and one epoch (R13, R21).
+
+extension Scenario {
+    static let proposerCrashes = Scenario(
+        "proposer-crashes",
+        "A proposer dies in the middle of its broadcast; the next one completes its work.",
+        source: "L. Lamport, Paxos Made Simple, 2001, section 2.2"
+    ) {
+        let stage = Stage("founded n1 n2 n3 n4 n5")
+        stage.run("crash n1", "cut n2>n4 accept", "cut n2>n5 accept")
+        stage.run(until: stage.letters.contains { $0.kind == "accept" })
+        stage.run("crash n2", "heal")
+        stage.run(until: stage["n3"].record.accepted != nil)
+        stage.claim(
+            "of the live hosts only n3 has accepted, so nothing is chosen for slot 2",
+            stage.decrees[2] == nil && stage["n4"].record.accepted == nil
+        )
+        stage.run(until: stage.commonLeader != nil)
+        stage.claim(
+            "slot 2 has the decree that n2 proposed: n2 leads, epoch 2",
+            stage.decrees[2].map { $0.leader.name == "n2" && $0.epoch == 2 } ?? false
+        )
+        stage.claim(
+            "slot 3 names the real leader, in epoch 3, and the others follow it",
+            stage.decrees[3].map { $0.leader.name == stage.commonLeader && $0.epoch == 3 } ?? false
+        )
+        stage.claim("no host ever led in epoch 2", !stage.tells("leads: epoch=2"))
+        return [stage.act()]
+    }
+}

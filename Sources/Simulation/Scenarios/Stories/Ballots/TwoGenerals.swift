@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Paxos
+
+// The sender of the last message cannot know whether it arrived, so nothing may depend on that
+// message. Then the message before it is the last one, and so on: no number of messages makes both
+// hosts sure. (E. Akkoyunlu, K. Ekanadham and R. Huber described this first, in 1975.) A replica is
+// a value, so the argument can be executed. The story stops after each message, once when it has
+// arrived and once when it is lost. The sender has the same state in both.
+
+extension Scenario {
+    static let twoGenerals = Scenario(
+        "two-generals",
+        "The last message is always in doubt: its sender cannot know whether it arrived.",
+        source: "J. Gray, Notes on Data Base Operating Systems, 1978"
+    ) {
+        let isEverTold = (1...6).contains { count in
+            let with = conversation(count, "deliver")
+            let without = conversation(count, "drop")
+            return with.replica != without.replica
+        }
+        let stage = Stage("founded n1 n2", "show heartbeat ack")
+        stage.run("ask n1 set n2 address=n2:9999", "advance 100ms")
+        stage.run("# from here on every message is lost", "partition n1 | n2", "advance 1s")
+        stage.claim(
+            "after each of 6 messages the sender had the same state, whether it came or was lost",
+            !isEverTold
+        )
+        stage.claim("after the cut both hosts say unsure", stage.areAllUnsure)
+        stage.claim(
+            "the decision stays: both hold decree 2",
+            stage.hosts.allSatisfy { $0.slot == 2 }
+        )
+        return [stage.act()]
+    }
+
+    /// The sender of the last of `count` messages, after that message was delivered or dropped.
+    private static func conversation(_ count: Int, _ end: String) -> Host {
+        let stage = Stage("founded n1 n2", "hold *>*", "ask n1 set n2 address=n2:9999")
+        for _ in 1..<count {
+            stage.run(until: !stage.heldBack.isEmpty)
+            stage.run("deliver")
+        }
+        stage.run(until: !stage.heldBack.isEmpty)
+        let sender = stage.heldBack[0].from
+        stage.run(end)
+        return sender
+    }
+}

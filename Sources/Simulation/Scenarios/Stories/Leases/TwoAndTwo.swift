@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Paxos
+
+// A majority of four voters is three. So four voters survive one failure, like three. While neither
+// side has a majority, the hosts repeat their canvass, which writes nothing, and take no ballot
+// (R12, R14, R19).
+
+extension Scenario {
+    static let twoAndTwo = Scenario(
+        "two-and-two",
+        "Four voters are split two and two: there is no leader, and every host says so.",
+        source: "L. Lamport, The Part-Time Parliament, 1998, section 2.1"
+    ) {
+        let stage = Stage("founded n1 n2 n3 n4", "show canvass")
+        let promised = stage.hosts.map(\.record.promised)
+        stage.run("# the cut: n1 n2 | n3 n4", "partition n1 n2 | n3 n4", "advance 2s")
+        stage.claim("no host leads, and every host says unsure", stage.areAllUnsure)
+        stage.claim(
+            "no host took a ballot, because none could win",
+            stage.hosts.map(\.record.promised) == promised
+        )
+        stage.run("# the cut heals", "heal")
+        stage.claim("one of them leads and the others follow it", soon: stage.commonLeader != nil)
+        return [stage.act()]
+    }
+}

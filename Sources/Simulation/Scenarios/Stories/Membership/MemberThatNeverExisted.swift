@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Paxos
+
+// An operator adds a fourth member and mistypes its address. In some systems it counts at once.
+// Then the quorum is three of four, only two hosts are up, and not even the removal of the fourth
+// one can be decided. In electd a host that has never joined is not a member.
+
+extension Scenario {
+    static let memberThatNeverExisted = Scenario(
+        "member-that-never-existed",
+        "A host is added that does not exist; as a voter it would cost the quorum, so it is not made one.",
+        source: "etcd issues 3505 (2015) and 6420 (2016)"
+    ) {
+        let stage = Stage("founded n1 n2 n3")
+        stage.run("crash n3", "advance 500ms")
+        let ghost = NodeID(name: "n4", key: PublicKey(words: (4, 0, 0, 1)))
+        let quorum = Quorum(of: stage.hosts.map(\.member.id) + [ghost])
+        stage.claim(
+            "if n4 were a voter, \(quorum.needed) of \(quorum.voters.count) would be needed, and 2 live: "
+                + "nothing could be decided",
+            !quorum.isMet { $0.name == "n1" || $0.name == "n2" }
+        )
+        stage.run(
+            "# n1 is asked to add n4, a host that does not exist",
+            "ask n1 add n4",
+            "advance 50ms"
+        )
+        stage.claim("n4 may join, and is not a member yet", stage.tells("n1 done: slot=2"))
+        stage.run(
+            "# n1 is asked to make n4 a voter, by force",
+            "ask n1 set n4 role=voter --force",
+            "advance 50ms"
+        )
+        stage.claim(
+            "n1 refuses, and says why",
+            stage.tells("n1 refused: there is no member n4; the members are n1, n2, n3")
+        )
+        stage.claim(
+            "the quorum is still two of three, and n1 still leads",
+            stage["n1"].record.decided?.quorum.voters.count == 3 && stage.leader == "n1"
+        )
+        stage.run("# n3 returns: the cluster is complete again", "start n3")
+        stage.claim("n1 is followed by all", soon: stage.commonLeader == "n1")
+        return [stage.act()]
+    }
+}

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Paxos
+
+// The leader dies before any Decided has arrived. The next leader must find the same decree without
+// it (R5, R12, R13).
+
+extension Scenario {
+    static let leaderFailsAfter = Scenario(
+        "leader-fails-right-after",
+        "The leader confirms a command, and dies before another host knows of it.",
+        source: "L. Lamport, Paxos Made Simple, 2001, section 2.3"
+    ) {
+        let stage = Stage("founded n1 n2 n3")
+        stage.run("cut n1>* decided", "cut n1>* heartbeat", "ask n1 set n3 address=n3:9999")
+        stage.claim("n1 has reported the change as done", soon: stage.tells("n1 done: slot=2"))
+        stage.run("crash n1", "heal")
+        stage.claim("only n1 had the decree", stage.hosts.map(\.slot) == [2, 1, 1])
+        let said = stage["n1"].record.decided
+        stage.run(until: stage.commonLeader == "n2")
+        stage.claim(
+            "n2 comes to the same decree 2",
+            stage.tells("n2 decided slot=2") && stage.decrees[2] == said
+        )
+        stage.claim(
+            "n2 leads by decree 3, which has the change that n1 reported as done",
+            stage["n2"].slot == 3 && stage["n2"].member(named: "n3")?.addresses == ["n3:9999"]
+        )
+        return [stage.act()]
+    }
+}

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import JobHost
+import JobRules
+import Paxos
+
+/// Each seed selects a random subset, because faults hide each other if all of them happen at once
+/// (swarm testing). Add new kinds at the end, because the number of a kind selects its dice.
+package enum Fault: Int, CaseIterable, Sendable {
+    case loss
+    case duplication
+    case delay
+    case cut
+    case crash
+    case power
+    case halfStep
+    case pause
+    case halfPause
+    case slowSync
+    case failedSync
+    case drift
+    case lateTimer
+    case blackout
+    case wipe
+    case transfer
+    case stop
+    case membership
+    case hint
+    case damage
+    case tornWrite
+    case rot
+    case hangingSync
+    case replay
+    case clone
+    case rollback
+    case move
+    case recovery
+    case upgrade
+    case readiness
+    case overtake
+    case midRound
+    case turnover
+    case upkeep
+    case helper
+    case halfAction
+    case unit
+    case systemd
+    case fullRun
+    case check
+    /// A fault within the outage tolerance. Saved plans and `--only` depend on this name.
+    case ripple
+    case control
+
+    /// All faults except copied disks and older images, which the protocol does not survive (R23,
+    /// copies and old images), and replayed datagrams, which only real sessions reject. Readiness and
+    /// turnover have profiles of their own.
+    static let survivable = allCases.filter {
+        ![.replay, .clone, .rollback, .readiness, .turnover, .upkeep, .ripple].contains($0)
+            && !ofJobs.contains($0)
+    }
+
+    /// Only the profile `jobs` has these, and `ripple`.
+    static let ofJobs: [Fault] = [
+        .helper, .halfAction, .unit, .systemd, .fullRun, .check, .control,
+    ]
+
+    var summary: String {
+        switch self {
+        case .loss: "packets are lost"
+        case .duplication: "packets are duplicated"
+        case .delay: "packets are late by more than a lease"
+        case .overtake: "messages overtake each other by kind"
+        case .midRound: "hosts die or are cut off in the middle of a round"
+        case .cut: "links are cut, one way or both"
+        case .crash: "processes die"
+        case .power: "hosts lose power"
+        case .halfStep: "processes die between two effects"
+        case .pause: "processes are paused"
+        case .halfPause: "processes are paused between two effects"
+        case .slowSync: "syncs take long"
+        case .failedSync: "syncs fail"
+        case .drift: "clock rates change"
+        case .lateTimer: "timers fire late"
+        case .blackout: "all hosts go down at once"
+        case .wipe: "hosts lose their disks"
+        case .transfer: "leadership is handed over"
+        case .stop: "hosts are stopped or restarted by operators"
+        case .membership: "members change"
+        case .hint: "the kernel reports dead processes"
+        case .damage: "packets are damaged or cut short"
+        case .tornWrite: "writes are torn, sector by sector"
+        case .rot: "sectors rot"
+        case .hangingSync: "syncs hang"
+        case .replay: "datagrams are recorded and replayed"
+        case .clone: "disks are copied, and both copies run"
+        case .rollback: "older images of disks are restored"
+        case .move: "addresses change"
+        case .recovery: "majorities are lost or seem to be, and survivors are recovered"
+        case .upgrade: "hosts support different protocol versions, and are upgraded"
+        case .turnover: "hosts leave for good, and new ones come"
+        case .upkeep: "operators drain, remove, pause, and fill the decree"
+        case .readiness: "hosts become unready, and ready again"
+        case .helper: "electd-switch, guards, checkers and programs die or stall"
+        case .halfAction: "electd-switch and guards die or stall between two actions"
+        case .unit: "units are late, fail, hang or exit"
+        case .systemd: "systemd falls silent"
+        case .fullRun: "/run fills up"
+        case .check: "checks fail"
+        case .control: "operators switch the job off, and pause elections for a day"
+        case .ripple: "the leader is disturbed for less than the promised silence"
+        }
+    }
+}
+
+extension Fault {
+    /// Whether the fault comes at random times. The others happen to a packet, a sync or a step.
+    var isTimed: Bool {
+        switch self {
+        case .cut, .crash, .power, .pause, .drift, .blackout, .rot, .wipe, .transfer, .stop,
+            .membership, .clone, .rollback, .move, .recovery, .upgrade, .readiness, .helper, .unit,
+            .systemd, .fullRun, .check, .ripple, .turnover,
+            .upkeep, .control:
+            true
+        case .loss, .duplication, .delay, .damage, .halfStep, .halfPause, .slowSync, .failedSync,
+            .hangingSync, .tornWrite, .lateTimer, .hint, .replay, .overtake, .midRound, .halfAction:
+            false
+        }
+    }
+}

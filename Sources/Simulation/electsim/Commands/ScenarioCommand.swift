@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ArgumentParser
+import Explorer
+import Glibc
+import Scenarios
+
+struct ScenarioCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "scenario",
+        abstract: "Play a story from the literature, draw it, and check its claims.",
+        discussion: "Without a name it lists the stories."
+    )
+
+    @Argument(help: "The story.")
+    var name: String?
+
+    @Option(help: ArgumentHelp("Also write the drawing to this file.", valueName: "file"))
+    var svg: String?
+
+    func run() throws {
+        guard let name else { return ListCommand.list() }
+        guard let scenario = Scenario.named(name) else {
+            throw ValidationError("there is no story \(name); 'electsim list' lists them")
+        }
+        let performance = scenario.perform()
+        print(performance.text, terminator: "")
+        if let svg { try write(performance.svg, to: svg) }
+        if !performance.holds { throw ExitCode(1) }
+    }
+}
