@@ -87,7 +87,7 @@ import Testing
         #expect(stage.member("n3")?.priority == 22 && stage.newest?.slot == 2)
 
         stage.run("cut n2>n1", "ask n2 drain n3", "ask n2 set n3 priority=33", "advance 50ms")
-        stage.step(stage.hosts[1], .asked(.abandon(RequestID(stage.requests))))
+        stage.step(stage.hosts[1], .asked(.abandon(RequestID(stage.requestCount))))
         stage.run("heal", "advance 1s")
         #expect(isN3Drained == true && stage.member("n3")?.priority == 22)
     }

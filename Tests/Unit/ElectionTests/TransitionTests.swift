@@ -63,7 +63,7 @@ import Testing
         for moment in moments {
             let stage = begin(from: change.old, to: change.new, setUp)
             stage.run("advance \(moment)us")
-            if moment == moments.last, stage["n1"].isAsked { stage.run("letgo n1") }
+            if moment == moments.last, stage["n1"].isAskedToLetGo { stage.run("letgo n1") }
             stage.run("cut n1>*", "cut *>n1", "advance 600ms")
             #expect(stage.lines.filter { $0.contains("TWO") } == [], "cut after \(moment) µs")
             if stage.tells("leads: epoch=2") { takeovers += 1 }

@@ -50,10 +50,10 @@ struct ScenarioTests {
     }
 
     private static func performance(holds: Bool) -> Performance {
-        var stage = PaperNode.stage(["n1", "n2", "n3"], values: ["A", "B", "C"])
-        stage.run(on: "n1") { $0.stand() }
+        var stage = PaperNode.stage(["n1", "n2", "n3"])
+        stage.run(on: "n1") { $0.propose("A") }
         stage.deliverAll()
-        stage.claim("n1's value is chosen", stage.roles[0].chosen == "A")
+        stage.claim("n1's value is chosen", stage["n1"].chosen == "A")
         stage.claim("1 < 0 & 0 > 1", holds)
         let act = stage.act()
         return Performance(scenario: "test", summary: "A test.", source: "here", acts: [act])

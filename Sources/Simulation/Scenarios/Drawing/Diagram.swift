@@ -1,78 +1,83 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A space-time diagram as Lamport drew them: hosts side by side, time downward, an arrow for each
-/// message, from its sender to its receiver.
-struct Diagram {
-    let columns: [String]
-    /// False for a story without timeouts.
-    let showsTime: Bool
-    /// The state of each host now, and when the diagram began.
-    var lines: [Line]
-    let first: [Line]
-    private(set) var rows: [Row] = []
+import Election
 
-    enum What: Hashable {
-        /// A message from this host, in the row of its arrival.
-        case arrow(from: Int, String, Fate)
+/// A space-time diagram as Lamport drew them: the hosts stand side by side, time runs downward, and each
+/// message is an arrow. Hosts are given by their columns.
+struct Diagram {
+    enum Entry: Hashable {
+        /// A message, in the row of its arrival.
+        case arrow(from: Int, label: String, Fate)
         /// An event on a host.
         case mark(Mark, String)
         /// A sentence of the script, written across the diagram.
         case note(String)
     }
 
+    /// What has become of a message.
     enum Fate {
-        case came
-        /// It arrived after a long delay.
-        case cameLate
-        case lost
-        /// It has not arrived yet.
-        case underWay
+        case delivered, deliveredLate, lost, underWay
     }
 
+    /// The symbol for an event on a host's line.
     enum Mark: Character {
-        case durable = "▪", stands = "●", learns = "◆", leads = "★", ceases = "☆", unsure = "?"
-        case crashes = "✖", starts = "○", says = "»", breaks = "!"
+        case start = "○"
+        case crash = "✖"
+        case sync = "▪"
+        case candidacy = "●"
+        case decision = "◆"
+        case leaseBegins = "★"
+        case leaseEnds = "☆"
+        case unsure = "?"
+        case otherEvent = "»"
+        case trouble = "!"
     }
 
-    /// The state of a host.
-    enum Line: Character {
-        case unsure = "┊", follows = "│", leads = "┃", down = " ", paused = "⋮"
+    /// The state of a host, and the stroke with which its line is drawn.
+    enum HostState: Character {
+        case leader = "┃"
+        case follower = "│"
+        case unsure = "┊"
+        case paused = "⋮"
+        case down = " "
     }
 
     struct Row {
-        /// Microseconds since the story began.
-        let at: Int64
-        let what: What
+        /// The time since the diagram began.
+        let time: Span
+        let entry: Entry
         /// The receivers of the message, or the hosts of the event.
         var hosts: [Int]
-        let lines: [Line]
+        let states: [HostState]
 
-        var isNote: Bool { if case .note = what { true } else { false } }
+        var isNote: Bool { if case .note = entry { true } else { false } }
     }
 
-    init(columns: [String], showsTime: Bool, lines: [Line]) {
-        self.columns = columns
+    let hostNames: [String]
+    /// False for a story without timeouts, whose times only give the order of its steps.
+    let showsTime: Bool
+    let initialStates: [HostState]
+    /// The states with which the next row is drawn.
+    var states: [HostState]
+    private(set) var rows: [Row] = []
+
+    init(hostNames: [String], states: [HostState], showsTime: Bool) {
+        self.hostNames = hostNames
         self.showsTime = showsTime
-        self.lines = lines
-        first = lines
+        self.states = states
+        initialStates = states
     }
 
-    /// Messages of one broadcast share a row, and so do hosts with the same event at the same time.
-    mutating func add(_ what: What, on hosts: Int..., at: Int64) {
-        for index in rows.indices.reversed() {
+    /// The messages of one broadcast share a row, and so do hosts with the same event at the same time.
+    mutating func add(_ entry: Entry, on hosts: Int..., at time: Span) {
+        for (index, row) in rows.enumerated().reversed() {
             // No entry moves above a sentence, or above the end of a process.
-            if rows[index].at != at || rows[index].isNote { break }
-            if zip(rows[index].lines, lines).contains(where: { $0 != $1 && $1 == .down }) { break }
-            if rows[index].what == what { return rows[index].hosts += hosts }
+            let hasHostDiedSince = zip(row.states, states).contains { $0 != .down && $1 == .down }
+            if row.time != time || row.isNote || hasHostDiedSince { break }
+            if row.entry == entry { return rows[index].hosts += hosts }
         }
-        rows.append(Row(at: at, what: what, hosts: hosts, lines: lines))
+        rows.append(Row(time: time, entry: entry, hosts: hosts, states: states))
     }
 
-    /// The diagram as text, with a column for each host and a row for each event.
-    var text: String {
-        var page = TextPage(self)
-        for row in rows { page.draw(row) }
-        page.close(lines)
-        return page.lines.joined(separator: "\n") + "\n"
-    }
+    var text: String { DiagramRenderer(self).text }
 }

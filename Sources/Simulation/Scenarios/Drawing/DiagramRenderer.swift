@@ -1,124 +1,161 @@
 // SPDX-License-Identifier: Apache-2.0
 
-struct TextPage {
+import Election
+
+/// Draws a `Diagram` with the box-drawing characters of a terminal.
+struct DiagramRenderer {
+    // All lengths are in characters.
+    private static let shortestLabelWidth = 10
+    /// What an arrow needs beside its label: its head, some strokes, and a space on each side.
+    private static let arrowOverhead = 7
+    /// The width of the left margin with and without the times.
+    private static let timeMargin = 12
+    private static let plainMargin = 4
+    /// The distance between a host's line and whatever is written next to it.
+    private static let padding = 2
+
     private let diagram: Diagram
-    private let gap: Int
     private let margin: Int
-    private var hosts: [Diagram.Line]
-    private var lastTime: Int64?
-    /// Whether the last row is empty.
-    private var isRested = true
-    private(set) var lines: [String] = []
+    /// The horizontal position of each host's line.
+    private let positions: [Int]
+    private var lines: [TextLine] = []
+
+    var text: String { lines.map { $0.trimmed + "\n" }.joined() }
 
     init(_ diagram: Diagram) {
         self.diagram = diagram
-        var longest = 10
+        var labelWidth = Self.shortestLabelWidth
+        for case .arrow(_, let label, _) in diagram.rows.map(\.entry) {
+            labelWidth = max(labelWidth, label.count)
+        }
+        let margin = diagram.showsTime ? Self.timeMargin : Self.plainMargin
+        self.margin = margin
+        positions = diagram.hostNames.indices.map {
+            margin + Self.padding + $0 * (labelWidth + Self.arrowOverhead)
+        }
+
+        drawHeading()
+        var previous: Diagram.Row?
         for row in diagram.rows {
-            if case .arrow(_, let label, _) = row.what { longest = max(longest, label.count) }
+            draw(row, after: previous)
+            previous = row
         }
-        gap = longest + 7
-        margin = diagram.showsTime ? 12 : 4
-        hosts = diagram.first
-        var head = blank(rows: false)
-        for (index, name) in diagram.columns.enumerated() {
-            put(name, at: x(index) - name.count / 2, in: &head)
+        lines.append(hostLines(diagram.states))
+    }
+
+    private mutating func drawHeading() {
+        var heading = TextLine()
+        for (name, position) in zip(diagram.hostNames, positions) {
+            heading.write(name, at: position - name.count / 2)
         }
-        emit(head)
-        emit(blank())
+        lines += [heading, hostLines(diagram.initialStates)]
     }
 
-    private func x(_ host: Int) -> Int { margin + 2 + host * gap }
-
-    /// A row with only the hosts' lines.
-    private func blank(rows: Bool = true) -> [Character] {
-        var row = [Character](repeating: " ", count: x(diagram.columns.count - 1) + 3)
-        if rows { for (index, line) in hosts.enumerated() { row[x(index)] = line.rawValue } }
-        return row
+    private func hostLines(_ states: [Diagram.HostState]) -> TextLine {
+        var line = TextLine()
+        for (state, position) in zip(states, positions) { line[position] = state.rawValue }
+        return line
     }
 
-    private func put(_ text: String, at start: Int, in row: inout [Character]) {
-        for (offset, character) in text.enumerated() where start + offset >= 0 {
-            while row.count <= start + offset { row.append(" ") }
-            row[start + offset] = character
+    private mutating func draw(_ row: Diagram.Row, after previous: Diagram.Row?) {
+        let emptyLine = hostLines(row.states)
+        let names = row.hosts.sorted().map { diagram.hostNames[$0] }.joined(separator: " ")
+        var line = emptyLine
+        if diagram.showsTime, row.time != previous?.time {
+            let time = Self.text(for: row.time)
+            line.write(time, at: max(0, margin - Self.padding - time.count))
         }
-    }
-
-    private mutating func emit(_ row: [Character]) {
-        var text = String(row)
-        while text.hasSuffix(" ") { text.removeLast() }
-        lines.append(text)
-    }
-
-    private mutating func emit(_ row: [Character], at time: Int64) {
-        var row = row
-        if diagram.showsTime, lastTime != time {
-            let text = Self.clock(time)
-            put(text, at: max(0, margin - 2 - text.count), in: &row)
-        }
-        lastTime = time
-        emit(row)
-    }
-
-    mutating func close(_ lines: [Diagram.Line]) {
-        hosts = lines
-        emit(blank())
-    }
-
-    mutating func draw(_ row: Diagram.Row) {
-        hosts = row.lines
-        let names = row.hosts.sorted().map { diagram.columns[$0] }.joined(separator: " ")
-        var line = blank()
-        switch row.what {
+        switch row.entry {
         case .note(let text):
-            if !isRested { emit(line) }
-            put("── \(text) ", at: margin, in: &line)
+            // A sentence has an empty line above and below it.
+            if previous?.isNote == false { lines.append(emptyLine) }
+            line.write("── \(text) ", at: margin)
+            return lines += [line, emptyLine]
         case .mark(let mark, let text):
-            for host in row.hosts { line[x(host)] = mark.rawValue }
-            put("   \(names): \(text)", at: line.count, in: &line)
-        case .arrow(let from, let label, let fate):
-            for to in row.hosts.sorted(by: { abs($0 - from) > abs($1 - from) }) {
-                draw(label, fate, from: from, to: to, in: &line)
+            for host in row.hosts { line[positions[host]] = mark.rawValue }
+            writeCaption("\(names): \(text)", in: &line)
+        case .arrow(let sender, let label, let fate):
+            // The longest arrow comes first, so that the heads of the shorter ones stay visible.
+            for receiver in row.hosts.sorted(by: { abs($0 - sender) > abs($1 - sender) }) {
+                drawArrow(
+                    from: sender,
+                    to: receiver,
+                    label: label,
+                    fate: fate,
+                    states: row.states,
+                    in: &line
+                )
             }
-            let isLeft = row.hosts.contains { $0 < from }
-            let isRight = row.hosts.contains { $0 > from }
-            line[x(from)] = isLeft && isRight ? "┼" : isRight ? "├" : "┤"
-            if fate == .underWay { put("   to \(names): under way", at: line.count, in: &line) }
+            let goesLeft = row.hosts.contains { $0 < sender }
+            let goesRight = row.hosts.contains { $0 > sender }
+            line[positions[sender]] = goesLeft && goesRight ? "┼" : goesRight ? "├" : "┤"
+            if fate == .underWay { writeCaption("to \(names): under way", in: &line) }
         }
-        emit(line, at: row.at)
-        if row.isNote { emit(blank()) }
-        isRested = row.isNote
+        lines.append(line)
     }
 
-    private func draw(
-        _ label: String,
-        _ fate: Diagram.Fate,
-        from: Int,
-        to: Int,
-        in row: inout [Character]
+    /// Writes a text to the right of all hosts.
+    private func writeCaption(_ text: String, in line: inout TextLine) {
+        line.write(text, at: (positions.last ?? margin) + 3 * Self.padding)
+    }
+
+    private func drawArrow(
+        from sender: Int,
+        to receiver: Int,
+        label: String,
+        fate: Diagram.Fate,
+        states: [Diagram.HostState],
+        in line: inout TextLine
     ) {
-        let start = x(from)
-        let end = x(to)
-        let isRight = end > start
-        let stroke: Character = fate == .came || fate == .lost ? "─" : "╌"
-        let (low, high) = isRight ? (start + 1, end - 1) : (end + 1, start - 1)
-        let heads: (Character, Character)
-        switch fate {
-        case .came, .cameLate: heads = ("▶", "◀")
-        case .lost: heads = ("×", "×")
-        case .underWay: heads = ("▷", "◁")
+        let start = positions[sender]
+        let end = positions[receiver]
+        let pointsRight = end > start
+        for position in (min(start, end) + 1)..<max(start, end) {
+            let crossesHost = zip(positions, states).contains { $0 == position && $1 != .down }
+            line[position] = crossesHost ? "┼" : fate.stroke
         }
-        for index in low...high {
-            let isLine = hosts.indices.contains { x($0) == index && hosts[$0] != .down }
-            if row[index] != "▶" && row[index] != "◀" { row[index] = isLine ? "┼" : stroke }
-        }
-        row[isRight ? high : low] = isRight ? heads.0 : heads.1
-        let label = " \(label) "
-        put(label, at: isRight ? start + 2 : start - 2 - label.count + 1, in: &row)
+        line[pointsRight ? end - 1 : end + 1] = fate.head(pointingRight: pointsRight)
+        let paddedLabel = " \(label) "
+        line.write(
+            paddedLabel,
+            at: pointsRight ? start + Self.padding : start - Self.padding - paddedLabel.count + 1
+        )
     }
 
-    /// Microseconds as milliseconds: `12.5 ms`.
-    private static func clock(_ time: Int64) -> String {
-        let fraction = (time % 1000) / 100
-        return "\(time / 1000)" + (fraction == 0 ? "" : ".\(fraction)") + " ms"
+    /// Writes milliseconds with at most one decimal, as in `12.5 ms`.
+    private static func text(for time: Span) -> String {
+        let tenthOfMillisecond = Span.microseconds(100)
+        return "\(tenthOfMillisecond * (time.nanoseconds / tenthOfMillisecond.nanoseconds))"
+    }
+}
+
+extension Diagram.Fate {
+    fileprivate var stroke: Character { self == .delivered || self == .lost ? "─" : "╌" }
+
+    fileprivate func head(pointingRight: Bool) -> Character {
+        switch self {
+        case .delivered, .deliveredLate: pointingRight ? "▶" : "◀"
+        case .underWay: pointingRight ? "▷" : "◁"
+        case .lost: "×"
+        }
+    }
+}
+
+/// A line of text that can be written at any position, and grows as needed.
+private struct TextLine {
+    private var characters: [Character] = []
+
+    var trimmed: String { String(characters.reversed().drop { $0 == " " }.reversed()) }
+
+    subscript(position: Int) -> Character {
+        get { position < characters.count ? characters[position] : " " }
+        set {
+            characters += repeatElement(" ", count: max(0, position + 1 - characters.count))
+            characters[position] = newValue
+        }
+    }
+
+    mutating func write(_ text: String, at start: Int) {
+        for (offset, character) in text.enumerated() { self[start + offset] = character }
     }
 }

@@ -2,23 +2,21 @@
 
 import Paxos
 
-/// The real acceptor and the real proposer in one node, without a clock and without a disk.
+/// The real acceptor and the real proposer in one node, without a clock and without a disk. They decide
+/// a single slot, whose values are strings.
 struct PaperNode: PaperRole {
-    let id: NodeID
-    let everybody: [NodeID]
-    var acceptor = Acceptor<String>()
-    var proposer: Proposer<String>?
-    /// The value that this node proposes if it may choose.
-    let ownValue: String
-    /// The value that this node knows to be chosen.
-    private(set) var chosen: String?
-
     enum Message: CustomStringConvertible {
         case prepare(Prepare)
         case promise(Promise<String>)
         case accept(Accept<String>)
         case accepted(Accepted)
+        /// The acceptor has promised this higher ballot.
         case denied(by: Ballot)
+
+        var isPrepare: Bool { if case .prepare = self { true } else { false } }
+        var isPromise: Bool { if case .promise = self { true } else { false } }
+        var isAccept: Bool { if case .accept = self { true } else { false } }
+        var isDenial: Bool { if case .denied = self { true } else { false } }
 
         var description: String {
             switch self {
@@ -32,59 +30,66 @@ struct PaperNode: PaperRole {
         }
     }
 
-    /// A stage with these nodes, each with the value that it proposes.
-    static func stage(_ names: [String], values: [String]) -> PaperStage<PaperNode> {
-        let ids = names.enumerated().map { index, name in
-            NodeID(name: name, key: PublicKey(words: (UInt64(index + 1), 0, 0, 1)))
-        }
-        return PaperStage(names) { index in
-            PaperNode(id: ids[index], everybody: ids, ownValue: values[index])
-        }
+    private static let slot: Slot = 1
+
+    private let id: NodeID
+    private let quorum: Quorum
+    var acceptor = Acceptor<String>()
+    /// Nil until the node takes a ballot.
+    private var candidacy: (proposer: Proposer<String>, ownValue: String)?
+    /// The value that this node knows to be chosen.
+    private(set) var chosen: String?
+
+    /// A stage with nodes of these names, which are all voters.
+    static func stage(_ names: [String]) -> PaperStage<PaperNode> {
+        let quorum = Quorum(of: names.map(NodeID.init(storyName:)))
+        return PaperStage(names) { PaperNode(id: NodeID(storyName: $0), quorum: quorum) }
     }
 
-    private init(id: NodeID, everybody: [NodeID], ownValue: String) {
+    private init(id: NodeID, quorum: Quorum) {
         self.id = id
-        self.everybody = everybody
-        self.ownValue = ownValue
+        self.quorum = quorum
     }
 
-    private var quorum: Quorum { Quorum(of: everybody) }
-
-    /// Takes a ballot above all that it has seen, and asks for promises.
-    mutating func stand() -> [Outgoing<Message>] {
+    /// Takes a ballot above all that the node has seen, and asks for promises. It will propose the given
+    /// value unless a promise reports another.
+    mutating func propose(_ value: String) -> [Outgoing<Message>] {
         let ballot = Ballot(round: acceptor.promised.round + 1, owner: id)
-        proposer = Proposer(ballot: ballot)
-        return Outgoing.toAll(.prepare(Prepare(ballot: ballot, slot: 1)), of: everybody.count)
+        candidacy = (Proposer(ballot: ballot), value)
+        return [.broadcast(.prepare(Prepare(ballot: ballot, slot: Self.slot)))]
     }
 
-    mutating func receive(_ message: Message, from sender: Int) -> [Outgoing<Message>] {
-        func back(_ message: Message) -> [Outgoing<Message>] {
-            [Outgoing(to: sender, message: message)]
-        }
+    mutating func receive(_ message: Message, from sender: String) -> [Outgoing<Message>] {
         switch message {
         case .prepare(let prepare):
-            switch acceptor.receive(prepare) {
-            case .promise(let promise): return back(.promise(promise))
-            case .denied: return back(.denied(by: acceptor.promised))
+            guard case .promise(let promise) = acceptor.receive(prepare) else {
+                return deny(sender)
             }
-        case .promise(let promise):
-            let quorum = quorum
-            proposer?.receive(promise, from: everybody[sender])
-            guard promise.ballot == proposer?.ballot, proposer?.proposed == nil,
-                proposer?.isPrepared(for: 1, by: quorum) ?? false,
-                let accept = proposer?.propose(ownValue, for: 1, quorum: quorum)
-            else { return [] }
-            return Outgoing.toAll(.accept(accept), of: everybody.count)
+            return [.send(.promise(promise), to: sender)]
         case .accept(let accept):
-            switch acceptor.receive(accept) {
-            case .accepted(let accepted): return back(.accepted(accepted))
-            case .denied: return back(.denied(by: acceptor.promised))
+            guard case .accepted(let accepted) = acceptor.receive(accept) else {
+                return deny(sender)
             }
+            return [.send(.accepted(accepted), to: sender)]
+        case .promise(let promise):
+            guard var proposer = candidacy?.proposer, let ownValue = candidacy?.ownValue else {
+                return []
+            }
+            defer { candidacy?.proposer = proposer }
+            proposer.receive(promise, from: NodeID(storyName: sender))
+            guard promise.ballot == proposer.ballot, proposer.proposed == nil,
+                proposer.isPrepared(for: Self.slot, by: quorum)
+            else { return [] }
+            return [.broadcast(.accept(proposer.propose(ownValue, for: Self.slot, quorum: quorum)))]
         case .accepted(let accepted):
-            proposer?.receive(accepted, from: everybody[sender])
-            chosen = proposer?.chosen(by: quorum) ?? chosen
+            candidacy?.proposer.receive(accepted, from: NodeID(storyName: sender))
+            chosen = candidacy?.proposer.chosen(by: quorum) ?? chosen
             return []
         case .denied: return []
         }
+    }
+
+    private func deny(_ sender: String) -> [Outgoing<Message>] {
+        [.send(.denied(by: acceptor.promised), to: sender)]
     }
 }

@@ -1,152 +1,176 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Paxos
+import Election
 
-/// A node in a story without clocks. It only replies to messages.
+/// A node in a story without clocks, which only reacts to messages. Nodes know each other by name.
 protocol PaperRole {
     associatedtype Message: CustomStringConvertible
-    /// Takes a message and returns what the node sends.
-    mutating func receive(_ message: Message, from sender: Int) -> [Outgoing<Message>]
+
+    /// Takes a message, and returns what the node sends.
+    mutating func receive(_ message: Message, from sender: String) -> [Outgoing<Message>]
 }
 
-/// A message and its recipient.
-struct Outgoing<Message> {
-    let to: Int
-    let message: Message
-
-    /// The same message to every node, the sender included.
-    static func toAll(_ message: Message, of count: Int = 3) -> [Outgoing] {
-        (0..<count).map { Outgoing(to: $0, message: message) }
-    }
+/// A message that a node sends.
+enum Outgoing<Message> {
+    case send(Message, to: String)
+    /// Goes to every node, including the sender.
+    case broadcast(Message)
 }
 
-/// The world of a story as papers tell it: without timeouts, and with messages that arrive when the
-/// script says so.
-///
-/// The naive protocols run here, and so does Paxos in stories about its roles alone.
+/// The world of a story as papers tell it: there are no timeouts, and a message arrives when the script
+/// says so. The naive protocols run here, and so do the bare roles of Paxos.
 struct PaperStage<Role: PaperRole> {
     private struct Packet {
-        let from: Int
-        let to: Int
+        let from: String
+        let to: String
         let message: Role.Message
     }
 
-    let names: [String]
-    var roles: [Role]
+    private let names: [String]
+    private(set) var roles: [Role]
     private var inFlight: [Packet] = []
-    /// Counts the steps of the script, because only events of one step may share a row of the diagram.
-    private var step: Int64 = 0
+    /// Advances with each step of the script, because only events of one step may share a row.
+    private var time = Span.zero
     private var diagram: Diagram
     private var claims: [Claim] = []
 
-    init(_ names: [String], role: (Int) -> Role) {
+    /// - Parameter role: Makes the node of each name.
+    init(_ names: [String], role: (String) -> Role) {
         self.names = names
-        roles = names.indices.map(role)
-        diagram = Diagram(columns: names, showsTime: false, lines: names.map { _ in .follows })
+        roles = names.map(role)
+        diagram = Diagram(hostNames: names, states: names.map { _ in .follower }, showsTime: false)
     }
 
-    /// Whether no message is under way to a live node, so that nothing more can happen.
-    var isSilent: Bool { inFlight.allSatisfy { isDown($0.to) } }
+    subscript(name: String) -> Role { roles[column(of: name)] }
 
-    private func isDown(_ index: Int) -> Bool { diagram.lines[index] == .down }
+    /// Whether no message is under way to a living node, so that nothing more can happen.
+    var isQuiet: Bool { inFlight.allSatisfy { isDown($0.to) } }
 
-    private func at(_ name: String) -> Int {
-        guard let index = names.firstIndex(of: name) else {
-            preconditionFailure("no node \(name) in this story")
-        }
-        return index
-    }
+    // The steps of a script.
 
     /// Lets a node take the initiative, and sends the messages that it returns.
     mutating func run(on name: String, _ action: (inout Role) -> [Outgoing<Role.Message>]) {
-        let at = at(name)
-        let sent = action(&roles[at])
-        dispatch(sent, from: at)
+        dispatch(action(&roles[column(of: name)]), from: name)
     }
 
-    /// A message to the sender itself arrives at once.
-    private mutating func dispatch(_ sent: [Outgoing<Role.Message>], from: Int) {
-        for outgoing in sent {
-            if outgoing.to == from {
-                let more = roles[from].receive(outgoing.message, from: from)
-                dispatch(more, from: from)
-            } else {
-                inFlight.append(Packet(from: from, to: outgoing.to, message: outgoing.message))
+    /// Lets a node send a message to the given receivers, or else to all nodes.
+    mutating func send(_ message: Role.Message, from sender: String, to receivers: String...) {
+        dispatch(
+            receivers.isEmpty ? [.broadcast(message)] : receivers.map { .send(message, to: $0) },
+            from: sender
+        )
+    }
+
+    /// Delivers the oldest matching message from the sender to each receiver, all at the same moment.
+    mutating func deliver(
+        from sender: String,
+        to receivers: String...,
+        late: Bool = false,
+        where matches: (Role.Message) -> Bool = { _ in true }
+    ) {
+        beginStep()
+        for receiver in receivers {
+            deliver(takeOldest(from: sender, to: receiver, where: matches), late: late)
+        }
+    }
+
+    /// Delivers every message and every reply, until the stage is quiet.
+    mutating func deliverAll() {
+        while !isQuiet {
+            beginStep()
+            for packet in inFlight {
+                deliver(takeOldest(from: packet.from, to: packet.to), late: false)
             }
         }
     }
 
-    /// Delivers the oldest message to each receiver, all at one moment. With `word` only messages
-    /// that begin with it count.
-    mutating func deliver(
-        _ from: String,
-        to receivers: String...,
-        word: String = "",
-        late: Bool = false
-    ) {
-        step += 1
-        for name in receivers { deliverOldest(at(from), at(name), word, late: late) }
+    /// Loses the oldest message from the sender to each receiver.
+    mutating func lose(from sender: String, to receivers: String...) {
+        beginStep()
+        for receiver in receivers { draw(takeOldest(from: sender, to: receiver), .lost) }
     }
 
-    /// Delivers every message to live nodes, and the replies, until no message is left.
-    mutating func deliverAll() {
-        while !isSilent {
-            step += 1
-            for packet in inFlight { deliverOldest(packet.from, packet.to, late: false) }
-        }
-    }
-
-    private mutating func deliverOldest(_ from: Int, _ to: Int, _ word: String = "", late: Bool) {
-        let packet = take(from, to, word)
-        draw(packet, isDown(to) ? .lost : late ? .cameLate : .came)
-        guard !isDown(to) else { return }
-        let sent = roles[to].receive(packet.message, from: from)
-        dispatch(sent, from: to)
-    }
-
-    private mutating func take(_ from: Int, _ to: Int, _ word: String = "") -> Packet {
-        let index = inFlight.firstIndex {
-            $0.from == from && $0.to == to && "\($0.message)".hasPrefix(word)
-        }
-        guard let index else {
-            preconditionFailure("no message \(word) from \(names[from]) to \(names[to])")
-        }
-        return inFlight.remove(at: index)
-    }
-
-    /// Loses the oldest message to each receiver.
-    mutating func lose(_ from: String, to receivers: String...) {
-        step += 1
-        for name in receivers { draw(take(at(from), at(name)), .lost) }
-    }
-
-    private mutating func draw(_ packet: Packet, _ fate: Diagram.Fate) {
-        diagram.add(.arrow(from: packet.from, "\(packet.message)", fate), on: packet.to, at: step)
+    /// Crashes a node. The messages that it has sent stay under way.
+    mutating func crash(_ name: String) {
+        annotate(name, .crash, "crashes")
+        diagram.states[column(of: name)] = .down
     }
 
     /// Writes a remark beside a node's line.
     mutating func annotate(_ name: String, _ mark: Diagram.Mark, _ text: String) {
-        step += 1
-        diagram.add(.mark(mark, text), on: at(name), at: step)
+        beginStep()
+        diagram.add(.mark(mark, text), on: column(of: name), at: time)
     }
 
     /// Writes a sentence across the diagram.
     mutating func annotate(_ text: String) {
-        step += 1
-        diagram.add(.note(text), at: step)
-    }
-
-    /// Crashes a node. Its messages stay under way.
-    mutating func crash(_ name: String) {
-        annotate(name, .crashes, "crashes")
-        diagram.lines[at(name)] = .down
+        beginStep()
+        diagram.add(.note(text), at: time)
     }
 
     mutating func claim(_ summary: String, _ holds: Bool) {
         claims.append(Claim(summary: summary, holds: holds))
     }
 
+    /// Ends the story.
     consuming func act(_ title: String? = nil) -> Act {
         Act(title: title, diagram: diagram, claims: claims)
+    }
+
+    // The network.
+
+    private mutating func dispatch(_ sent: [Outgoing<Role.Message>], from sender: String) {
+        for outgoing in sent {
+            switch outgoing {
+            case .broadcast(let message):
+                dispatch(names.map { .send(message, to: $0) }, from: sender)
+            case .send(let message, to: sender):
+                // A message to the sender itself arrives at once.
+                run(on: sender) { $0.receive(message, from: sender) }
+            case .send(let message, let receiver):
+                inFlight.append(Packet(from: sender, to: receiver, message: message))
+            }
+        }
+    }
+
+    private mutating func takeOldest(
+        from sender: String,
+        to receiver: String,
+        where matches: (Role.Message) -> Bool = { _ in true }
+    ) -> Packet {
+        guard
+            let index = inFlight.firstIndex(where: {
+                $0.from == sender && $0.to == receiver && matches($0.message)
+            })
+        else { preconditionFailure("no such message is under way from \(sender) to \(receiver)") }
+        return inFlight.remove(at: index)
+    }
+
+    private mutating func deliver(_ packet: Packet, late: Bool) {
+        guard !isDown(packet.to) else { return draw(packet, .lost) }
+        draw(packet, late ? .deliveredLate : .delivered)
+        run(on: packet.to) { $0.receive(packet.message, from: packet.from) }
+    }
+
+    // The diagram.
+
+    private mutating func beginStep() { time = time + .milliseconds(1) }
+
+    private mutating func draw(_ packet: Packet, _ fate: Diagram.Fate) {
+        let arrow = Diagram.Entry.arrow(
+            from: column(of: packet.from),
+            label: packet.message.description,
+            fate
+        )
+        diagram.add(arrow, on: column(of: packet.to), at: time)
+    }
+
+    private func isDown(_ name: String) -> Bool { diagram.states[column(of: name)] == .down }
+
+    private func column(of name: String) -> Int {
+        guard let index = names.firstIndex(of: name) else {
+            preconditionFailure("no node \(name) in this story")
+        }
+        return index
     }
 }

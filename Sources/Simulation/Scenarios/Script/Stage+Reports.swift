@@ -4,56 +4,58 @@ import ElectTypes
 import Election
 import Paxos
 
-extension Stage {
-    // The state of a host, as a story shows it.
+// The commands `members`, `status` and `record` of a script, which write a host's state into the story.
 
-    /// The members as this host knows them.
-    func members(_ host: Host) {
-        guard let decree = host.record.decided else {
-            return annotate("\(host.label) has no decree")
+extension Stage {
+    /// Lists the members according to the newest decree on the host's disk.
+    func logMembers(of host: Host) {
+        guard let decree = host.record.decided else { return log("\(host.label) has no decree") }
+        let members = decree.state.members.map(Self.describe).joined(separator: ", ")
+        log("\(host.label) slot=\(decree.slot): \(members)")
+        for announcement in decree.state.announced {
+            log("  \(announcement.name) may join as \(announcement.role)")
         }
-        let words = decree.state.members.map { member in
-            var text = "\(member.id):\(member.role)"
-            if member.priority != 100 { text += ":\(member.priority)" }
-            if let asked = member.asked { text += " (asked \(asked))" }
-            if !member.isUp { text += " down" }
-            if member.isDrained { text += " drained" }
-            if !member.allAddresses.isEmpty {
-                text += " at " + member.allAddresses.joined(separator: " ")
-            }
-            return text
-        }
-        annotate("\(host.label) slot=\(decree.slot): " + words.joined(separator: ", "))
-        for entry in decree.state.announced {
-            annotate("  \(entry.name) may join as \(entry.role)")
-        }
-        if let pause = decree.state.pause { annotate("  paused for \(pause.span)") }
+        if let pause = decree.state.pause { log("  paused for \(pause.span)") }
     }
 
-    func status(_ host: Host) {
-        guard let replica = host.replica else {
-            let page = host.leads(now) ? ", its page says leader" : ""
-            return annotate("\(host.label) down\(page)")
+    /// Mentions only what differs from an ordinary member.
+    private static func describe(_ member: MemberEntry) -> String {
+        let defaultPriority = MemberEntry(id: member.id).priority
+        var text = "\(member.id):\(member.role)"
+        if member.priority != defaultPriority { text += ":\(member.priority)" }
+        if let asked = member.asked { text += " (asked \(asked))" }
+        if !member.isUp { text += " down" }
+        if member.isDrained { text += " drained" }
+        if !member.allAddresses.isEmpty {
+            text += " at " + member.allAddresses.joined(separator: " ")
         }
-        let clock = host.clock(now)
-        let answer = replica.answer(at: clock)
+        return text
+    }
+
+    /// Says what the host would answer an application now, and what it is busy with.
+    func logStatus(of host: Host) {
+        guard let replica = host.replica else {
+            return log("\(host.label) down" + (host.leads(now) ? ", its page says leader" : ""))
+        }
+        let time = host.clock(now)
+        let answer = replica.answer(at: time)
+        let view = replica.view(at: time)
         var text = "\(host.label) \(answer.standing)"
         if let decree = answer.decree { text += " slot=\(decree.slot) epoch=\(decree.epoch)" }
-        if answer.standing != .unsure { text += " for \(answer.validUntil - clock)" }
-        let view = replica.view(at: clock)
-        let waiting = view.applicants.map { ", \($0) waits to be admitted" }.joined()
-        annotate(text + "; " + view.activity + waiting)
+        if answer.standing != .unsure { text += " for \(answer.validUntil - time)" }
+        text += "; \(view.activity)"
+        for applicant in view.applicants { text += ", \(applicant) waits to be admitted" }
+        log(text)
     }
 
-    /// The content of the disk.
-    func record(_ host: Host) {
+    /// Shows the contents of the host's disk.
+    func logRecord(of host: Host) {
         let record = host.record
-        var text = "\(host.label) \(record.id) slot=\(record.decided?.slot ?? 0)"
-        text += " promised=\(record.promised)"
+        var text = "\(host.label) \(record.id) slot=\(host.slot) promised=\(record.promised)"
         if record.maxLease > settings.lease { text += " longest grant=\(record.maxLease)" }
         if let accepted = record.accepted {
             text += " accepted=\(accepted.ballot) leader=\(accepted.value.leader)"
         }
-        annotate(text)
+        log(text)
     }
 }

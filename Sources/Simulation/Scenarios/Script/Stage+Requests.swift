@@ -4,69 +4,94 @@ import ElectTypes
 import Election
 import Paxos
 
+// The command `ask` of a script, which submits an operator's request in the words of `electctl`:
+//
+//     transfer n2      add n4 witness      replace n3 n4      set n3 role=observer      pause 10s
+//     drain n1         undrain n1          remove n3          set lease=300ms           resume
+
 extension Stage {
-    // Commands of operators.
-
-    func ask(_ host: Host, _ words: [String]) throws {
-        requests += 1
-        let id = RequestID(requests)
-        if words.first == "members" {
-            let members = words.dropFirst().map { entry($0).member }
-            return step(host, .asked(.members(members, id: id)))
-        }
-        let command = try command(words.filter { !$0.hasPrefix("--") })
-        let ask = Ask(id: id, command: command, force: words.contains("--force"))
-        step(host, .asked(.command(ask, retriesIfPostponed: words.contains("--patient"))))
+    private enum RequestVerb: String {
+        case transfer, add, remove, replace, set, drain, undrain, pause, resume
+        /// Requests any list of members, which no real operator can.
+        case members
     }
 
-    /// `transfer n2`, `add n4 witness`, `remove n3`, `replace n3 n4`, `set n3 role=observer`, `set
-    /// lease=300ms`, `drain n1`, `undrain n1`, `pause 10s`, `resume`.
-    func command(_ words: [String]) throws -> Command {
-        let name = words.count > 1 ? words[1] : ""
-        let other = words.count > 2 ? words[2] : ""
-        switch words.first {
-        case "transfer": return .transfer(to: name.isEmpty ? nil : name)
-        case "add": return .admit(name: name, role: try role(other.isEmpty ? "voter" : other))
-        case "remove": return .remove(name: name)
-        case "replace": return .replace(name: name, by: other)
-        case "set" where name.contains("="): return .settings(try settingsChange(words.dropFirst()))
-        case "set": return .set(name: name, try memberChange(words.dropFirst(2)))
-        case "drain": return .drain(name: name)
-        case "undrain": return .undrain(name: name)
-        case "pause": return .pause(milliseconds: UInt64(try span(name).millisecondsUp))
-        case "resume": return .resume
-        default: throw Unplayable("no host can be asked to '\(words.first ?? "")'")
-        }
+    private enum MemberProperty: String { case role, priority, address, label }
+
+    private static let switchValues: [String: UInt32] = ["no": 0, "off": 0, "yes": 1, "on": 1]
+
+    func submitRequest(_ words: inout ScriptWords, to host: Host) throws(ScriptError) {
+        requestCount += 1
+        step(host, .asked(try request(&words, id: RequestID(requestCount))))
     }
 
-    private func memberChange(_ words: ArraySlice<String>) throws -> MemberChange {
+    private func request(_ words: inout ScriptWords, id: RequestID) throws(ScriptError)
+        -> LocalRequest
+    {
+        let isForced = words.takeFlag("--force")
+        let retries = words.takeFlag("--patient")
+        let command: Command
+        switch try words.next("something that a host can be asked to do") as RequestVerb {
+        case .members: return .members(try words.rest().map(entry).map(\.member), id: id)
+        case .transfer: command = .transfer(to: words.nextIfPresent())
+        case .add:
+            command = try .admit(
+                name: words.next(),
+                role: words.nextIfPresent().map(ScriptWords.role) ?? .voter
+            )
+        case .remove: command = .remove(name: try words.next())
+        case .replace: command = try .replace(name: words.next(), by: words.next())
+        case .set where words.peek?.contains("=") == true:
+            command = .settings(try Self.settingsChange(words.rest()))
+        case .set: command = try .set(name: words.next(), Self.memberChange(words.rest()))
+        case .drain: command = .drain(name: try words.next())
+        case .undrain: command = .undrain(name: try words.next())
+        case .pause: command = .pause(milliseconds: UInt64(try words.nextSpan().millisecondsUp))
+        case .resume: command = .resume
+        }
+        return .command(Ask(id: id, command: command, force: isForced), retriesIfPostponed: retries)
+    }
+
+    private static func memberChange(_ assignments: [String]) throws(ScriptError) -> MemberChange {
         var change = MemberChange()
-        for word in words {
-            let pair = word.split(separator: "=").map(String.init)
-            switch (pair[0], pair.last ?? "") {
-            case ("role", let value): change.role = try role(value)
-            case ("priority", let value): change.priority = UInt16(value)
-            case ("address", let value): change.addresses = [value]
-            case ("label", let value): change.labels = [Label(key: "label", value: value)]
-            default: throw Unplayable("a member has no '\(pair[0])'")
+        for assignment in assignments {
+            let (key, value) = try keyAndValue(of: assignment)
+            switch try ScriptWords.value(of: key, "a property of a member") as MemberProperty {
+            case .role: change.role = try ScriptWords.role(value)
+            case .priority: change.priority = UInt16(value)
+            case .address: change.addresses = [value]
+            case .label: change.labels = [Label(key: key, value: value)]
             }
         }
         return change
     }
 
-    private func settingsChange(_ words: ArraySlice<String>) throws -> SettingsChange {
+    private static func settingsChange(_ assignments: [String]) throws(ScriptError)
+        -> SettingsChange
+    {
         var change: SettingsChange = [:]
-        for word in words {
-            let pair = word.split(separator: "=").map(String.init)
-            guard let setting = Setting.allCases.first(where: { $0.name == pair[0] }) else {
-                throw Unplayable("there is no setting '\(pair[0])'")
+        for assignment in assignments {
+            let (key, value) = try keyAndValue(of: assignment)
+            guard let setting = Setting.allCases.first(where: { $0.name == key }) else {
+                throw ScriptError("there is no setting '\(key)'")
             }
-            let value = pair.last ?? ""
-            let named =
-                ["no": 0, "yes": 1, "off": 0, "on": 1][value] ?? Admission(rawValue: value)?.number
-            change[setting] =
-                try named ?? UInt32(value) ?? UInt32(span(value).millisecondsUp)
+            change[setting] = try settingValue(value)
         }
         return change
+    }
+
+    /// Reads a switch, a mode of admission, a number, or a length of time.
+    private static func settingValue(_ word: String) throws(ScriptError) -> UInt32 {
+        if let number = switchValues[word] ?? Admission(rawValue: word)?.number ?? UInt32(word) {
+            return number
+        }
+        return UInt32(try ScriptWords.span(word).millisecondsUp)
+    }
+
+    private static func keyAndValue(of assignment: String) throws(ScriptError) -> (String, String) {
+        guard let halves = ScriptWords.halves(of: assignment, around: "=") else {
+            throw ScriptError("'\(assignment)' has no value; write key=value")
+        }
+        return halves
     }
 }

@@ -4,32 +4,79 @@ import ElectTypes
 import Election
 import Paxos
 
+// The commands of a script that create hosts, and choose their releases.
+
 extension Stage {
-    /// `n1`, `n2:witness`, `n3:observer`, `n4:0` (a priority), `n5:ephemeral` (forgotten after 5 s).
-    func entry(_ word: String) -> (label: String, member: MemberEntry) {
+    /// `founded` lets the story begin at this time, by which the founders have a leader.
+    private static let foundingEnd = Instant.zero + .milliseconds(200)
+    private static let ephemeralLabel = Label(key: ForgetAfter.label, value: "5s")
+
+    func play(_ verb: SetupVerb, _ words: inout ScriptWords) throws(ScriptError) {
+        switch verb {
+        case .nodes: try addFounders(words.rest())
+        case .founded:
+            try addFounders(words.rest())
+            for host in hosts { start(host) }
+            advance(by: Self.foundingEnd - now)
+            clearLog()
+        case .spare:
+            for word in words.rest() { addBlankHost(try entry(word), origin: .join) }
+        case .copy:
+            let original = try nextHost(&words)
+            addHost(try words.next(), member: original.member, record: original.record)
+        case .namesake:
+            let member = MemberEntry(id: try nextHost(&words).member.id.namesake)
+            addBlankHost((try words.next(), member), origin: .join)
+        case .release: try setProtocolVersions(words.rest())
+        }
+    }
+
+    /// Reads a host with its properties, as in `n1`, `n2:witness`, `n3:0` for a priority, or `n4:ephemeral`.
+    /// A host that already exists keeps its identity.
+    func entry(_ word: String) throws(ScriptError) -> (label: String, member: MemberEntry) {
         let parts = word.split(separator: ":").map(String.init)
-        let key = PublicKey(words: (UInt64(parts[0].drop { !$0.isNumber }) ?? 0, 0, 0, 1))
-        var member = MemberEntry(id: host(parts[0])?.member.id ?? NodeID(name: parts[0], key: key))
-        for part in parts.dropFirst() {
-            member.role = VotingRole.allCases.first { "\($0)" == part } ?? member.role
-            if part == "ephemeral" { member.labels = [Label(key: ForgetAfter.label, value: "5s")] }
-            member.priority = UInt16(part) ?? member.priority
+        guard let label = parts.first else { throw ScriptError("'\(word)' names no host") }
+        var member = MemberEntry(id: host(label)?.member.id ?? NodeID(storyName: label))
+        for property in parts.dropFirst() {
+            if let priority = UInt16(property) {
+                member.priority = priority
+            } else if property == "ephemeral" {
+                member.labels = [Self.ephemeralLabel]
+            } else {
+                member.role = try ScriptWords.role(property)
+            }
         }
-        return (parts[0], member)
+        return (label, member)
     }
 
-    func found(_ words: [String]) throws {
-        for word in words where word.hasPrefix("lease=") {
-            let time = UInt32(try span(String(word.dropFirst(6))).millisecondsUp)
-            settings.leaseMilliseconds = time
-            settings.heartbeatMilliseconds = time / 5
+    /// Reads the founders, and an optional setting such as `lease=100ms`.
+    private func addFounders(_ words: [String]) throws(ScriptError) {
+        var founders: [(label: String, member: MemberEntry)] = []
+        for word in words {
+            if case ("lease", let value)? = ScriptWords.halves(of: word, around: "=") {
+                settings.leaseMilliseconds = UInt32(try ScriptWords.span(value).millisecondsUp)
+                settings.heartbeatMilliseconds = settings.leaseMilliseconds / 5
+            } else {
+                founders.append(try entry(word))
+            }
         }
-        let entries = words.filter { !$0.contains("=") }.map(entry)
-        let list = InitialList(entries.map { InitialList.Entry(name: $0.label, addresses: []) })
-        for entry in entries { add(entry, origin: .bootstrap(list)) }
+        let list = InitialList(founders.map { InitialList.Entry(name: $0.label, addresses: []) })
+        for founder in founders { addBlankHost(founder, origin: .bootstrap(list)) }
     }
 
-    func add(_ entry: (label: String, member: MemberEntry), origin: Origin) {
-        add(entry.label, entry.member, Record(node: entry.member.id, origin: origin))
+    private func addBlankHost(_ entry: (label: String, member: MemberEntry), origin: Origin) {
+        addHost(
+            entry.label,
+            member: entry.member,
+            record: Record(node: entry.member.id, origin: origin)
+        )
+    }
+
+    /// Reads hosts followed by a range of versions, as in `n1 n2 1-2`.
+    private func setProtocolVersions(_ words: [String]) throws(ScriptError) {
+        guard let (first, last) = words.last.flatMap({ ScriptWords.halves(of: $0, around: "-") }),
+            let oldest = UInt8(first), let newest = UInt8(last)
+        else { throw ScriptError("write: release n1 n2 1-2") }
+        for label in words.dropLast() { try host(named: label).protocolVersions = oldest...newest }
     }
 }

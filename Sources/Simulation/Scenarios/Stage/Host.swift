@@ -4,121 +4,93 @@ import Election
 import Paxos
 import Placement
 
-/// A host of a story: its disk, its lease page, its own clock, and its process if it runs.
+/// A host of a story: its disk, its lease page, its own clock, and its replica while the daemon runs.
 final class Host {
-    /// The name in the story. A copy of a disk has another name here than in its identity.
-    let label: String
-    /// Its place among the hosts of the story.
-    let number: Int
-    var member: MemberEntry
-    /// The record on its disk.
-    var record: Record
-    /// An older image of the disk.
-    var image: Record?
-    /// The time of the story and of this clock when the rate of the clock last changed, and by how
-    /// many parts per million it runs faster since then.
-    private var anchor: (story: Instant, clock: Instant)
-    private var ppm: Int64 = 0
+    /// How the disk treats a sync. A script names the cases.
+    enum DiskState: String {
+        case good, slow, failing
+    }
 
+    /// The clocks of neighbouring hosts differ by this much, so that a mix-up of clocks shows at once.
+    private static let clockOffset = Span.seconds(1000)
+
+    /// The name in the story. For a copy of a disk, it differs from the name in the host's identity.
+    let label: String
+    /// The position among the hosts of the story, which is also its column in the diagram.
+    let index: Int
+    var member: MemberEntry
+    var ownClock: StoryClock
+    /// How much longer its messages take than those of other hosts.
+    var extraDelay = Span.zero
+
+    // The daemon.
     var replica: Replica<StoryDigest, JobPolicy>?
+    /// The number of the present or the last process.
     var run: UInt64 = 0
-    /// The file beside the record, and the cluster for which it counts.
-    var outlived: (cluster: ClusterID?, survivors: [NodeID]) = (nil, [])
-    /// The file `leaving`, which names an identity.
-    var leaving: NodeID?
-    var writing: Record?
-    var writeDue = Instant.never
-    var disk = Disk.good
-    var jobMemory: JobMemory?
-    var page = Answer.unsure
-    /// Whether its process is paused. Messages wait meanwhile.
     var isPaused = false
-    var inbox: [Letter] = []
-    /// Whether its process ends as soon as it may, and leaves its lease page.
+    /// The messages that have arrived during a pause.
+    var inbox: [Packet] = []
+    /// Whether the process ends as soon as the replica allows it, and leaves its page as it is.
     var isRestarting = false
-    /// The protocol versions of its release.
-    var versions = ProtocolVersion.supported
-    /// Whether its programs hold its leadership, and whether they were asked to end.
-    var isHeld = false
-    var isAsked = false
-    /// The latest end of a lease that these programs have read. They may need until then to end.
-    var jobUntil = Instant.zero
+    var protocolVersions = ProtocolVersion.supported
+    /// Whether the daemon ignores requests to future voters, as release 0.1.0 does.
+    var isOutdated = false
+
+    // The disk and the files.
+    var record: Record
+    var diskState = DiskState.good
+    /// The write that is under way. Its sync never ends while the disk is slow.
+    var pendingWrite: (record: Record, syncsAt: Instant)?
+    /// An older image of the record, which a script can restore.
+    var image: Record?
+    var page = Answer.unsure
+    /// The survivors of recoveries that this cluster has outlived.
+    var outlivedFile: (cluster: ClusterID?, survivors: [NodeID]) = (nil, [])
+    /// The identity that has asked to leave the cluster.
+    var leavingFile: NodeID?
+    /// What the job's policy has saved for the next process.
+    var jobMemory: JobMemory?
+
+    // The job.
     /// Whether it has units for the leader; nil in a story without a job, or for an older release.
     var hasJob: Bool?
     /// The names of its units, if the story gives them.
     var units: [Inventory.Item] = []
-    /// What its replica knows about the job.
+    /// Whether programs hold its leadership, and whether the replica has asked them to end.
+    var isHeld = false
+    var isAskedToLetGo = false
+    /// The latest end of a lease that those programs have read. They may need until then to end.
+    var programsRunUntil = Instant.zero
+    /// What its replica was last told about the job.
     var job = LocalJob()
-    /// Whether it ignores the tag for future voters, as release 0.1.0 does.
-    var isOutdated = false
-    /// How much longer its messages take than those of other hosts.
-    var distance = Span.zero
 
-    enum Disk: String {
-        case good, slow, failing
-    }
-
-    init(label: String, number: Int, member: MemberEntry, record: Record) {
+    init(label: String, index: Int, member: MemberEntry, record: Record) {
         self.label = label
-        self.number = number
+        self.index = index
         self.member = member
         self.record = record
-        anchor = (.zero, .zero + .milliseconds(1_000_000 * (number + 1)))
+        ownClock = StoryClock(initialReading: .zero + Self.clockOffset * (index + 1))
     }
 
-    /// The time on this host's clock.
-    func clock(_ now: Instant) -> Instant {
-        let gone = (now - anchor.story).nanoseconds
-        return anchor.clock + Span(nanoseconds: gone + gone * ppm / 1_000_000)
-    }
+    /// What this host's clock shows at a true time.
+    func clock(_ now: Instant) -> Instant { ownClock.reading(at: now) }
 
-    /// The time of the story at which this host's clock shows `instant`.
-    func story(_ instant: Instant) -> Instant {
-        if instant == .never { return .never }
-        let ahead = (instant - anchor.clock).nanoseconds
-        guard ppm != 0 else { return anchor.story + Span(nanoseconds: ahead) }
-        // Rounded up: the clock must show that instant by then.
-        return anchor.story + Span(nanoseconds: ahead * 1_000_000 / (1_000_000 + ppm) + 2)
-    }
+    /// Whether an application on this host believes that the host leads.
+    func leads(_ now: Instant) -> Bool { page.standing == .leader && page.validUntil > clock(now) }
 
-    /// Changes the rate of the clock from now on. Its time does not jump.
-    func slew(_ ppm: Int64, from now: Instant) {
-        anchor = (now, clock(now))
-        self.ppm = ppm
-    }
-
-    /// Whether an application on this host believes that it leads.
-    func leads(_ now: Instant) -> Bool {
-        page.standing == .leader && page.validUntil > clock(now)
-    }
-
-    /// Ends the process. The lease page stays, because it is not part of the process.
-    func die() {
-        replica = nil
-        writing = nil
-        writeDue = .never
-        inbox = []
-        isPaused = false
-        isRestarting = false
-    }
-}
-
-extension Host {
-    /// The slot and the epoch of the newest decree on its disk.
+    /// The slot and the epoch of the newest decree on its disk; zero without one.
     var slot: Slot { record.decided?.slot ?? 0 }
     var epoch: UInt64 { record.decided?.epoch ?? 0 }
 
-    /// A member by that decree.
+    /// A member according to that decree.
     func member(named name: String) -> MemberEntry? { record.decided?.state.member(named: name) }
 
-    /// How a diagram draws its line now.
-    var line: Diagram.Line {
-        if replica == nil { return .down }
-        if isPaused { return .paused }
-        return switch page.standing {
-        case .leader: .leads
-        case .follower: .follows
-        case .unsure: .unsure
-        }
+    /// Ends the daemon, and loses its unfinished write. The lease page stays, because it is a file.
+    func endProcess() {
+        replica = nil
+        pendingWrite = nil
+        inbox = []
+        isPaused = false
+        isRestarting = false
     }
 }

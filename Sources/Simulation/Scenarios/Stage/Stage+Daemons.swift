@@ -1,32 +1,140 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
 import Paxos
+import Placement
+
+// The shell around each replica: it starts the replica, gives it one input at a time, and carries out
+// its effects in order.
 
 extension Stage {
-    /// The process is killed. A write that is under way is lost.
-    func crash(_ host: Host) {
-        host.die()
-        annotate(host, .crashes, "is killed")
+    /// Starts a new process, which replaces a running one.
+    func start(_ host: Host) {
+        runCount += 1
+        host.endProcess()
+        host.run = runCount
+        // A starting daemon writes its record again.
+        host.record.id = RecordID(host.record.id.number + 1)
+        let inheritsLease =
+            host.leads(now) && host.page.decree != nil && host.page.decree == host.record.decided
+        if !inheritsLease { host.page = .unsure }
+        host.replica = Replica(seed: runCount)
+        host.job = LocalJob()
+        step(
+            host,
+            .started(
+                recoveredState(
+                    of: host,
+                    inheritedLeaseEnd: inheritsLease ? host.page.validUntil : nil
+                )
+            )
+        )
+        if host.hasJob != nil { reportUnits(of: host) }
+        connectToAll(host)
     }
 
+    private func recoveredState(of host: Host, inheritedLeaseEnd: Instant?) -> Recovered {
+        var recovered = Recovered(
+            record: host.record,
+            member: host.member,
+            clusterName: "story",
+            settings: settings,
+            run: host.run,
+            inherited: inheritedLeaseEnd
+        )
+        recovered.own.versions = host.protocolVersions
+        recovered.own.limits = limits
+        if host.outlivedFile.cluster == host.record.cluster {
+            recovered.outlived = host.outlivedFile.survivors
+        }
+        recovered.hasAskedToLeave = host.leavingFile == host.member.id
+        recovered.savedPolicy = host.jobMemory?.text ?? ""
+        return recovered
+    }
+
+    func step(_ host: Host, _ input: Input) {
+        let time = host.clock(now)
+        guard let effects = host.replica?.step(input, at: time) else { return }
+        saveFiles(of: host)
+        for effect in effects { perform(effect, on: host) }
+        if host.isRestarting, host.replica?.mayRestart(at: time) == true {
+            log(host, .crash, "ends for a restart")
+            return host.endProcess()
+        }
+        followJob(on: host)
+    }
+
+    private func saveFiles(of host: Host) {
+        guard let replica = host.replica else { return }
+        if replica.policy.memory.epoch > 0 { host.jobMemory = replica.policy.memory }
+        host.outlivedFile = (host.record.cluster, replica.outlived)
+        host.leavingFile = replica.hasAskedToLeave ? host.member.id : nil
+    }
+
+    private func perform(_ effect: Effect, on host: Host) {
+        switch effect {
+        case .withdraw:
+            log("\(host.label) withdraws its answer")
+            publishPage(on: host)
+        case .publish: publishPage(on: host)
+        case .write(let record):
+            host.pendingWrite = (record, syncsAt: host.diskState == .slow ? .never : now + syncTime)
+        case .send(let envelope): send(envelope, from: host)
+        case .emit(let event): handle(event, on: host)
+        }
+    }
+
+    private func publishPage(on host: Host) {
+        guard let answer = host.replica?.answer(at: host.clock(now)) else { return }
+        host.page = answer
+        guard host.leads(now) else { return }
+        if host.isHeld { host.programsRunUntil = max(host.programsRunUntil, answer.validUntil) }
+        checkLease(of: host)
+    }
+
+    private func handle(_ event: Event, on host: Host) {
+        log(event, on: host)
+        check(event, on: host)
+        switch event {
+        case .stopped, .storageFailed, .removed, .superseded:
+            host.endProcess()
+            host.page = .unsure
+        default: break
+        }
+    }
+
+    func finishSync(on host: Host) {
+        guard let record = host.pendingWrite.take()?.record else { return }
+        guard host.diskState != .failing else { return step(host, .storageFailed) }
+        drawSync(of: record, on: host)
+        host.record = record
+        step(host, .stored(record.id))
+    }
+
+    // What a script can do to a daemon.
+
+    func crash(_ host: Host) {
+        host.endProcess()
+        log(host, .crash, "is killed")
+    }
+
+    /// Ends a pause. The daemon first notices its expired timer, and then reads the waiting messages.
     func resume(_ host: Host) {
         host.isPaused = false
-        annotate(host, .starts, "continues, " + (host.leads(now) ? "leading" : "not leading"))
+        log(host, .start, "continues, " + (host.leads(now) ? "leading" : "not leading"))
         if let deadline = host.replica?.deadline, deadline <= host.clock(now) {
             step(host, .deadline)
         }
         let inbox = host.inbox
         host.inbox = []
-        for letter in inbox { arrive(letter) }
+        for packet in inbox { deliver(packet) }
     }
 
-    /// The disk is lost. The process ends, and the next one has a new identity.
+    /// Destroys the disk. The process ends, and the next one has a new identity.
     func wipe(_ host: Host) {
         if host.replica != nil { crash(host) }
-        annotate(host, .breaks, "loses its disk")
-        host.member.id = host.member.id.rekeyed(by: 1)
+        log(host, .trouble, "loses its disk")
+        host.member.id = host.member.id.successor
         host.record = Record(node: host.member.id, origin: .join)
         host.page = .unsure
         host.jobMemory = nil

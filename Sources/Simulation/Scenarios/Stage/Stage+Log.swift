@@ -2,38 +2,105 @@
 
 import Election
 import Paxos
-import Placement
+
+// How a stage tells what happens: as a line of text and, for most things, as an entry in its diagram.
 
 extension Stage {
+    private static let timeWidth = 6
+
+    /// Adds a line that begins with the time in milliseconds.
+    func log(_ text: String) {
+        let elapsed = now - Instant.zero
+        let tenths = elapsed.wholeMicroseconds % 1000 / 100
+        let time = "\(elapsed.wholeMilliseconds).\(tenths)"
+        let padding = String(repeating: " ", count: max(0, Self.timeWidth - time.count))
+        lines.append("\(padding)\(time)  \(text)")
+    }
+
+    /// Tells what a host does, or what happens to it. Without a mark, the diagram leaves it out.
+    func log(_ host: Host, _ mark: Diagram.Mark?, _ text: String) {
+        log("\(host.label) \(text)")
+        if let mark { draw(.mark(mark, text), on: host) }
+    }
+
+    func log(_ event: Event, on host: Host) {
+        events.append((host.label, event))
+        log(host, event.mark, "\(event)")
+    }
+
+    func log(_ packet: Packet, _ fate: Diagram.Fate, remark: String? = nil) {
+        guard !hiddenKinds.contains(packet.kind) else { return }
+        log(remark.map { "\(packet) (\($0))" } ?? "\(packet)")
+        // However often a message is sent, the diagram shows only its first attempt and its first arrival.
+        let isFirst: Bool =
+            switch fate {
+            case .delivered, .deliveredLate:
+                drawnMessages[packet.senderRun, default: []].insert(packet.envelope.number).inserted
+            case .lost, .underWay: packet.envelope.attempt == 0 && packet.receiverRun != nil
+            }
+        guard isFirst else { return }
+        draw(
+            .arrow(from: packet.from.index, label: packet.envelope.message.body.arrowLabel, fate),
+            on: packet.to
+        )
+    }
+
+    /// Forgets what has happened so far, which was only the preparation of the story.
+    func clearLog() {
+        lines = []
+        events = []
+    }
+
+    // The diagram alone.
+
+    func beginDiagram() {
+        diagram = Diagram(hostNames: hosts.map(\.label), states: hostStates, showsTime: true)
+        diagramStart = now
+    }
+
     /// Writes a sentence across the diagram.
-    func remark(_ text: String) {
-        diagram.lines = hosts.map(\.line)
-        diagram.add(.note(text), at: elapsed)
+    func drawNote(_ text: String) {
+        diagram.states = hostStates
+        diagram.add(.note(text), at: now - diagramStart)
     }
 
-    func draw(_ what: Diagram.What, on host: Host) {
-        diagram.lines = hosts.map(\.line)
-        diagram.add(what, on: host.number, at: elapsed)
-    }
-
-    func drawWrite(_ host: Host, _ record: Record) {
+    /// Marks a sync that makes a vote or a promise durable. A promise to the host itself is left out,
+    /// because the diagram already shows its candidacy.
+    func drawSync(of record: Record, on host: Host) {
         if let accepted = record.accepted, accepted != host.record.accepted {
-            let text = "accepted \(accepted.value.slot) by \(accepted.ballot), on disk"
-            draw(.mark(.durable, text), on: host)
+            draw(
+                .mark(.sync, "accepted \(accepted.value.slot) by \(accepted.ballot), on disk"),
+                on: host
+            )
         } else if record.promised != host.record.promised, record.promised.owner != record.node {
-            // A host's promise to itself is drawn as its ballot.
-            draw(.mark(.durable, "promised \(record.promised), on disk"), on: host)
+            draw(.mark(.sync, "promised \(record.promised), on disk"), on: host)
         }
+    }
+
+    var hostStates: [Diagram.HostState] {
+        hosts.map { host in
+            if host.replica == nil { return .down }
+            if host.isPaused { return .paused }
+            switch host.page.standing {
+            case .leader: return .leader
+            case .follower: return .follower
+            case .unsure: return .unsure
+            }
+        }
+    }
+
+    private func draw(_ entry: Diagram.Entry, on host: Host) {
+        diagram.states = hostStates
+        diagram.add(entry, on: host.index, at: now - diagramStart)
     }
 }
 
 extension Message.Body {
-    /// The label at the message's arrow.
-    var caption: String {
+    /// A text that is shorter than the description, because it must fit between two hosts.
+    fileprivate var arrowLabel: String {
         switch self {
-        case .canvassReply(let reply):
-            reply.blank != nil && reply.serves
-                ? "blank" : reply.serves ? "free" : reply.freeIn > .zero ? "bound" : "not free"
+        case .canvassReply(let reply) where reply.serves: reply.blank == nil ? "free" : "blank"
+        case .canvassReply(let reply): reply.freeIn > .zero ? "bound" : "not free"
         case .prepare(let request): "prepare \(request.prepare.ballot)"
         case .promise(let reply):
             "promise \(reply.promise.ballot)"
@@ -43,25 +110,25 @@ extension Message.Body {
         case .heartbeat(let heartbeat): "heartbeat \(heartbeat.ballot)"
         case .ack(let ack): "ack \(ack.ballot)"
         case .decided(let decree): "decided \(decree.slot)"
-        case .refuse(let refusal):
-            "no: " + (refusal.reason == .promised ? "\(refusal.promised)" : "\(refusal.reason)")
+        case .refuse(let refusal) where refusal.reason == .promised: "no: \(refusal.promised)"
+        case .refuse(let refusal): "no: \(refusal.reason)"
         default: description
         }
     }
 }
 
 extension Event {
-    /// The sign on the host's line; nil if the diagram leaves the event out.
-    var mark: Diagram.Mark? {
+    /// The symbol on the host's line; nil if the diagram leaves the event out.
+    fileprivate var mark: Diagram.Mark? {
         switch self {
         case .canvassing, .follows: nil
-        case .started: .starts
-        case .decided: .learns
-        case .candidacy: .stands
-        case .leads: .leads
-        case .ceased: .ceases
+        case .started: .start
+        case .decided: .decision
+        case .candidacy: .candidacy
+        case .leads: .leaseBegins
+        case .ceased: .leaseEnds
         case .unsure: .unsure
-        default: .says
+        default: .otherEvent
         }
     }
 }

@@ -2,12 +2,72 @@
 
 import Election
 import Paxos
-import Placement
+
+// The network of a story. Sessions begin without a handshake, and a message arrives after a fixed delay
+// unless the script holds it back or cuts its path.
+
+extension Stage {
+    /// Begins a new session with each other running host, upon which both ends send their Hello.
+    func connectToAll(_ host: Host) {
+        for peer in hosts where peer.replica != nil && peer.member.id != host.member.id {
+            sessionStarts[[host.run, peer.run]] = now
+            step(host, .connected(peer.member.id))
+            step(peer, .connected(host.member.id))
+        }
+    }
+
+    /// If a disk was copied, several hosts have the receiver's identity, and each of them gets the message.
+    func send(_ envelope: Envelope, from sender: Host) {
+        for receiver in hosts where receiver.member.id == envelope.to && receiver !== sender {
+            let packet = Packet(
+                from: sender,
+                to: receiver,
+                senderRun: sender.run,
+                receiverRun: receiver.replica == nil ? nil : receiver.run,
+                sessionStart: receiver.clock(sessionStarts[[sender.run, receiver.run]] ?? now),
+                envelope: envelope,
+                arrivesAt: now + packetDelay + sender.extraDelay
+            )
+            if cuts.contains(where: { $0.matches(packet) }) {
+                log(packet, .lost, remark: "lost")
+            } else if holds.contains(where: { $0.matches(packet) }) {
+                log(packet, .underWay, remark: "held")
+                heldBack.append(packet)
+            } else {
+                inFlight.append(packet)
+            }
+        }
+    }
+
+    /// Only the process for which a message was sent could decrypt it, so no later one receives it.
+    func deliver(_ packet: Packet) {
+        let receiver = packet.to
+        guard receiver.replica != nil, receiver.run == packet.receiverRun else {
+            return log(packet, .lost, remark: "not received")
+        }
+        guard !receiver.isPaused else { return receiver.inbox.append(packet) }
+        log(packet, now > packet.arrivesAt ? .deliveredLate : .delivered)
+        var message = packet.envelope.message
+        if receiver.isOutdated { message.body.dropFutureVoterTag() }
+        step(
+            receiver,
+            .received(message, from: packet.from.member.id, session: packet.sessionStart)
+        )
+    }
+
+    /// Cuts all paths between hosts on different sides.
+    func partition(into sides: [[String]]) {
+        for side in sides {
+            for receiver in sides.filter({ $0 != side }).joined() {
+                cuts += side.map { PacketFilter(from: $0, to: receiver) }
+            }
+        }
+    }
+}
 
 extension Message.Body {
-    /// Clears `isForFutureVoter`, which release 0.1.0 ignores, so that a story can imitate
-    /// that release in a mixed cluster.
-    mutating func dropFutureVoterTag() {
+    /// Clears `isForFutureVoter`, which release 0.1.0 does not know.
+    fileprivate mutating func dropFutureVoterTag() {
         switch self {
         case .prepare(var request):
             request.isForFutureVoter = false

@@ -2,39 +2,40 @@
 
 import Election
 import Paxos
-import Placement
 
-// Scenarios: what they ask of the stage, and the diagram.
+// The interface for scenarios and tests, which play commands and then make claims about the result.
 
 extension Stage {
-    /// Runs these commands, and then begins the diagram.
+    /// Plays these commands as a preparation, and then begins the diagram.
     convenience init(_ commands: String...) {
         self.init()
-        hiddenKinds.formUnion(["canvass", "join"])
+        hiddenKinds.formUnion([.canvass, .join])
         for command in commands { run(command) }
-        diagram = Diagram(columns: hosts.map(\.label), showsTime: true, lines: hosts.map(\.line))
-        diagramStart = now
-        lines = []
+        beginDiagram()
+        clearLog()
     }
 
-    /// Runs commands that are known to be right.
+    /// Plays commands that are part of the source code, so that a wrong one is a programming error.
     func run(_ commands: String...) {
         for command in commands {
             do { try play(command) } catch { preconditionFailure("\(command): \(error)") }
         }
     }
 
+    // Questions.
+
     subscript(label: String) -> Host {
         guard let host = host(label) else { preconditionFailure("no host \(label) in this story") }
         return host
     }
 
-    /// The leader by the lease pages; nil if there is none or more than one.
+    /// The leader according to the lease pages; nil if there is none, or more than one.
     var leader: String? {
         let leaders = hosts.filter { $0.leads(now) }
-        return leaders.count == 1 ? leaders[0].label : nil
+        return leaders.count == 1 ? leaders.first?.label : nil
     }
 
+    /// What the host's replica would answer at this moment.
     func standing(_ label: String) -> Standing {
         let host = self[label]
         return host.replica?.answer(at: host.clock(now)).standing ?? .unsure
@@ -43,38 +44,54 @@ extension Stage {
     /// The leader that every other running host follows; nil if there is none.
     var commonLeader: String? {
         guard let leader else { return nil }
-        let isCommon = hosts.allSatisfy { host in
-            host.replica == nil || host.label == leader
-                || (standing(host.label) == .follower
-                    && host.page.decree?.leader == self[leader].member.id)
+        let others = hosts.filter { $0.replica != nil && $0.label != leader }
+        let allFollow = others.allSatisfy { host in
+            standing(host.label) == .follower && host.page.decree?.leader == self[leader].member.id
         }
-        return isCommon ? leader : nil
+        return allFollow ? leader : nil
     }
 
-    /// Whether every running host says that it is unsure, and no page names its host as leader.
-    var areAllUnsure: Bool {
-        hosts.allSatisfy {
-            !$0.leads(now) && ($0.replica == nil || standing($0.label) == .unsure)
+    /// Whether every running host says that it is unsure, and no page names its own host as the leader.
+    var areAllUnsure: Bool { hosts.allSatisfy { !$0.leads(now) && standing($0.label) == .unsure } }
+
+    /// The results of the commands that were submitted to this host, in their order.
+    func results(on label: String) -> [Outcome] {
+        events.compactMap { host, event in
+            if host == label, case .answered(_, let outcome) = event { outcome } else { nil }
         }
     }
 
-    /// Whether a line of the story has this text.
+    /// The epochs in which a host has begun to lead since the preparation.
+    var ledEpochs: [UInt64] {
+        events.compactMap { _, event in if case .leads(let epoch) = event { epoch } else { nil } }
+    }
+
+    func hasCeasedToLead(_ label: String) -> Bool {
+        events.contains { host, event in if case .ceased = event { host == label } else { false } }
+    }
+
+    /// Whether any of the `lines` contains this text, for the tests of what operators get to read.
     func tells(_ text: String) -> Bool { lines.contains { $0.contains(text) } }
+
+    // Claims.
 
     func claim(_ summary: String, _ holds: Bool) {
         claims.append(Claim(summary: summary, holds: holds))
     }
 
-    /// Lets time pass until this is so.
-    func claim(_ summary: String, soon isSo: @autoclosure () -> Bool) {
-        claim(summary, run(until: isSo()))
+    /// Lets time pass until the claim holds, but for at most a minute.
+    func claim(_ summary: String, soon condition: @autoclosure () -> Bool) {
+        claim(summary, run(until: condition()))
     }
 
-    /// Ends the story, with two claims that every story makes.
+    /// Ends the story with the two claims that every story makes.
     func act(_ title: String? = nil) -> Act {
-        claim("at no moment did two hosts lead, and no epoch had two leaders", !tells("TWO LEA"))
-        claim("no slot has two decrees", !tells("TWO DECREES"))
-        diagram.lines = hosts.map(\.line)
+        claim(
+            "at no moment did two hosts lead, and no epoch had two leaders",
+            !breaches.contains(.twoLeaders)
+        )
+        claim("no slot has two decrees", !breaches.contains(.twoDecrees))
+        diagram.states = hostStates
         return Act(title: title, diagram: diagram, claims: claims)
     }
 }

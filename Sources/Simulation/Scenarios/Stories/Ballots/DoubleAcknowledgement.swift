@@ -6,14 +6,28 @@ import Paxos
 // Two majorities always share a voter, but this helps only if that voter remembers its promises.
 // Here two candidates ask it: in a naive protocol, in Paxos, and as a real host (R8, R9).
 
-private struct Agreeable: PaperRole {
-    var yes: Set<Int> = []
-    var leads: Bool { yes.count > 2 }
+private let hostNames = ["n1", "n2", "n3", "n4", "n5"]
 
-    mutating func receive(_ message: String, from sender: Int) -> [Outgoing<String>] {
-        if message == "may I lead?" { return [Outgoing(to: sender, message: "yes")] }
-        yes.insert(sender)
-        return []
+/// A node that votes for every candidate that asks it.
+private struct ForgetfulVoter: PaperRole {
+    enum Message: String, CustomStringConvertible {
+        case request = "may I lead?"
+        case vote = "yes"
+
+        var description: String { rawValue }
+    }
+
+    var supporters: Set<String> = []
+
+    var leads: Bool { supporters.count > hostNames.count / 2 }
+
+    mutating func receive(_ message: Message, from sender: String) -> [Outgoing<Message>] {
+        switch message {
+        case .request: return [.send(.vote, to: sender)]
+        case .vote:
+            supporters.insert(sender)
+            return []
+        }
     }
 }
 
@@ -24,47 +38,47 @@ extension Scenario {
         source: "L. Lamport, Paxos Made Simple, 2001, section 2.2, P1a"
     ) { [naiveElection(), electionByBallot(), electionOfHosts()] }
 
-    private static var five: [String] { ["n1", "n2", "n3", "n4", "n5"] }
-
     private static func naiveElection() -> Act {
-        var stage = PaperStage(five) { _ in Agreeable() }
-        stage.run(on: "n1") { _ in [0, 1, 2].map { Outgoing(to: $0, message: "may I lead?") } }
-        stage.run(on: "n5") { _ in [4, 3, 2].map { Outgoing(to: $0, message: "may I lead?") } }
+        var stage = PaperStage(hostNames) { _ in ForgetfulVoter() }
+        stage.send(.request, from: "n1", to: "n1", "n2", "n3")
+        stage.send(.request, from: "n5", to: "n5", "n4", "n3")
         stage.deliverAll()
-        for name in ["n1", "n5"] { stage.annotate(name, .breaks, "leads") }
+        for name in ["n1", "n5"] { stage.annotate(name, .trouble, "leads") }
         stage.claim(
             "n1 and n5 both count three of five: two lead",
-            stage.roles[0].leads && stage.roles[4].leads
+            stage["n1"].leads && stage["n5"].leads
         )
         stage.claim(
             "n3 is in both majorities",
-            stage.roles[0].yes.contains(2) && stage.roles[4].yes.contains(2)
+            stage["n1"].supporters.contains("n3") && stage["n5"].supporters.contains("n3")
         )
         return stage.act("The naive protocol")
     }
 
     private static func electionByBallot() -> Act {
-        var stage = PaperNode.stage(five, values: ["A", "-", "-", "-", "B"])
-        stage.run(on: "n1") { $0.stand() }
-        stage.run(on: "n5") { $0.stand() }
-        stage.lose("n1", to: "n4", "n5")
-        stage.lose("n5", to: "n1", "n2")
-        stage.deliver("n1", to: "n2", "n3")
-        stage.deliver("n5", to: "n4", "n3")
-        stage.deliver("n2", to: "n1")
-        stage.deliver("n3", to: "n1", "n5")
-        stage.deliver("n4", to: "n5")
-        stage.lose("n1", to: "n4", "n5")
-        stage.lose("n5", to: "n1", "n2")
-        stage.deliver("n1", to: "n2", "n3")
-        stage.deliver("n5", to: "n4", "n3")
+        var stage = PaperNode.stage(hostNames)
+        stage.run(on: "n1") { $0.propose("A") }
+        stage.run(on: "n5") { $0.propose("B") }
+        // Both Prepares reach n3, and both candidates get three promises.
+        stage.lose(from: "n1", to: "n4", "n5")
+        stage.lose(from: "n5", to: "n1", "n2")
+        stage.deliver(from: "n1", to: "n2", "n3")
+        stage.deliver(from: "n5", to: "n4", "n3")
+        stage.deliver(from: "n2", to: "n1")
+        stage.deliver(from: "n3", to: "n1", "n5")
+        stage.deliver(from: "n4", to: "n5")
+        // The Accepts take the same paths.
+        stage.lose(from: "n1", to: "n4", "n5")
+        stage.lose(from: "n5", to: "n1", "n2")
+        stage.deliver(from: "n1", to: "n2", "n3")
+        stage.deliver(from: "n5", to: "n4", "n3")
         stage.deliverAll()
-        stage.annotate("n5", .learns, "B is chosen")
+        stage.annotate("n5", .decision, "B is chosen")
         stage.claim(
             "n3 promised both and accepts the higher one only: B is chosen",
-            stage.roles[4].chosen == "B"
+            stage["n5"].chosen == "B"
         )
-        stage.claim("n1 has two of five, and knows that it has lost", stage.roles[0].chosen == nil)
+        stage.claim("n1 has two of five, and knows that it has lost", stage["n1"].chosen == nil)
         return stage.act("The same with ballots")
     }
 

@@ -16,28 +16,28 @@ extension Scenario {
     ) { [duelWithoutSuccession(), duelWithSuccession()] }
 
     private static func duelWithoutSuccession() -> Act {
-        var stage = PaperNode.stage(["n1", "n2", "n3"], values: ["A", "-", "B"])
-        var proposer = "n1"
-        var rival = "n3"
+        var stage = PaperNode.stage(["n1", "n2", "n3"])
+        var proposer = (name: "n1", value: "A")
+        var rival = (name: "n3", value: "B")
         let rounds = 4
-        stage.run(on: proposer) { $0.stand() }
-        stage.deliver(proposer, to: "n2", rival, word: "prepare")
+        stage.run(on: proposer.name) { $0.propose(proposer.value) }
+        stage.deliver(from: proposer.name, to: "n2", rival.name, where: \.isPrepare)
         for _ in 0..<rounds {
             // The rival takes a higher ballot in the meantime.
-            stage.deliver("n2", to: proposer, word: "promise")
-            stage.run(on: rival) { $0.stand() }
-            stage.deliver(rival, to: "n2", proposer, word: "prepare")
-            stage.deliver(proposer, to: "n2", word: "accept")
-            stage.deliver("n2", to: proposer, word: "no")
+            stage.deliver(from: "n2", to: proposer.name, where: \.isPromise)
+            stage.run(on: rival.name) { $0.propose(rival.value) }
+            stage.deliver(from: rival.name, to: "n2", proposer.name, where: \.isPrepare)
+            stage.deliver(from: proposer.name, to: "n2", where: \.isAccept)
+            stage.deliver(from: "n2", to: proposer.name, where: \.isDenial)
             swap(&proposer, &rival)
         }
         stage.claim(
             "\(rounds + 1) ballots were promised by a majority, each above the one before",
-            stage.roles[1].acceptor.promised.round == UInt64(rounds) + 1
+            stage["n2"].acceptor.promised.round == UInt64(rounds) + 1
         )
         stage.claim(
             "no host accepted the value of another one, and nothing is chosen",
-            stage.roles[1].acceptor.accepted == nil && stage.roles.allSatisfy { $0.chosen == nil }
+            stage["n2"].acceptor.accepted == nil && stage.roles.allSatisfy { $0.chosen == nil }
         )
         return stage.act("Without succession")
     }
@@ -45,12 +45,12 @@ extension Scenario {
     private static func duelWithSuccession() -> Act {
         let stage = Stage("founded n1 n2 n3", "show canvass")
         stage.run("crash n1")
-        let before = stage["n3"].record.promised
+        let oldBallot = stage["n3"].record.promised
         stage.claim("n2 leads, n3 follows", soon: stage.commonLeader == "n2")
-        let after = stage["n3"].record.promised
+        let newBallot = stage["n3"].record.promised
         stage.claim(
             "it took one ballot: the next round after the old leader's",
-            after.round == before.round + 1 && after.owner.name == "n2"
+            newBallot.round == oldBallot.round + 1 && newBallot.owner.name == "n2"
         )
         return stage.act("With succession")
     }

@@ -3,8 +3,9 @@
 import Election
 import Paxos
 
-// Nothing goes wrong here. In each of the other stories something does. The lease begins with the
-// first heartbeat that a majority answers, not with the decree (R3, R10 to R15).
+// This is the only story in which nothing goes wrong, so it is the one to read first. Note that the
+// lease does not begin with the decree, but with the first heartbeat that a majority answers (R3, R10
+// to R15).
 
 extension Scenario {
     static let everythingWorks = Scenario(

@@ -31,13 +31,13 @@ extension Scenario {
             "after \(rounds) ballots, each above the one before, nothing is chosen",
             ballots == ballots.sorted() && Set(ballots).count == rounds && stage.decrees[2] == nil
         )
-        stage.claim("no host led in this time", !stage.tells("leads"))
+        stage.claim("no host led in this time", stage.ledEpochs.isEmpty)
         stage.run("# the adversary stops: from here on every message comes in time", "unhold")
-        let fair = stage.now
+        let adversaryStoppedAt = stage.now
         stage.run(until: stage.commonLeader != nil)
         stage.claim(
             "within two leases after that, one host leads and the other follows",
-            stage.now - fair < stage.settings.lease * 2
+            stage.now - adversaryStoppedAt < stage.settings.lease * 2
         )
         return [stage.act()]
     }

@@ -15,7 +15,7 @@ extension Scenario {
     ) {
         let stage = Stage("founded n1 n2 n3 n4 n5")
         stage.run("crash n1", "cut n2>n4 accept", "cut n2>n5 accept")
-        stage.run(until: stage.letters.contains { $0.kind == "accept" })
+        stage.run(until: stage.inFlight.contains { $0.kind == .accept })
         stage.run("crash n2", "heal")
         stage.run(until: stage["n3"].record.accepted != nil)
         stage.claim(
@@ -31,7 +31,7 @@ extension Scenario {
             "slot 3 names the real leader, in epoch 3, and the others follow it",
             stage.decrees[3].map { $0.leader.name == stage.commonLeader && $0.epoch == 3 } ?? false
         )
-        stage.claim("no host ever led in epoch 2", !stage.tells("leads: epoch=2"))
+        stage.claim("no host ever led in epoch 2", !stage.ledEpochs.contains(2))
         return [stage.act()]
     }
 }

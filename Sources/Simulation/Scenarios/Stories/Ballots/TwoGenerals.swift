@@ -15,17 +15,18 @@ extension Scenario {
         "The last message is always in doubt: its sender cannot know whether it arrived.",
         source: "J. Gray, Notes on Data Base Operating Systems, 1978"
     ) {
-        let isEverTold = (1...6).contains { count in
-            let with = conversation(count, "deliver")
-            let without = conversation(count, "drop")
-            return with.replica != without.replica
+        let messageCount = 6
+        let canSenderTell = (1...messageCount).contains { number in
+            let afterArrival = sender(ofMessage: number, isLost: false)
+            let afterLoss = sender(ofMessage: number, isLost: true)
+            return afterArrival == nil || afterArrival?.replica != afterLoss?.replica
         }
         let stage = Stage("founded n1 n2", "show heartbeat ack")
         stage.run("ask n1 set n2 address=n2:9999", "advance 100ms")
         stage.run("# from here on every message is lost", "partition n1 | n2", "advance 1s")
         stage.claim(
-            "after each of 6 messages the sender had the same state, whether it came or was lost",
-            !isEverTold
+            "after each of \(messageCount) messages the sender had the same state, whether it came or was lost",
+            !canSenderTell
         )
         stage.claim("after the cut both hosts say unsure", stage.areAllUnsure)
         stage.claim(
@@ -35,16 +36,16 @@ extension Scenario {
         return [stage.act()]
     }
 
-    /// The sender of the last of `count` messages, after that message was delivered or dropped.
-    private static func conversation(_ count: Int, _ end: String) -> Host {
+    /// Plays a change up to the message with this number, and returns its sender just after that.
+    private static func sender(ofMessage number: Int, isLost: Bool) -> Host? {
         let stage = Stage("founded n1 n2", "hold *>*", "ask n1 set n2 address=n2:9999")
-        for _ in 1..<count {
+        for _ in 1..<number {
             stage.run(until: !stage.heldBack.isEmpty)
             stage.run("deliver")
         }
         stage.run(until: !stage.heldBack.isEmpty)
-        let sender = stage.heldBack[0].from
-        stage.run(end)
+        let sender = stage.heldBack.first?.from
+        stage.run(isLost ? "drop" : "deliver")
         return sender
     }
 }

@@ -3,8 +3,9 @@
 import Election
 import Paxos
 
-// The lease of the old leader ends on its own clock, and only after that can the others elect a
-// leader. The old leader never reported its own proposal as done (R8, R14, R17).
+// A leader that is cut off can still propose, but no majority hears it, so it never reports its
+// proposal as done. Its lease ends on its own clock, and only after that can the others elect a new
+// leader (R8, R14, R17).
 
 extension Scenario {
     static let minorityProposes = Scenario(
@@ -26,9 +27,12 @@ extension Scenario {
         )
         stage.run("# the cut heals", "heal")
         stage.claim("n1 follows n2", soon: stage.commonLeader == "n2")
+        let isReportedAsDone = stage.results(on: "n1").contains { result in
+            if case .done = result { true } else { false }
+        }
         stage.claim(
             "the change that n1 proposed alone was not chosen, and n1 did not report it as done",
-            stage["n1"].member(named: "n3")?.addresses == [] && !stage.tells("n1 done")
+            stage["n1"].member(named: "n3")?.addresses == [] && !isReportedAsDone
         )
         return [stage.act()]
     }

@@ -18,7 +18,7 @@ extension Scenario {
         stage.run("# the switch fails between n1 and n3", "partition n1 | n3", "advance 1500ms")
         stage.claim(
             "n1 led all the time, in epoch 1",
-            stage.leader == "n1" && !stage.tells("n1 no longer leads") && stage["n1"].epoch == 1
+            stage.leader == "n1" && !stage.hasCeasedToLead("n1") && stage["n1"].epoch == 1
         )
         stage.claim("n2 follows it", stage.standing("n2") == .follower)
         stage.claim("n3, which hears no leader, says unsure", stage.standing("n3") == .unsure)

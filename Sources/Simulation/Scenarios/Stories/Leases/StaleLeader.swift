@@ -7,24 +7,45 @@ import Paxos
 // of another leader. With a lease, there is always a gap between the last moment of the old leader
 // and the first one of the new leader (R8, R14 to R16).
 
-private struct Unleased: PaperRole {
-    var x = 1
-    var leads: Bool
-    var told: String?
+/// A node that leads from its election until it hears of a later one, and answers reads meanwhile.
+private struct LeaselessNode: PaperRole {
+    enum Message: CustomStringConvertible {
+        case requestVote
+        case vote
+        case write(Int)
+        case read
+        case value(Int)
 
-    mutating func receive(_ message: String, from sender: Int) -> [Outgoing<String>] {
+        var description: String {
+            switch self {
+            case .requestVote: "vote, term 2"
+            case .vote: "granted, term 2"
+            case .write(let value): "term 2: x = \(value)"
+            case .read: "x?"
+            case .value(let value): "x = \(value)"
+            }
+        }
+    }
+
+    var leads: Bool
+    /// The replicated variable, which a new leader increments.
+    var x = 1
+    /// The reply to this node's own read.
+    var valueRead: Int?
+
+    mutating func receive(_ message: Message, from sender: String) -> [Outgoing<Message>] {
         switch message {
-        case "vote, term 2":
+        case .requestVote:
             leads = false
-            return [Outgoing(to: sender, message: "granted, term 2")]
-        case "granted, term 2":
+            return [.send(.vote, to: sender)]
+        case .vote:
             // Its own vote and this one are two of three.
             leads = true
-            x = 2
-            return [Outgoing(to: 2, message: "term 2: x = 2")]
-        case "term 2: x = 2": x = 2
-        case "x?": return leads ? [Outgoing(to: sender, message: "x = \(x)")] : []
-        default: told = message
+            x += 1
+            return [.send(.write(x), to: sender)]
+        case .write(let value): x = value
+        case .read: if leads { return [.send(.value(x), to: sender)] }
+        case .value(let value): valueRead = value
         }
         return []
     }
@@ -38,25 +59,25 @@ extension Scenario {
     ) { [withoutLease(), withLease()] }
 
     private static func withoutLease() -> Act {
-        var stage = PaperStage(["n1", "n2", "n3", "reader"]) { Unleased(leads: $0 == 0) }
+        var stage = PaperStage(["n1", "n2", "n3", "reader"]) { LeaselessNode(leads: $0 == "n1") }
         stage.annotate("n1 leads in term 1, x = 1; the cut: n1 and a reader | n2 n3")
-        stage.run(on: "n2") { _ in [0, 2].map { Outgoing(to: $0, message: "vote, term 2") } }
-        stage.lose("n2", to: "n1")
-        stage.deliver("n2", to: "n3")
-        stage.deliver("n3", to: "n2")
-        stage.annotate("n2", .leads, "leads, term 2")
-        stage.deliver("n2", to: "n3")
-        stage.run(on: "reader") { _ in [Outgoing(to: 0, message: "x?")] }
-        stage.deliver("reader", to: "n1")
-        stage.deliver("n1", to: "reader")
-        stage.annotate("reader", .breaks, "a stale read")
+        stage.send(.requestVote, from: "n2", to: "n1", "n3")
+        stage.lose(from: "n2", to: "n1")
+        stage.deliver(from: "n2", to: "n3")
+        stage.deliver(from: "n3", to: "n2")
+        stage.annotate("n2", .leaseBegins, "leads, term 2")
+        stage.deliver(from: "n2", to: "n3")
+        stage.send(.read, from: "reader", to: "n1")
+        stage.deliver(from: "reader", to: "n1")
+        stage.deliver(from: "n1", to: "reader")
+        stage.annotate("reader", .trouble, "a stale read")
         stage.claim(
             "n1 and n2 both believe that they lead",
-            stage.roles[0].leads && stage.roles[1].leads
+            stage["n1"].leads && stage["n2"].leads
         )
         stage.claim(
             "the reader gets x = 1 after a majority has stored x = 2",
-            stage.roles[3].told == "x = 1" && stage.roles[1].x == 2 && stage.roles[2].x == 2
+            stage["reader"].valueRead == 1 && stage["n2"].x == 2 && stage["n3"].x == 2
         )
         return stage.act("Without a lease")
     }
@@ -67,23 +88,23 @@ extension Scenario {
             "# the cut: n1 | n2 n3; a reader asks n1 every millisecond",
             "partition n1 | n2 n3"
         )
-        let began = stage.now
-        var lastYes = Span.zero
-        var firstOther = Span.zero
-        while firstOther == .zero, stage.now - began < stage.settings.lease * 4 {
+        let cutTime = stage.now
+        var oldLeaseEnd = Span.zero
+        var newLeaseStart = Span.zero
+        while newLeaseStart == .zero, stage.now - cutTime < stage.settings.lease * 4 {
             stage.run("advance 1ms")
-            if stage.standing("n1") == .leader { lastYes = stage.now - began }
-            if stage.standing("n2") == .leader { firstOther = stage.now - began }
+            if stage.standing("n1") == .leader { oldLeaseEnd = stage.now - cutTime }
+            if stage.standing("n2") == .leader { newLeaseStart = stage.now - cutTime }
         }
         stage.run(until: stage.standing("n3") == .follower)
-        stage.claim("the reader never heard leader from both", lastYes < firstOther)
+        stage.claim("the reader never heard leader from both", oldLeaseEnd < newLeaseStart)
         stage.claim(
-            "n1 said leader for \(lastYes) after the cut and then unsure, less than a lease of "
+            "n1 said leader for \(oldLeaseEnd) after the cut and then unsure, less than a lease of "
                 + "\(stage.settings.lease)",
-            lastYes < stage.settings.lease && stage.standing("n1") == .unsure
+            oldLeaseEnd < stage.settings.lease && stage.standing("n1") == .unsure
         )
         stage.claim(
-            "n2 said leader \(firstOther) after the cut, later than that",
+            "n2 said leader \(newLeaseStart) after the cut, later than that",
             stage.standing("n2") == .leader
         )
         stage.claim(

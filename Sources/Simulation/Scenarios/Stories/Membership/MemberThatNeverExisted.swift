@@ -15,8 +15,8 @@ extension Scenario {
     ) {
         let stage = Stage("founded n1 n2 n3")
         stage.run("crash n3", "advance 500ms")
-        let ghost = NodeID(name: "n4", key: PublicKey(words: (4, 0, 0, 1)))
-        let quorum = Quorum(of: stage.hosts.map(\.member.id) + [ghost])
+        let missingHost = NodeID(storyName: "n4")
+        let quorum = Quorum(of: stage.hosts.map(\.member.id) + [missingHost])
         stage.claim(
             "if n4 were a voter, \(quorum.needed) of \(quorum.voters.count) would be needed, and 2 live: "
                 + "nothing could be decided",
@@ -27,7 +27,10 @@ extension Scenario {
             "ask n1 add n4",
             "advance 50ms"
         )
-        stage.claim("n4 may join, and is not a member yet", stage.tells("n1 done: slot=2"))
+        stage.claim(
+            "n4 may join, and is not a member yet",
+            stage.results(on: "n1") == [.done(slot: 2)]
+        )
         stage.run(
             "# n1 is asked to make n4 a voter, by force",
             "ask n1 set n4 role=voter --force",
@@ -35,7 +38,8 @@ extension Scenario {
         )
         stage.claim(
             "n1 refuses, and says why",
-            stage.tells("n1 refused: there is no member n4; the members are n1, n2, n3")
+            stage.results(on: "n1").last
+                == .refused("there is no member n4; the members are n1, n2, n3")
         )
         stage.claim(
             "the quorum is still two of three, and n1 still leads",

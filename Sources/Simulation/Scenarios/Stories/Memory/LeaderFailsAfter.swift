@@ -3,8 +3,9 @@
 import Election
 import Paxos
 
-// The leader dies before any Decided has arrived. The next leader must find the same decree without
-// it (R5, R12, R13).
+// A command is done as soon as a majority has accepted its decree. Here the leader then dies before
+// any other host has learned of the decision, so the next leader must find the same decree in the
+// votes of the others (R5, R12, R13).
 
 extension Scenario {
     static let leaderFailsAfter = Scenario(
@@ -14,14 +15,17 @@ extension Scenario {
     ) {
         let stage = Stage("founded n1 n2 n3")
         stage.run("cut n1>* decided", "cut n1>* heartbeat", "ask n1 set n3 address=n3:9999")
-        stage.claim("n1 has reported the change as done", soon: stage.tells("n1 done: slot=2"))
+        stage.claim(
+            "n1 has reported the change as done",
+            soon: stage.results(on: "n1") == [.done(slot: 2)]
+        )
         stage.run("crash n1", "heal")
         stage.claim("only n1 had the decree", stage.hosts.map(\.slot) == [2, 1, 1])
-        let said = stage["n1"].record.decided
+        let confirmed = stage["n1"].record.decided
         stage.run(until: stage.commonLeader == "n2")
         stage.claim(
             "n2 comes to the same decree 2",
-            stage.tells("n2 decided slot=2") && stage.decrees[2] == said
+            stage.events.contains { $0.host == "n2" && $0.event == confirmed.map(Event.decided) }
         )
         stage.claim(
             "n2 leads by decree 3, which has the change that n1 reported as done",

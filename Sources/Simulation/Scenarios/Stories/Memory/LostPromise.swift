@@ -3,52 +3,52 @@
 import Election
 import Paxos
 
-// A real host that loses its disk returns as a new node. Its old identity still counts as a voter
-// that never replies. So a cluster that has lost too many disks stops, and never decides two values
-// (R2, R4, R20).
+// Paxos is safe only if acceptors remember their promises. So a real host that loses its disk returns
+// as a new node, and its old identity counts as a voter that never replies. A cluster that has lost too
+// many disks therefore stops, but never decides two values (R2, R4, R20).
 
 extension Scenario {
     static let lostPromise = Scenario(
         "lost-promise",
         "A voter that forgets its promise lets two values be chosen; in electd it returns as a new one.",
         source: "T. Chandra, R. Griesemer, J. Redstone, Paxos Made Live, 2007, section 5.1"
-    ) { [forgotten(), wiped()] }
+    ) { [withForgetfulAcceptor(), withLostDisk()] }
 
-    private static func forgotten() -> Act {
-        var stage = PaperNode.stage(["n1", "n2", "n3"], values: ["A", "-", "B"])
-        stage.run(on: "n1") { $0.stand() }
-        stage.deliver("n1", to: "n2")
-        stage.deliver("n2", to: "n1")
-        stage.run(on: "n3") { $0.stand() }
-        stage.deliver("n3", to: "n2")
-        stage.deliver("n2", to: "n3")
-        stage.deliver("n3", to: "n2")
-        stage.deliver("n2", to: "n3")
-        stage.annotate("n3", .learns, "B is chosen")
-        stage.annotate("n2", .breaks, "forgets")
+    private static func withForgetfulAcceptor() -> Act {
+        var stage = PaperNode.stage(["n1", "n2", "n3"])
+        stage.run(on: "n1") { $0.propose("A") }
+        stage.deliver(from: "n1", to: "n2")
+        stage.deliver(from: "n2", to: "n1")
+        stage.run(on: "n3") { $0.propose("B") }
+        stage.deliver(from: "n3", to: "n2")
+        stage.deliver(from: "n2", to: "n3")
+        stage.deliver(from: "n3", to: "n2")
+        stage.deliver(from: "n2", to: "n3")
+        stage.annotate("n3", .decision, "B is chosen")
+        stage.annotate("n2", .trouble, "forgets")
         stage.run(on: "n2") { node in
             node.acceptor = Acceptor()
             return []
         }
-        stage.deliver("n1", to: "n2", word: "accept", late: true)
-        stage.deliver("n2", to: "n1")
-        stage.annotate("n1", .breaks, "A is chosen")
+        stage.deliver(from: "n1", to: "n2", late: true, where: \.isAccept)
+        stage.deliver(from: "n2", to: "n1")
+        stage.annotate("n1", .trouble, "A is chosen")
         stage.claim(
             "n1 counted a majority for A, n3 one for B: two values are chosen",
-            stage.roles[0].chosen == "A" && stage.roles[2].chosen == "B"
+            stage["n1"].chosen == "A" && stage["n3"].chosen == "B"
         )
         return stage.act("An acceptor without a disk")
     }
 
-    private static func wiped() -> Act {
+    private static func withLostDisk() -> Act {
         let stage = Stage("founded n1 n2 n3")
-        let old = stage["n3"].member.id
+        let oldID = stage["n3"].member.id
         stage.run("crash n3", "wipe n3", "start n3")
         stage.run(until: stage["n3"].record.decided != nil)
         stage.run("advance 50ms")
         stage.claim(
             "n3 has its old name and another key, and knows the decree",
-            stage["n3"].member.id.name == old.name && stage["n3"].member.id != old
+            stage["n3"].member.id.name == oldID.name && stage["n3"].member.id != oldID
                 && stage["n3"].record.decided == stage["n1"].record.decided
         )
         stage.run("crash n1", "advance 2s")

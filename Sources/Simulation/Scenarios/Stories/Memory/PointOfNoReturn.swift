@@ -3,8 +3,9 @@
 import Election
 import Paxos
 
-// All replies of the acceptors are lost, and then all hosts crash. Two of them return, find the
-// value in their records, and choose it again (R4, R12, R13).
+// A value is chosen as soon as a majority has it on disk, whether or not any host knows that. Here all
+// replies of the acceptors are lost, and then all hosts crash. Two of them return, find the value in
+// their records, and must choose it again (R4, R12, R13).
 
 extension Scenario {
     static let pointOfNoReturn = Scenario(

@@ -1,26 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// A vote cannot be taken back, or two values could get a majority, one after the other. So an
-// acceptor must be able to accept more than one proposal.
+// If each node votes only once, a split vote lasts forever. Yet a node cannot simply take its vote
+// back, because two values could then get a majority, one after the other. That is why an acceptor
+// of Paxos may accept several proposals, but only under the rules for ballots.
 
+/// A node that votes for the first value that is proposed to it, and for no other.
 private struct FirstComeVoter: PaperRole {
-    var vote: String?
-    /// The votes that this node has received.
-    var votes: [Int: String] = [:]
-    /// Whether two of the three nodes have voted for the same value.
-    var hasMajority: Bool {
-        votes.values.contains { value in votes.values.count { $0 == value } >= 2 }
+    enum Message: CustomStringConvertible {
+        case propose(String)
+        case vote(String)
+
+        var description: String {
+            switch self {
+            case .propose(let value): "propose \(value)"
+            case .vote(let value): "vote for \(value)"
+            }
+        }
     }
 
-    mutating func receive(_ message: String, from sender: Int) -> [Outgoing<String>] {
-        let value = String(message.suffix(1))
-        if message.hasPrefix("vote for ") {
+    static let names = ["n1", "n2", "n3"]
+
+    var hasVoted = false
+    /// The value for which each node has voted, as far as this node knows.
+    var votes: [String: String] = [:]
+
+    var knowsMajority: Bool {
+        votes.values.contains { value in votes.values.count { $0 == value } > Self.names.count / 2 }
+    }
+
+    mutating func receive(_ message: Message, from sender: String) -> [Outgoing<Message>] {
+        switch message {
+        case .propose(let value):
+            guard !hasVoted else { return [] }
+            hasVoted = true
+            return [.broadcast(.vote(value))]
+        case .vote(let value):
             votes[sender] = value
             return []
         }
-        guard vote == nil else { return [] }
-        vote = value
-        return Outgoing.toAll("vote for \(value)")
     }
 }
 
@@ -30,20 +47,20 @@ extension Scenario {
         "A naive protocol: vote for the first proposal. Three hosts propose at once, and the vote is split.",
         source: "L. Lamport, Paxos Made Simple, 2001, section 2.2"
     ) {
-        var stage = PaperStage(["n1", "n2", "n3"]) { _ in FirstComeVoter() }
+        var stage = PaperStage(FirstComeVoter.names) { _ in FirstComeVoter() }
         for (name, value) in [("n1", "A"), ("n2", "B"), ("n3", "C")] {
-            stage.run(on: name) { _ in Outgoing.toAll("propose \(value)") }
+            stage.send(.propose(value), from: name)
         }
         stage.deliverAll()
-        for name in ["n1", "n2", "n3"] { stage.annotate(name, .breaks, "no majority") }
-        stage.claim("no host has crashed, and every message has arrived", stage.isSilent)
+        for name in FirstComeVoter.names { stage.annotate(name, .trouble, "no majority") }
+        stage.claim("no host has crashed, and every message has arrived", stage.isQuiet)
         stage.claim(
             "every vote is cast and known to all: A, B and C have one each",
-            stage.roles.allSatisfy { $0.votes == [0: "A", 1: "B", 2: "C"] }
+            stage.roles.allSatisfy { $0.votes == ["n1": "A", "n2": "B", "n3": "C"] }
         )
         stage.claim(
             "nothing is chosen, and nothing ever can be",
-            !stage.roles.contains(where: \.hasMajority)
+            !stage.roles.contains(where: \.knowsMajority)
         )
         return [stage.act()]
     }

@@ -1,30 +1,50 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This is Paxos without promises. Between the question and the proposal of one proposer, another
+// This is Paxos without promises. Between the query and the proposal of one proposer, another
 // one may ask and propose as well. With ballots the acceptors would reject the older proposal.
 
-private struct Unnumbered: PaperRole {
+/// A node that asks a majority for a value before it proposes, and accepts every proposal.
+private struct BallotlessNode: PaperRole {
+    enum Message: CustomStringConvertible {
+        case query
+        case report(String?)
+        case accept(String)
+        case accepted(String)
+
+        var description: String {
+            switch self {
+            case .query: "any value?"
+            case .report(let value): "has \(value ?? "none")"
+            case .accept(let value): "take \(value)"
+            case .accepted(let value): "taken \(value)"
+            }
+        }
+    }
+
+    static let names = ["n1", "n2", "n3"]
+    private static let majority = names.count / 2 + 1
+
     let ownValue: String
-    var value = "none"
-    var answers: [Int: String] = [:]
-    var takers: Set<Int> = []
+    var acceptedValue: String?
+    /// The replies to this node's query, and the nodes that have accepted its proposal.
+    var reports: [String?] = []
+    var acceptors: Set<String> = []
     var chosen: String?
 
-    mutating func receive(_ message: String, from sender: Int) -> [Outgoing<String>] {
-        let words = message.split(separator: " ").map(String.init)
-        switch words[0] {
-        case "any": return [Outgoing(to: sender, message: "has \(value)")]
-        case "has":
-            answers[sender] = words[1]
-            guard answers.count == 2 else { return [] }
-            let found = answers.keys.sorted().compactMap { answers[$0] }.first { $0 != "none" }
-            return Outgoing.toAll("take \(found ?? ownValue)")
-        case "take":
-            value = words[1]
-            return [Outgoing(to: sender, message: "taken \(value)")]
-        default:
-            takers.insert(sender)
-            if takers.count == 2 { chosen = words[1] }
+    mutating func receive(_ message: Message, from sender: String) -> [Outgoing<Message>] {
+        switch message {
+        case .query: return [.send(.report(acceptedValue), to: sender)]
+        case .report(let value):
+            reports.append(value)
+            guard reports.count == Self.majority else { return [] }
+            let reported = reports.compactMap(\.self).first
+            return [.broadcast(.accept(reported ?? ownValue))]
+        case .accept(let value):
+            acceptedValue = value
+            return [.send(.accepted(value), to: sender)]
+        case .accepted(let value):
+            acceptors.insert(sender)
+            if acceptors.count == Self.majority { chosen = value }
             return []
         }
     }
@@ -36,30 +56,31 @@ extension Scenario {
         "A naive protocol: two phases without a ballot. Two values are chosen, one after the other.",
         source: "L. Lamport, Paxos Made Simple, 2001, section 2.2"
     ) {
-        let names = ["n1", "n2", "n3"]
-        var stage = PaperStage(names) { at in Unnumbered(ownValue: at == 0 ? "A" : "B") }
-        stage.run(on: "n1") { _ in Outgoing.toAll("any value?") }
-        stage.run(on: "n3") { _ in Outgoing.toAll("any value?") }
-        stage.deliver("n1", to: "n2")
-        stage.deliver("n3", to: "n2")
-        stage.deliver("n2", to: "n1", "n3")
-        stage.deliver("n1", to: "n3")
-        stage.lose("n1", to: "n3")
-        stage.deliver("n1", to: "n2")
-        stage.deliver("n2", to: "n1")
-        stage.annotate("n1", .breaks, "A is chosen")
-        stage.deliver("n3", to: "n1")
-        stage.lose("n3", to: "n1")
-        stage.deliver("n3", to: "n2", late: true)
-        stage.deliver("n2", to: "n3")
-        stage.annotate("n3", .breaks, "B is chosen")
+        var stage = PaperStage(BallotlessNode.names) {
+            BallotlessNode(ownValue: $0 == "n1" ? "A" : "B")
+        }
+        stage.send(.query, from: "n1")
+        stage.send(.query, from: "n3")
+        stage.deliver(from: "n1", to: "n2")
+        stage.deliver(from: "n3", to: "n2")
+        stage.deliver(from: "n2", to: "n1", "n3")
+        stage.deliver(from: "n1", to: "n3")
+        stage.lose(from: "n1", to: "n3")
+        stage.deliver(from: "n1", to: "n2")
+        stage.deliver(from: "n2", to: "n1")
+        stage.annotate("n1", .trouble, "A is chosen")
+        stage.deliver(from: "n3", to: "n1")
+        stage.lose(from: "n3", to: "n1")
+        stage.deliver(from: "n3", to: "n2", late: true)
+        stage.deliver(from: "n2", to: "n3")
+        stage.annotate("n3", .trouble, "B is chosen")
         stage.claim(
             "both asked a majority first, and every reply said that there was no value",
-            [0, 2].allSatisfy { stage.roles[$0].answers.values.allSatisfy { $0 == "none" } }
+            ["n1", "n3"].allSatisfy { stage[$0].reports.allSatisfy { $0 == nil } }
         )
         stage.claim(
             "n1 counted a majority for A, n3 one for B: two values are chosen",
-            stage.roles[0].chosen == "A" && stage.roles[2].chosen == "B"
+            stage["n1"].chosen == "A" && stage["n3"].chosen == "B"
         )
         return [stage.act()]
     }

@@ -3,17 +3,28 @@
 // Waiting until all hosts agree is safe, but stops forever when one host dies, because the others
 // cannot tell a dead host from a slow one. With more hosts it stops more often.
 
+/// A node that decides only when every node has agreed.
 private struct Unanimous: PaperRole {
-    var agreed: Set<Int> = []
+    enum Message: String, CustomStringConvertible {
+        case propose = "propose A"
+        case agree = "yes to A"
+        case decided = "decided A"
+
+        var description: String { rawValue }
+    }
+
+    static let names = ["n1", "n2", "n3"]
+
+    var supporters: Set<String> = []
     var hasDecided = false
 
-    mutating func receive(_ message: String, from sender: Int) -> [Outgoing<String>] {
+    mutating func receive(_ message: Message, from sender: String) -> [Outgoing<Message>] {
         switch message {
-        case "propose A": return [Outgoing(to: sender, message: "yes to A")]
-        case "yes to A":
-            agreed.insert(sender)
-            return agreed.count == 3 ? Outgoing.toAll("decided A") : []
-        default:
+        case .propose: return [.send(.agree, to: sender)]
+        case .agree:
+            supporters.insert(sender)
+            return supporters.count == Self.names.count ? [.broadcast(.decided)] : []
+        case .decided:
             hasDecided = true
             return []
         }
@@ -26,19 +37,19 @@ extension Scenario {
         "A naive protocol: wait until all have agreed. One host dies, and all wait forever.",
         source: "J. Gray, Notes on Data Base Operating Systems, 1978"
     ) {
-        var stage = PaperStage(["n1", "n2", "n3"]) { _ in Unanimous() }
-        stage.run(on: "n1") { _ in Outgoing.toAll("propose A") }
-        stage.deliver("n1", to: "n2")
+        var stage = PaperStage(Unanimous.names) { _ in Unanimous() }
+        stage.send(.propose, from: "n1")
+        stage.deliver(from: "n1", to: "n2")
         stage.crash("n3")
-        stage.deliver("n1", to: "n3")
+        stage.deliver(from: "n1", to: "n3")
         stage.deliverAll()
-        stage.annotate("n1", .breaks, "waits for n3")
-        stage.claim("no message is under way", stage.isSilent)
+        stage.annotate("n1", .trouble, "waits for n3")
+        stage.claim("no message is under way", stage.isQuiet)
         stage.claim(
             "no host has decided, and none ever will",
             !stage.roles.contains(where: \.hasDecided)
         )
-        stage.claim("two of three live, and agree", stage.roles[0].agreed == [0, 1])
+        stage.claim("two of three live, and agree", stage["n1"].supporters == ["n1", "n2"])
         return [stage.act()]
     }
 }

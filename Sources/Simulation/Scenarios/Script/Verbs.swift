@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The first words of the lines of a script. Tests/Unit/README.md explains each of them.
+
+/// A command that brings hosts into the story, or chooses their release.
+enum SetupVerb: String {
+    case nodes, founded, spare, copy, namesake, release
+}
+
+/// A command that lets time pass, or changes how long things take.
+enum TimeVerb: String {
+    case advance, settle, slew
+    case setPacketDelay = "trip"
+    case setExtraDelay = "far"
+    case setSyncTime = "sync"
+}
+
+/// A command that concerns the packets between hosts.
+enum NetworkVerb: String {
+    case show, hide
+    case hold, unhold, deliver, drop, duplicate
+    case cut, partition, heal
+}
+
+/// A command for one host, whose name is followed by further words.
+enum HostVerb: String {
+    case ask, install, located, unreachable
+    case giveUp = "giveup"
+    case setDiskState = "disk"
+    case restartWithGrace = "leave"
+}
+
+/// A command without arguments, which applies to each host that is named, or else to all.
+enum EachHostVerb: String {
+    case start, restart, crash, pause, resume, stop
+    case wipe, image, rollback, outdated
+    case reconnect = "regreet"
+    case held, ready, unready, idle, units
+    case letGo = "letgo"
+    case noUnits = "nounits"
+    case abortHandover = "calloff"
+    case members, status, record
+}
