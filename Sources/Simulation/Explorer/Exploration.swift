@@ -2,126 +2,117 @@
 
 import Election
 
-/// A small world of `electsim explore`.
+/// A small world that `electsim explore` knows by name.
 package struct Exploration: Sendable {
-    package let name: String
-    package let summary: String
-    /// The number of steps that are visited from the start by default; nil for all.
-    let depth: Int?
-    private let body: @Sendable (Int?, (Int, Int, Int) -> Void) -> Findings
-
-    /// - Parameter progress: Receives the depth, the states so far and the states of this depth.
-    package func run(
-        depth: Int? = nil,
-        progress: (Int, Int, Int) -> Void = { _, _, _ in }
-    ) -> Findings {
-        body(depth ?? self.depth, progress)
+    private enum World {
+        case paxos(PaxosWorld)
+        case replicas(ReplicaWorld)
     }
 
-    package static var all: [Exploration] { papers + replicas }
+    package let name: String
+    package let summary: String
+    private let world: World
+    /// How many steps from the start the search goes by default; nil if it can visit all states.
+    private let defaultDepth: Int?
 
-    private static let papers = [
-        paper(
+    private init(_ name: String, _ summary: String, _ world: PaxosWorld, depth: Int? = nil) {
+        self.name = name
+        self.summary = summary
+        self.world = .paxos(world)
+        defaultDepth = depth
+    }
+
+    private init(_ name: String, _ summary: String, _ world: ReplicaWorld, depth: Int) {
+        self.name = name
+        self.summary = summary
+        self.world = .replicas(world)
+        defaultDepth = depth
+    }
+
+    package func run(depth: Int? = nil, progress: (SearchProgress) -> Void = { _ in }) -> Findings {
+        switch world {
+        case .paxos(let world): world.explore(depth: depth ?? defaultDepth, progress: progress)
+        case .replicas(let world): world.explore(depth: depth ?? defaultDepth, progress: progress)
+        }
+    }
+
+    package static let all = [
+        Exploration(
             "paxos",
             "two proposers, three acceptors; every order, loss and duplication",
             PaxosWorld()
         ),
-        paper(
+        Exploration(
             "paxos-retry",
             "the same, and the first proposer takes two ballots",
-            PaxosWorld(attempts: [2, 1]),
+            PaxosWorld(ballotCounts: [2, 1]),
             depth: 18
         ),
-        paper(
+        Exploration(
             "paxos-crash",
             "the same as paxos; an acceptor may die, even between write and sync",
             PaxosWorld(crashes: 1),
             depth: 22
         ),
-        paper(
+        Exploration(
             "paxos-slots",
             "two slots, one after the other, Phase 1 once for both",
-            PaxosWorld(slots: 2),
+            PaxosWorld(slotCount: 2),
             depth: 18
         ),
-    ]
-
-    private static let replicas = [
-        replica(
+        Exploration(
             "lease",
             "the leader may fall silent and others become candidates, with the worst clocks allowed",
-            ReplicaWorld(.calm, ticks: 4),
+            ReplicaWorld(start: .leading, ticks: 4),
             depth: 12
         ),
-        replica(
+        Exploration(
             "duel",
             "the lease is over, and all three hosts may become candidates at once",
-            ReplicaWorld(.asleep, ticks: 1),
+            ReplicaWorld(start: .leaseExpired, ticks: 1),
             depth: 12
         ),
-        replica(
+        Exploration(
             "crash",
             "any host may die, even between write and sync; one grant is over, two have just begun",
-            ReplicaWorld(.apart, ticks: 2, crashes: 1, syncsLater: true),
+            ReplicaWorld(start: .oneGrantExpired, ticks: 2, crashes: 1, syncsSeparately: true),
             depth: 12
         ),
-        replica(
+        Exploration(
             "transfer",
             "the leader hands over, and earlier messages arrive late",
-            ReplicaWorld(.calm, ticks: 2, order: ReplicaWorld.transfer(to: "n2")),
+            ReplicaWorld(start: .leading, ticks: 2, command: .transfer(to: "n2")),
             depth: 11
         ),
-        replica(
+        Exploration(
             "late",
             "another host leads, and every message of the hand-over may still arrive",
-            ReplicaWorld(.obeyed, ticks: 2, order: ReplicaWorld.transfer(to: "n2")),
+            ReplicaWorld(start: .commandDone, ticks: 2, command: .transfer(to: "n2")),
             depth: 9
         ),
-        replica(
+        Exploration(
             "voters",
             "one of three voters stays, and it is not the leader",
-            ReplicaWorld(.calm, ticks: 2, order: ReplicaWorld.voters(1)),
+            ReplicaWorld(start: .leading, ticks: 2, command: .keepOnlyVoter("n2")),
             depth: 12
         ),
-        replica(
+        Exploration(
             "voters-pending",
             "all hosts have accepted a decree with one voter, no host knows it, the lease is over",
-            ReplicaWorld(.pending, ticks: 1, order: ReplicaWorld.voters(1)),
+            ReplicaWorld(start: .commandAccepted, ticks: 1, command: .keepOnlyVoter("n2")),
             depth: 10
         ),
-        replica(
+        Exploration(
             "voters-late",
             "the only voter leads and may die; every earlier message may still arrive",
-            ReplicaWorld(.obeyed, ticks: 3, crashes: 1, order: ReplicaWorld.voters(1)),
+            ReplicaWorld(start: .commandDone, ticks: 3, crashes: 1, command: .keepOnlyVoter("n2")),
             depth: 9
         ),
-        replica(
+        Exploration(
             "genesis",
             "three blank hosts found a cluster",
-            ReplicaWorld(.blank, ticks: 3),
+            ReplicaWorld(start: .blank, ticks: 3),
             depth: 13
         ),
     ]
-
-    private static func replica(
-        _ name: String,
-        _ summary: String,
-        _ world: ReplicaWorld,
-        depth: Int
-    ) -> Exploration {
-        Exploration(name: name, summary: summary, depth: depth) { depth, progress in
-            world.explore(depth: depth, progress: progress)
-        }
-    }
-
-    private static func paper(
-        _ name: String,
-        _ summary: String,
-        _ world: PaxosWorld,
-        depth: Int? = nil
-    ) -> Exploration {
-        Exploration(name: name, summary: summary, depth: depth) { depth, progress in
-            world.explore(depth: depth, progress: progress)
-        }
-    }
 }

@@ -4,6 +4,7 @@ import ArgumentParser
 import Control
 import Glibc
 
+/// The command line of the simulator, the explorer and the scenarios.
 @main
 struct Electsim: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -17,30 +18,41 @@ struct Electsim: ParsableCommand {
         ]
     )
 
-    /// A wrong command line exits with 2, as in the other programs, not with the library's 64.
+    /// Replaces the library's `main`, so that a wrong command line exits with the same status as in
+    /// the other programs.
     static func main() {
-        // The kernel drops signals that the first process of a container does not handle.
-        if getpid() == 1 {
-            for number in [SIGTERM, SIGINT] { signal(number) { Glibc._exit(128 + $0) } }
-        }
+        exitOnSignalsInContainer()
         do {
             var command = try parseAsRoot()
             try command.run()
         } catch let code as ArgumentParser.ExitCode {
             Glibc.exit(code.rawValue)
-        } catch let failure as Failure {
-            complain("electsim: \(failure.message)")
+        } catch let failure as CommandFailure {
+            printError("electsim: \(failure.message)\n")
             Glibc.exit(Control.ExitCode.failure.rawValue)
         } catch {
+            // The library also throws for `--help` and `--version`.
             let message = fullMessage(for: error)
             guard exitCode(for: error) != .success else { return print(message) }
-            complain(message)
+            printError(message + "\n")
             Glibc.exit(Control.ExitCode.usage.rawValue)
+        }
+    }
+
+    /// The kernel drops the signals that the first process of a container does not handle.
+    private static func exitOnSignalsInContainer() {
+        guard getpid() == 1 else { return }
+        for number in [SIGTERM, SIGINT] {
+            signal(number) { received in
+                let statusOfSignalZero: Int32 = 128
+                Glibc._exit(statusOfSignalZero + received)
+            }
         }
     }
 }
 
-struct Failure: Error {
+/// An error that is not the fault of the command line, such as a file that cannot be read.
+struct CommandFailure: Error {
     let message: String
 
     init(_ message: String) { self.message = message }

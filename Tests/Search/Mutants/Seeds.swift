@@ -14,7 +14,7 @@ enum Seeds {
         }
         for seed in stride(from: numbers[0], through: numbers[1], by: Int(numbers[2])) {
             guard let violation = Run(Plan(seed: seed, profile: profile)).violation,
-                words[5].isEmpty || violation.property == words[5]
+                words[5].isEmpty || violation.property.rawValue == words[5]
             else { continue }
             return print("seed \(seed): \(violation.property)")
         }

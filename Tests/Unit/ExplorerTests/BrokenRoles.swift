@@ -97,7 +97,7 @@ struct Flawed<F: Flaw>: Replicating {
 
     var deadline: Instant? { real.deadline }
     func answer(at now: Instant) -> Answer { real.answer(at: now) }
-    mutating func settleDown(at now: Instant) { real.settleDown(at: now) }
+    mutating func forgetIncidentals(at now: Instant) { real.forgetIncidentals(at: now) }
     mutating func step(_ input: Input, at now: Instant) -> Effects {
         F.says(real.step(F.hears(input), at: now))
     }
@@ -153,7 +153,7 @@ struct Hasty: Replicating {
     init(seed: UInt64) { real = RealReplica(seed: seed) }
     var deadline: Instant? { real.deadline }
     func answer(at now: Instant) -> Answer { real.answer(at: now) }
-    mutating func settleDown(at now: Instant) { real.settleDown(at: now) }
+    mutating func forgetIncidentals(at now: Instant) { real.forgetIncidentals(at: now) }
     mutating func step(_ input: Input, at now: Instant) -> Effects {
         if case .stored = input { return Effects() }
         var effects = real.step(input, at: now)

@@ -15,7 +15,7 @@ private struct Jugs: SmallWorld {
 
     var fingerprint: UInt64 { UInt64(three * 10 + five + 1) }
 
-    var violation: Violation? { five == wanted ? Violation("wanted", "\(five) litres") : nil }
+    var violation: Violation? { five == wanted ? Violation(.noFalseAlarm, "\(five) litres") : nil }
 
     private var steps: [(String, Jugs)] {
         func after(_ three: Int, _ five: Int) -> Jugs {
@@ -31,11 +31,11 @@ private struct Jugs: SmallWorld {
         ]
     }
 
-    func forEachStep(_ visit: (Jugs) -> Void) {
+    func forEachSuccessor(_ visit: (Jugs) -> Void) {
         for (_, world) in steps { visit(world) }
     }
 
-    func story(ofStep number: Int) -> [String] { [steps[number].0] }
+    func describeStep(_ number: Int) -> [String] { [steps[number].0] }
 }
 
 @Suite("a search")
@@ -43,9 +43,9 @@ struct SearchTests {
     @Test("finds the shortest way to a violation")
     func shortest() {
         let findings = Search(from: Jugs(wanted: 4)).run(depth: nil)
-        #expect(findings.violation == Violation("wanted", "4 litres"))
+        #expect(findings.violation == Violation(.noFalseAlarm, "4 litres"))
         #expect(
-            findings.story == [
+            findings.counterexample == [
                 "  1  fill the five", "  2  pour into the three", "  3  empty the three",
                 "  4  pour into the three", "  5  fill the five", "  6  pour into the three",
             ]
@@ -78,7 +78,7 @@ struct PaxosWorldTests {
     @Test("every property holds in all 12,376 states within twelve steps")
     func counted() {
         let findings = PaxosWorld().explore(depth: 12)
-        #expect(findings.violation == nil, "\(findings.story)")
+        #expect(findings.violation == nil, "\(findings.counterexample)")
         #expect(findings.states == 12_376)
         #expect(findings.depth == 12)
     }
@@ -86,21 +86,21 @@ struct PaxosWorldTests {
     @Test("an acceptor that forgets what it accepted violates P2c")
     func forgetful() {
         let findings = PaxosWorld().explore(acceptor: Forgetful.self, depth: 16)
-        #expect(findings.violation?.property == "P2c", "\(findings)")
-        #expect(findings.story.last?.contains("proposes") ?? false)
+        #expect(findings.violation?.property == .p2c, "\(findings)")
+        #expect(findings.counterexample.last?.contains("proposes") ?? false)
     }
 
     @Test("an acceptor that breaks a promise is reported")
     func faithless() {
         let findings = PaxosWorld().explore(acceptor: Faithless.self, depth: 8)
-        #expect(findings.violation?.property == "promisesNeverGoDown", "\(findings)")
+        #expect(findings.violation?.property == .promisesNeverGoDown, "\(findings)")
         #expect(findings.depth == 4)
     }
 
     @Test("a proposer that ignores reported values violates P2c")
     func headstrong() {
         let findings = PaxosWorld().explore(proposer: Headstrong.self, depth: 16)
-        #expect(findings.violation?.property == "P2c", "\(findings)")
+        #expect(findings.violation?.property == .p2c, "\(findings)")
     }
 }
 
@@ -113,59 +113,60 @@ struct ReplicaWorldTests {
     )
     func allHold(_ world: Exploration) {
         let findings = world.run(depth: 6)
-        #expect(findings.violation == nil, "\(world.name): \(findings.story)")
+        #expect(findings.violation == nil, "\(world.name): \(findings.counterexample)")
         #expect(findings.states > 20)
     }
 
     @Test("without a hold-off after a start, two leases overlap")
     func noHoldOff() {
-        let world = ReplicaWorld(.apart, ticks: 0, crashes: 1)
+        let world = ReplicaWorld(start: .oneGrantExpired, ticks: 0, crashes: 1)
         let findings = world.explore(Flawed<NoHoldOff>.self, depth: 11)
-        #expect(findings.violation?.property == "leasesNeverOverlap", "\(findings)")
-        #expect(findings.story.contains { $0.hasSuffix("n2 dies; its page stays") })
+        #expect(findings.violation?.property == .leasesNeverOverlap, "\(findings)")
+        #expect(findings.counterexample.contains { $0.hasSuffix("n2 dies; its page stays") })
     }
 
     @Test("a voter that keeps half of its grant lets two leases overlap")
     func halfGrant() {
-        let world = ReplicaWorld(.apart, ticks: 1)
+        let world = ReplicaWorld(start: .oneGrantExpired, ticks: 1)
         let findings = world.explore(Flawed<HalfGrant>.self, depth: 10)
-        #expect(findings.violation?.property == "leasesNeverOverlap", "\(findings)")
+        #expect(findings.violation?.property == .leasesNeverOverlap, "\(findings)")
     }
 
     @Test("clocks outside the bound let two leases overlap")
     func driftTooSmall() {
-        let world = ReplicaWorld(.calm, ticks: 2, clocks: ClockBound(ppm: 50_000))
+        let world = ReplicaWorld(start: .leading, ticks: 2, clockBound: ClockBound(ppm: 50_000))
         let findings = world.explore(depth: 10)
-        #expect(findings.violation?.property == "leasesNeverOverlap", "\(findings)")
+        #expect(findings.violation?.property == .leasesNeverOverlap, "\(findings)")
     }
 
     @Test("a replica that forgets a promise is reported", .long)
     func lostPromise() {
-        let world = ReplicaWorld(.asleep, ticks: 0, crashes: 1)
+        let world = ReplicaWorld(start: .leaseExpired, ticks: 0, crashes: 1)
         let findings = world.explore(Flawed<LostPromise>.self, depth: 13)
-        #expect(findings.violation?.property == "promisesSurvive", "\(findings)")
+        #expect(findings.violation?.property == .promisesSurvive, "\(findings)")
     }
 
     @Test("a message that leaves before the sync is reported")
     func hasty() {
-        let world = ReplicaWorld(.asleep, ticks: 1, syncsLater: true)
+        let world = ReplicaWorld(start: .leaseExpired, ticks: 1, syncsSeparately: true)
         let findings = world.explore(Hasty.self, depth: 8)
-        #expect(findings.violation?.property == "durableThenSent", "\(findings)")
+        #expect(findings.violation?.property == .durableThenSent, "\(findings)")
     }
 
     @Test(
         "another host leads after exactly the expected steps",
         .long,
         arguments: [
-            (ReplicaWorld(.asleep, ticks: 0), 7), (ReplicaWorld(.calm, ticks: 2), 9),
-            (ReplicaWorld(.calm, ticks: 0, order: ReplicaWorld.transfer(to: "n2")), 11),
-            (ReplicaWorld(.calm, ticks: 0, order: ReplicaWorld.voters(1)), 5),
+            (ReplicaWorld(start: .leaseExpired, ticks: 0), 7),
+            (ReplicaWorld(start: .leading, ticks: 2), 9),
+            (ReplicaWorld(start: .leading, ticks: 0, command: .transfer(to: "n2")), 11),
+            (ReplicaWorld(start: .leading, ticks: 0, command: .keepOnlyVoter("n2")), 5),
         ]
     )
     func another(_ world: ReplicaWorld, _ steps: Int) {
         let findings = world.explore(Flawed<Herald>.self, depth: steps)
-        #expect(findings.violation?.property == "noFalseAlarm", "\(world) \(findings)")
+        #expect(findings.violation?.property == .noFalseAlarm, "\(world) \(findings)")
         #expect(findings.depth == steps)
-        #expect(findings.story.contains { $0.hasSuffix("n2: leads: epoch=2") })
+        #expect(findings.counterexample.contains { $0.hasSuffix("n2: leads: epoch=2") })
     }
 }

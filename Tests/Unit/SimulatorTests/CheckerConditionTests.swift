@@ -12,18 +12,18 @@ import Wire
 
 /// Properties that hold only under a condition.
 @Suite struct CheckerConditionTests {
-    private var world = World(Plan(seed: 1, nodes: 3, profile: .calm))
+    private var world = World(Plan(seed: 1, founderCount: 3, profile: .calm))
 
     @Test("a change of the leader without a fault is reported, unless preempt-after allows it")
     mutating func unstable() {
         let first = world.decree(slot: 1, epoch: 1, leader: 0)
         world.choose(first)
-        world.ending.beginObservation(at: 0, slots: [1], isIdle: false)
+        world.ending.beginObservation(at: .zero, slots: [1], isIdle: false)
         world.leadershipIsStable()
         #expect(world.violation == nil)
         var state = world.decree(slot: 2, epoch: 2, leader: 1, after: first).state
         state.settings.preemptAfterMilliseconds = 1000
-        var other = world.detached
+        var other = world.detached()
         state.members[1].priority = 200
         other.choose(Decree(state, digest: MixDigest.self))
         other.leadershipIsStable()
@@ -31,7 +31,7 @@ import Wire
         state.members[1].priority = 100
         world.choose(Decree(state, digest: MixDigest.self))
         world.leadershipIsStable()
-        #expect(world.violation?.property == "leadershipIsStable")
+        #expect(world.violation?.property == .leadershipIsStable)
     }
 
     @Test("over narrow links, a decree that is not decided or that ends the job is reported", .slow)
@@ -43,10 +43,10 @@ import Wire
         state.cluster = newest.cluster
         let other = Decree(state, digest: MixDigest.self)
         for (decree, ended, isWrong) in [(other, 0, false), (newest, 0, true), (other, -1, true)] {
-            var world = world.detached
+            var world = world.detached()
             world.decreeTrial = DecreeTrial(decree: decree, jobsEnded: world.jobsEnded + ended)
             world.decreesPassNarrowLinks()
-            #expect((world.violation?.property == "decreesPassNarrowLinks") == isWrong)
+            #expect((world.violation?.property == .decreesPassNarrowLinks) == isWrong)
         }
     }
 
@@ -60,7 +60,7 @@ import Wire
             world.hosts[host].isReady = false
         }
         world.readyHostLeads()
-        #expect(world.violation?.property == "readyHostLeads")
+        #expect(world.violation?.property == .readyHostLeads)
     }
 
     @Test("hosts do not agree while a member's process is dead, whatever its page says")
@@ -72,9 +72,9 @@ import Wire
             let standing: Standing = host == 0 ? .leader : .follower
             world.hosts[host].page = Page(standing: standing, decree: decree, validUntil: .never)
         }
-        #expect(world.agree)
+        #expect(world.hostsAgree)
         world.hosts[0].process = nil
-        #expect(!world.agree)
+        #expect(!world.hostsAgree)
     }
 
     @Test("a removed host that stays is reported as soon as it could have left")
@@ -89,9 +89,9 @@ import Wire
         world.removedHostsLeave()
         #expect(world.violation == nil, "one of two new voters is not a majority (R22)")
         _ = world.start(1)
-        var other = world.detached
+        var other = world.detached()
         world.removedHostsLeave()
-        #expect(world.violation?.property == "removedHostsLeave")
+        #expect(world.violation?.property == .removedHostsLeave)
         record?.promised = .zero
         other.hosts[2].record = record
         other.removedHostsLeave()
@@ -99,7 +99,7 @@ import Wire
         record?.decided = first
         other.hosts[2].record = record
         other.removedHostsLeave()
-        #expect(other.violation?.property == "removedHostsLeave", "an observer, too")
+        #expect(other.violation?.property == .removedHostsLeave, "an observer, too")
     }
 
     @Test("a page that shows more than the disk holds is reported, even if the disk has failed")
@@ -107,48 +107,48 @@ import Wire
         let process = world.start(0)
         let decree = world.decree(slot: 1, epoch: 1, leader: 0)
         world.choose(decree)
-        _ = world.history.published(world.hosts[0].node, slot: 1, epoch: 1)
+        world.history.publications[world.hosts[0].node] = (slot: 1, epoch: 1)
         world.hosts[0].record = nil
-        world.hosts[0].hasFailed = true
-        process.hasHeardOfFailure = true
+        world.hosts[0].hasFailedSync = true
+        process.knowsOfFailedSync = true
         world.hosts[0].page.decree = decree
-        world.publishedNeverExceedsDecided(0)
+        world.publishedNeverExceedsDecided(on: 0)
         #expect(world.violation == nil, "it only withdraws (R5)")
-        let before = world.detached
+        let before = world.detached()
         world.hosts[0].page.standing = .follower
-        world.publishedNeverExceedsDecided(0)
-        #expect(world.violation?.property == "publishedNeverExceedsDecided")
-        var other = before.detached
+        world.publishedNeverExceedsDecided(on: 0)
+        #expect(world.violation?.property == .publishedNeverExceedsDecided)
+        var other = before.detached()
         let second = other.decree(slot: 2, epoch: 1, leader: 0, after: decree)
         other.choose(second)
         other.hosts[0].page.decree = second
-        other.publishedNeverExceedsDecided(0)
-        #expect(other.violation?.property == "publishedNeverExceedsDecided", "never shown before")
-        var paused = before.detached
-        process.hasHeardOfFailure = false
+        other.publishedNeverExceedsDecided(on: 0)
+        #expect(other.violation?.property == .publishedNeverExceedsDecided, "never shown before")
+        var paused = before.detached()
+        process.knowsOfFailedSync = false
         paused.hosts[0].page.standing = .follower
-        paused.publishedNeverExceedsDecided(0)
+        paused.publishedNeverExceedsDecided(on: 0)
         #expect(paused.violation == nil, "it cannot know of the failure yet")
-        paused.hosts[0].hasFailed = false
-        paused.publishedNeverExceedsDecided(0)
-        #expect(paused.violation?.property == "publishedNeverExceedsDecided", "no sync has failed")
+        paused.hosts[0].hasFailedSync = false
+        paused.publishedNeverExceedsDecided(on: 0)
+        #expect(paused.violation?.property == .publishedNeverExceedsDecided, "no sync has failed")
     }
 
     @Test("a host without a disk may release its lease, and send nothing else")
     mutating func lastWord() {
-        world.start(0).hasHeardOfFailure = true
+        world.start(0).knowsOfFailedSync = true
         world.hosts[0].record = nil
         let ballot = Ballot(round: 1, owner: world.hosts[0].node)
-        world.checkSent(0, envelope(.release(BallotRelease(ballot: ballot, successor: nil))))
+        world.checkSent(envelope(.release(BallotRelease(ballot: ballot, successor: nil))), by: 0)
         #expect(world.violation == nil)
         let id = RequestID(1)
-        world.checkSent(0, envelope(.answer(AskAnswer(id: id, outcome: .noLeader))))
+        world.checkSent(envelope(.answer(AskAnswer(id: id, outcome: .noLeader))), by: 0)
         #expect(world.violation == nil)
-        let other = world.detached
-        other.checkSent(0, envelope(.answer(AskAnswer(id: id, outcome: .done(slot: 1)))))
-        #expect(other.violation?.property == "durableThenSent")
-        world.checkSent(0, envelope(.canvass(Canvass(list: nil))))
-        #expect(world.violation?.property == "durableThenSent")
+        let other = world.detached()
+        other.checkSent(envelope(.answer(AskAnswer(id: id, outcome: .done(slot: 1)))), by: 0)
+        #expect(other.violation?.property == .durableThenSent)
+        world.checkSent(envelope(.canvass(Canvass(list: nil))), by: 0)
+        #expect(world.violation?.property == .durableThenSent)
     }
 
     @Test("giving way is a false alarm unless the other host has sent messages in a later cluster")
@@ -156,14 +156,14 @@ import Wire
         let root = world.decree(slot: 2, epoch: 1 << 32, leader: 2)
         world.histories.append(GlobalHistory(root: root, parent: 0))
         let survivor = world.hosts[2].node
-        let early = world.detached
+        let early = world.detached()
         early.checkGivingWay(of: 0, to: survivor)
-        #expect(early.violation?.property == "noFalseAlarm")
-        world.checkSent(2, envelope(.canvass(Canvass()), in: root.id))
+        #expect(early.violation?.property == .noFalseAlarm)
+        world.checkSent(envelope(.canvass(Canvass()), in: root.id), by: 2)
         world.checkGivingWay(of: 0, to: survivor)
         #expect(world.violation == nil)
         world.checkGivingWay(of: 0, to: world.hosts[1].node)
-        #expect(world.violation?.property == "noFalseAlarm")
+        #expect(world.violation?.property == .noFalseAlarm)
     }
 
     private func envelope(_ body: Message.Body, in cluster: ClusterID? = nil) -> Envelope {
@@ -176,67 +176,67 @@ import Wire
 
     @Test("after a disk was copied or restored, only the properties of R23 are checked")
     func beyond() {
-        let world = World(Plan(seed: 1, nodes: 3, profile: .clones))
-        var clone = world.detached
-        var rollback = world.detached
-        let before = world.detached
+        let world = World(Plan(seed: 1, founderCount: 3, profile: .clones))
+        var clone = world.detached()
+        var rollback = world.detached()
+        let before = world.detached()
         for host in 0..<3 { _ = clone.start(host) }
-        clone.clone(0)
-        rollback.rollBack(0)
+        clone.cloneDisk(of: 0)
+        rollback.saveOrRestoreImage(of: 0)
         #expect(!rollback.hasCopies, "an image is taken, and nothing has happened yet")
-        rollback.rollBack(0)
+        rollback.saveOrRestoreImage(of: 0)
         for world in [clone, rollback] {
             #expect(world.hasCopies)
-            world.violate("leasesNeverOverlap", "")
+            world.violate(.leasesNeverOverlap, "")
             #expect(world.violation == nil)
-            world.violate("copiesAreNoticed", "")
-            #expect(world.violation?.property == "copiesAreNoticed")
+            world.violate(.copiesAreNoticed, "")
+            #expect(world.violation?.property == .copiesAreNoticed)
         }
-        before.violate("leasesNeverOverlap", "")
-        #expect(before.violation?.property == "leasesNeverOverlap")
+        before.violate(.leasesNeverOverlap, "")
+        #expect(before.violation?.property == .leasesNeverOverlap)
     }
 
     @Test("a lease that depends on grants of a copy is reported")
     func leaseOfCopies() {
-        var world = World(Plan(seed: 1, nodes: 3, profile: .clones))
+        var world = World(Plan(seed: 1, founderCount: 3, profile: .clones))
         let process = world.start(0)
         world.hosts[0].page = world.page(.leader, epoch: 1, leader: 0)
-        process.grants.set(.never, of: world.hosts[1].node)
-        process.grants.set(.never, of: world.hosts[2].node)
-        process.grants.set(.never, of: world.hosts[3].node)
+        process.grantEnds[world.hosts[1].node] = .never
+        process.grantEnds[world.hosts[2].node] = .never
+        process.grantEnds[world.hosts[3].node] = .never
         world.hasCopies = true
-        world.copiesGiveNoLease(0)
+        world.checkCopiesGiveNoLease(to: 0)
         #expect(world.violation == nil)
-        process.grants = NodeTable()
-        world.copiesGiveNoLease(0)
-        #expect(world.violation?.property == "copiesAreNotCounted")
+        process.grantEnds = NodeTable()
+        world.checkCopiesGiveNoLease(to: 0)
+        #expect(world.violation?.property == .copiesAreNotCounted)
     }
 
     @Test("a host that leads after it has learned of a copy is reported")
     mutating func toldLeader() {
         world.start(0).mustNotVote = true
-        world.toldHostsLetGo(0)
+        world.checkToldHostHasWithdrawn(0)
         #expect(world.violation == nil)
         world.hosts[0].page = world.page(.leader, epoch: 1, leader: 0)
-        world.toldHostsLetGo(0)
-        #expect(world.violation?.property == "toldHostsVoteNoMore")
+        world.checkToldHostHasWithdrawn(0)
+        #expect(world.violation?.property == .toldHostsVoteNoMore)
     }
 
     @Test("two unnoticed copies are reported if the voters that they ask are up")
     func unnoticed() {
-        var world = World(Plan(seed: 1, nodes: 3, profile: .clones))
-        let copy = world.plan.members
+        var world = World(Plan(seed: 1, founderCount: 3, profile: .clones))
+        let copy = world.plan.memberCount
         let decree = world.decree(slot: 1, epoch: 1, leader: 0)
-        for host in 0..<world.plan.members {
+        for host in 0..<world.plan.memberCount {
             _ = world.start(host)
             var record = world.hosts[host].record
             record?.decided = decree
             world.hosts[host].record = record
         }
-        world.clone(0)
+        world.cloneDisk(of: 0)
         #expect(world.hosts[copy].node == world.hosts[0].node)
         let other = world.start(copy)
-        let before = world.detached
+        let before = world.detached()
         other.mustNotVote = true
         world.livingCopiesAreFound()
         #expect(world.violation == nil, "it was told")
@@ -244,31 +244,31 @@ import Wire
         world.hosts[1].process = nil
         world.livingCopiesAreFound()
         #expect(world.violation == nil, "a voter that it asks is down")
-        let whole = before.detached
+        let whole = before.detached()
         whole.livingCopiesAreFound()
-        #expect(whole.violation?.property == "livingCopiesAreFound")
+        #expect(whole.violation?.property == .livingCopiesAreFound)
     }
 }
 
 /// A decree with other voters needs confirmation from a majority of them.
 @Suite struct NewVotersTests {
-    private var world = World(Plan(seed: 1, nodes: 3, profile: .calm))
+    private var world = World(Plan(seed: 1, founderCount: 3, profile: .calm))
     private let first: Decree
 
     init() {
         first = world.decree(slot: 1, epoch: 1, leader: 0)
         world.choose(first)
         _ = world.start(0)
-        world.now = world.plan.lease * 10
+        world.now += world.plan.lease * 10
     }
 
     private var heartbeat: Span { world.plan.settings.heartbeat }
 
     /// A host has reported a slot this long ago.
     private func report(_ host: Int, slot: Slot, ago: Span) {
-        let at = Instant(nanoseconds: world.local(0).nanoseconds - ago.nanoseconds)
-        let report = Report(slot: slot, at: at)
-        world.hosts[0].process?.reports.set(report, of: world.hosts[host].node)
+        let at = Instant(nanoseconds: world.localTime(on: 0).nanoseconds - ago.nanoseconds)
+        let report = SlotReport(slot: slot, receivedAt: at)
+        world.hosts[0].process?.slotReports[world.hosts[host].node] = report
     }
 
     /// The first host proposes to remove the third one.
@@ -292,36 +292,36 @@ import Wire
     @Test("new voters must have confirmed the newest decree within two heartbeats")
     mutating func answered() {
         report(1, slot: 1, ago: heartbeat * 2)
-        world.newVotersAnswer(0, proposal(smaller))
+        world.checkNewProposal(of: 0, in: proposal(smaller))
         #expect(world.violation == nil)
-        world.hosts[0].process?.made = nil
+        world.hosts[0].process?.lastProposal = nil
         report(1, slot: 1, ago: heartbeat * 3)
-        world.newVotersAnswer(0, proposal(smaller))
-        #expect(world.violation?.property == "newVotersAnswer", "that was long ago")
+        world.checkNewProposal(of: 0, in: proposal(smaller))
+        #expect(world.violation?.property == .newVotersAnswer, "that was long ago")
     }
 
     @Test("a voter with an older decree does not count, nor does one that was never heard")
     mutating func lagging() {
-        let other = world.detached
-        other.newVotersAnswer(0, proposal(smaller))
-        #expect(other.violation?.property == "newVotersAnswer")
-        world.hosts[0].process?.made = nil
+        let other = world.detached()
+        other.checkNewProposal(of: 0, in: proposal(smaller))
+        #expect(other.violation?.property == .newVotersAnswer)
+        world.hosts[0].process?.lastProposal = nil
         report(1, slot: 0, ago: .zero)
-        world.newVotersAnswer(0, proposal(smaller))
-        #expect(world.violation?.property == "newVotersAnswer")
+        world.checkNewProposal(of: 0, in: proposal(smaller))
+        #expect(world.violation?.property == .newVotersAnswer)
     }
 
     @Test(
         "a decree with the same voters needs no confirmation, nor does a recovered value"
     )
     mutating func silent() {
-        world.newVotersAnswer(
-            0,
-            proposal(world.decree(slot: 2, epoch: 1, leader: 0, after: first))
+        world.checkNewProposal(
+            of: 0,
+            in: proposal(world.decree(slot: 2, epoch: 1, leader: 0, after: first))
         )
         #expect(world.violation == nil)
-        world.history.record(smaller)
-        world.newVotersAnswer(0, proposal(smaller))
+        world.history.recordProposal(smaller)
+        world.checkNewProposal(of: 0, in: proposal(smaller))
         #expect(world.violation == nil, "another host has proposed it (R13)")
     }
 }
@@ -333,51 +333,46 @@ import Wire
         return Message(cluster: nil, slot: 0, body: .hello(hello))
     }
 
-    private func packet(_ damage: Packet.Damage) -> Packet {
-        Packet(from: 0, to: 1, content: .first(session: 0), sent: 0, damage: damage)
-    }
-
     @Test("an undamaged message that cannot be decoded is reported")
     func unreadable() {
-        var world = World(Plan(seed: 1, nodes: 3, profile: .calm))
+        let world = World(Plan(seed: 1, founderCount: 3, profile: .calm))
         let bytes = Self.hello(3).encoded
-        #expect(world.open(packet(.none), bytes) == .message(Self.hello(3)))
+        #expect(world.decodeIntact(bytes, on: 1) == .message(Self.hello(3)))
         #expect(world.violation == nil)
-        #expect(world.open(packet(.none), Array(bytes.dropLast())) == nil)
-        #expect(world.violation?.property == "whatIsSentIsRead")
-        var sealed = World(Plan(seed: 1, nodes: 3, profile: .session))
-        sealed.read(1, Array(bytes.dropLast()), from: sealed.hosts[0].node, .zero)
-        #expect(sealed.violation?.property == "whatIsSentIsRead")
+        #expect(world.decodeIntact(Array(bytes.dropLast()), on: 1) == nil)
+        #expect(world.violation?.property == .whatIsSentIsRead)
     }
 
     @Test("a truncated message that is decoded is reported")
     func cutShort() {
-        var world = World(Plan(seed: 1, nodes: 3, profile: .calm))
+        let world = World(Plan(seed: 1, founderCount: 3, profile: .calm))
         let bytes = Self.hello(3).encoded
         for count in bytes.indices {
-            #expect(world.open(packet(.cut), Array(bytes[..<count])) == nil)
+            world.dropDamaged(Array(bytes[..<count]), damage: .truncated, on: 1)
         }
         #expect(world.violation == nil)
         // As if the decoder had trusted the length of its buffer.
-        #expect(world.open(packet(.cut), bytes) == nil)
-        #expect(world.violation?.property == "whatIsCutShortIsRefused")
+        world.dropDamaged(bytes, damage: .truncated, on: 1)
+        #expect(world.violation?.property == .whatIsCutShortIsRefused)
     }
 
     /// A world in which a datagram has just delivered a message, and the receiver's sessions as
     /// they were before.
     private func oneHeard() throws -> (world: World, packet: Packet, sessions: Sessions) {
-        var world = World(Plan(seed: 1, nodes: 2, profile: .session))
+        var world = World(Plan(seed: 1, founderCount: 2, profile: .session))
         while let next = world.queue.next(), world.violation == nil {
             guard case .packet(let packet) = next.event,
-                case .sealed(let datagram) = packet.content, datagram.message != nil,
+                case .encrypted(let datagram) = packet.content, datagram.plaintext != nil,
                 let sessions = world.hosts[packet.to].process?.sessionLayer?.sessions
             else {
-                world.happen(next.event, at: next.at)
+                world.handle(next.event, at: next.at)
                 continue
             }
-            world.happen(next.event, at: next.at)
-            let line = world.hosts[packet.to].process?.sessionLayer
-            if line?.heard.contains(datagram.serial) ?? false { return (world, packet, sessions) }
+            world.handle(next.event, at: next.at)
+            let layer = world.hosts[packet.to].process?.sessionLayer
+            if layer?.deliveredSerials.contains(datagram.serial) ?? false {
+                return (world, packet, sessions)
+            }
         }
         throw NothingHeard()
     }
@@ -391,37 +386,37 @@ import Wire
         #expect(world.violation == nil, "the replay window knows it")
         world.hosts[packet.to].process?.sessionLayer?.sessions = sessions
         world.arrive(packet)
-        #expect(world.violation?.property == "nothingIsHeardTwice")
+        #expect(world.violation?.property == .nothingIsHeardTwice)
     }
 
     @Test("a datagram that delivers other bytes than were sealed is reported")
     func invented() throws {
         var (world, packet, sessions) = try oneHeard()
-        guard case .sealed(let datagram) = packet.content else { throw NothingHeard() }
+        guard case .encrypted(let datagram) = packet.content else { throw NothingHeard() }
         world.hosts[packet.to].process?.sessionLayer?.sessions = sessions
-        packet.content = .sealed(
-            Datagram(bytes: datagram.bytes, serial: .max, message: Self.hello(9).encoded)
+        packet.content = .encrypted(
+            Datagram(bytes: datagram.bytes, serial: .max, plaintext: Self.hello(9).encoded)
         )
         world.arrive(packet)
-        #expect(world.violation?.property == "onlyWhatWasSentIsHeard")
+        #expect(world.violation?.property == .onlyWhatWasSentIsHeard)
     }
 
     @Test("an undamaged record that cannot be read is reported")
     func foreignRelease() throws {
-        var world = World(Plan(seed: 1, nodes: 3, profile: .calm))
-        let whole = world.hosts[0].drive.visible(.a)
+        var world = World(Plan(seed: 1, founderCount: 3, profile: .calm))
+        let whole = world.hosts[0].disk.visibleBytes(of: .a)
         // The lowest byte of the format number, with a correct checksum.
         var copy = Array(whole.dropLast(checksumLength))
         copy[11] += 1
         copy += MixDigest.checksum(copy)
         #expect(copy.count == whole.count)
         for side in RecordSide.allCases {
-            world.hosts[0].drive.write(RecordWrite(side: side, id: RecordID(1), bytes: copy))
+            world.hosts[0].disk.write(RecordWrite(side: side, id: RecordID(1), bytes: copy))
         }
-        world.readRecord(0)
+        world.readRecord(on: 0)
         #expect(world.violation == nil, "no process runs")
         _ = world.start(0)
-        world.readRecord(0)
-        #expect(world.violation?.property == "recordsAreReadable")
+        world.readRecord(on: 0)
+        #expect(world.violation?.property == .recordsAreReadable)
     }
 }

@@ -9,14 +9,21 @@ import Testing
 
 /// Shows each checker a state that it must report.
 @Suite struct CheckerTests {
-    var world = World(Plan(seed: 1, nodes: 3, profile: .calm))
+    var world = World(Plan(seed: 1, founderCount: 3, profile: .calm))
 
     /// Lets all hosts accept a decree.
     mutating func choose(_ decree: Decree) {
-        world.history.record(decree)
+        world.history.recordProposal(decree)
         let ballot = Ballot(round: 1, owner: world.hosts[0].node)
         for host in world.hosts {
-            #expect(world.history.accepted(host.node, ballot, decree.slot, decree.id) == nil)
+            #expect(
+                world.history.recordVote(
+                    of: host.node,
+                    for: decree.id,
+                    slot: decree.slot,
+                    ballot: ballot
+                ) == nil
+            )
         }
     }
 
@@ -30,7 +37,7 @@ import Testing
         world.page(standing, epoch: epoch, leader: leader)
     }
 
-    mutating func start(_ host: Int) -> Process { world.start(host) }
+    mutating func start(_ host: Int) -> DaemonProcess { world.start(host) }
 
     @Test("two hosts that read a valid lease at the same time are reported")
     mutating func twoReaders() {
@@ -39,28 +46,28 @@ import Testing
         #expect(world.violation == nil)
         world.hosts[2].page = page(.leader, epoch: 2, leader: 2)
         world.readersNeverBothHold()
-        #expect(world.violation?.property == "readersNeverBothHold")
+        #expect(world.violation?.property == .readersNeverBothHold)
     }
 
     @Test("a job that starts while that of the last leader is still ending is reported")
     mutating func twoJobs() {
-        world.hosts[0].machine.decree = decree(slot: 2, epoch: 1, leader: 0)
-        world.hosts[1].machine.decree = decree(slot: 3, epoch: 2, leader: 1)
-        world.jobsNeverOverlap(1)
+        world.hosts[0].machine.jobDecree = decree(slot: 2, epoch: 1, leader: 0)
+        world.hosts[1].machine.jobDecree = decree(slot: 3, epoch: 2, leader: 1)
+        world.jobsNeverOverlap(startingOn: 1)
         #expect(world.violation == nil)
-        world.hosts[0].machine.isCommandRunning = true
-        world.jobsNeverOverlap(1)
-        #expect(world.violation?.property == "jobsNeverOverlap")
+        world.hosts[0].machine.program.isCommandRunning = true
+        world.jobsNeverOverlap(startingOn: 1)
+        #expect(world.violation?.property == .jobsNeverOverlap)
     }
 
     @Test("a host that shows an earlier epoch is reported, even after it has lost its disk")
     mutating func epochBack() {
         world.hosts[0].page = page(.follower, epoch: 5, leader: 1)
         world.epochsNeverGoBackOnAHost(0)
-        _ = world.createIdentity(0)
+        world.createIdentity(on: 0)
         world.hosts[0].page = page(.follower, epoch: 4, leader: 2)
         world.epochsNeverGoBackOnAHost(0)
-        #expect(world.violation?.property == "epochsNeverGoBackOnAHost")
+        #expect(world.violation?.property == .epochsNeverGoBackOnAHost)
     }
 
     @Test("a decree may mark a follower as down, but not its leader", arguments: [0, 1])
@@ -73,21 +80,21 @@ import Testing
         state.members[host].isUp = false
         choose(first)
         choose(Decree(state, digest: MixDigest.self))
-        world.checkChange(in: 0)
-        #expect(world.violation?.property == (host == 0 ? "leadersCountAsUp" : nil))
+        world.checkNewestDecree(in: 0)
+        #expect(world.violation?.property == (host == 0 ? .leadersCountAsUp : nil))
     }
 
     @Test("a lease without grants from a majority of the voters is reported")
     mutating func grantsOfObservers() {
         let process = start(0)
         world.hosts[0].page = page(.leader, epoch: 1, leader: 0)
-        process.grants.set(.never, of: world.hosts[1].node)
-        world.observersNeverCount(0)
+        process.grantEnds[world.hosts[1].node] = .never
+        world.observersNeverCount(on: 0)
         #expect(world.violation == nil)
-        process.grants = NodeTable()
-        process.grants.set(.never, of: NodeID(name: "observer", key: world.hosts[1].node.key))
-        world.observersNeverCount(0)
-        #expect(world.violation?.property == "observersNeverCount")
+        process.grantEnds = NodeTable()
+        process.grantEnds[NodeID(name: "observer", key: world.hosts[1].node.key)] = .never
+        world.observersNeverCount(on: 0)
+        #expect(world.violation?.property == .observersNeverCount)
     }
 
     @Test("a vote before the last slot is chosen is reported, and so is the vote of a non-voter")
@@ -95,86 +102,96 @@ import Testing
         var history = GlobalHistory()
         let first = decree(slot: 1, epoch: 1, leader: 0)
         let third = decree(slot: 3, epoch: 1, leader: 0)
-        for decree in [first, third] { history.record(decree) }
+        for decree in [first, third] { history.recordProposal(decree) }
         let ballot = Ballot(round: 1, owner: world.hosts[0].node)
-        let wrong = history.accepted(world.hosts[0].node, ballot, 3, third.id)
-        #expect(wrong?.property == "slotsInOrder")
+        let finding = history.recordVote(
+            of: world.hosts[0].node,
+            for: third.id,
+            slot: 3,
+            ballot: ballot
+        )
+        #expect(finding?.property == .slotsInOrder)
         let stranger = NodeID(name: "n9", key: world.hosts[0].node.key)
-        let vote = history.accepted(stranger, ballot, 1, first.id)
-        #expect(vote?.property == "observersNeverCount")
+        let vote = history.recordVote(of: stranger, for: first.id, slot: 1, ballot: ballot)
+        #expect(vote?.property == .observersNeverCount)
     }
 
     @Test("a stale write that a register accepts is reported")
     mutating func fencing() {
-        let late = ClientRequest(host: 0, incarnation: 0, epoch: 3)
-        let next = ClientRequest(host: 1, incarnation: 0, epoch: 4)
+        let late = FencedWrite(host: 0, incarnation: 0, epoch: 3)
+        let next = FencedWrite(host: 1, incarnation: 0, epoch: 4)
         // The leader of epoch 3 was paused while its successor wrote.
-        for request in [next, late] { world.arrive(request) }
+        for request in [next, late] { world.perform(request) }
         #expect(world.violation == nil, "the register refuses it")
-        world.registers[0].fences = false
-        world.arrive(late)
-        #expect(world.violation?.property == "fencedResourceTakesNoStaleWrite")
+        world.registers[0].rejectsOlderEpochs = false
+        world.perform(late)
+        #expect(world.violation?.property == .fencedResourceTakesNoStaleWrite)
     }
 
     @Test("two writers in one epoch are reported")
     mutating func twoWriters() {
-        world.arrive(ClientRequest(host: 0, incarnation: 0, epoch: 3))
-        world.arrive(ClientRequest(host: 1, incarnation: 0, epoch: 3))
-        #expect(world.violation?.property == "fencedResourceTakesNoStaleWrite")
+        world.perform(FencedWrite(host: 0, incarnation: 0, epoch: 3))
+        world.perform(FencedWrite(host: 1, incarnation: 0, epoch: 3))
+        #expect(world.violation?.property == .fencedResourceTakesNoStaleWrite)
     }
 
     @Test("a leader whose write is rejected is reported")
     mutating func refusedLeader() {
         world.hosts[0].page = page(.leader, epoch: 3, leader: 0)
-        world.arrive(ClientRequest(host: 1, incarnation: 0, epoch: 4))
-        world.arrive(ClientRequest(host: 0, incarnation: 0, epoch: 3))
-        #expect(world.violation?.property == "leadersAreNotRefused")
+        world.perform(FencedWrite(host: 1, incarnation: 0, epoch: 4))
+        world.perform(FencedWrite(host: 0, incarnation: 0, epoch: 3))
+        #expect(world.violation?.property == .leadersAreNotRefused)
     }
 
     @Test("a page that changes without an event for watchers is reported")
     mutating func watching() {
         _ = start(0)
-        world.watchHasNoGap(0)
+        world.watchHasNoGap(on: 0)
         #expect(world.violation == nil)
         world.hosts[0].page = page(.follower, epoch: 1, leader: 1)
-        world.watchHasNoGap(0)
-        #expect(world.violation?.property == "watchHasNoGap")
+        world.watchHasNoGap(on: 0)
+        #expect(world.violation?.property == .watchHasNoGap)
     }
 
     @Test(
         "an idle cluster that sends too much is reported",
-        arguments: [Traffic(messages: 10_000, bytes: 1), Traffic(messages: 1, bytes: 1 << 20)]
+        arguments: [
+            Traffic(messageCount: 10_000, byteCount: 1),
+            Traffic(messageCount: 1, byteCount: 1 << 20),
+        ]
     )
     mutating func idle(traffic: Traffic) {
-        world.history.record(decree(slot: 1, epoch: 1, leader: 0))
+        world.history.recordProposal(decree(slot: 1, epoch: 1, leader: 0))
         let ballot = Ballot(round: 1, owner: world.hosts[0].node)
         for host in world.hosts {
             let id = decree(slot: 1, epoch: 1, leader: 0).id
-            #expect(world.history.accepted(host.node, ballot, 1, id) == nil)
+            #expect(
+                world.history.recordVote(of: host.node, for: id, slot: 1, ballot: ballot) == nil
+            )
         }
         world.idleIsCheap(for: world.plan.lease * 4)
         #expect(world.violation == nil)
-        world.hosts[2].idle = traffic
+        world.hosts[2].idleTraffic = traffic
         world.idleIsCheap(for: world.plan.lease * 4)
-        #expect(world.violation?.property == "idleIsCheap")
+        #expect(world.violation?.property == .idleIsCheap)
     }
 
     @Test("a moved member whose new address is not in the decree is reported")
     mutating func lost() {
-        world = World(Plan(seed: 1, nodes: 3, profile: .storm))
+        world = World(Plan(seed: 1, founderCount: 3, profile: .storm))
         choose(decree(slot: 1, epoch: 1, leader: 0))
         for host in 0..<3 { _ = start(host) }
-        var other = world.detached
-        world.hosts[0].move = 1
+        var other = world.detached()
+        world.hosts[0].addressNumber = 1
         world.movedHostsAreWrittenDown()
-        #expect(world.violation?.property == "movedHostsAreWrittenDown", "the leader, too")
-        other.hosts[1].move = 2
+        #expect(world.violation?.property == .movedHostsAreWrittenDown, "the leader, too")
+        other.hosts[1].addressNumber = 2
         other.movedHostsAreWrittenDown()
-        #expect(other.violation?.property == "movedHostsAreWrittenDown")
-        var alone = World(Plan(seed: 1, nodes: 1, profile: .storm))
+        #expect(other.violation?.property == .movedHostsAreWrittenDown)
+        var alone = World(Plan(seed: 1, founderCount: 1, profile: .storm))
         alone.choose(alone.decree(slot: 1, epoch: 1, leader: 0))
         _ = alone.start(0)
-        alone.hosts[0].move = 1
+        alone.hosts[0].addressNumber = 1
         alone.movedHostsAreWrittenDown()
         #expect(alone.violation == nil, "a host that is alone cannot learn its address")
     }
@@ -183,14 +200,14 @@ import Testing
     mutating func versions() {
         // A release that is too old, and one that is too new.
         for odd: ClosedRange<UInt8> in [1...1, 3...3] {
-            world = World(Plan(seed: 1, nodes: 3, profile: .storm))
+            world = World(Plan(seed: 1, founderCount: 3, profile: .storm))
             choose(decree(slot: 1, epoch: 1, leader: 0, version: 2))
-            for host in world.hosts.indices { world.hosts[host].versions = 2...3 }
-            world.votersSpeakTheVersion()
+            for host in world.hosts.indices { world.hosts[host].protocolVersions = 2...3 }
+            world.votersSpeakTheVersion(in: 0)
             #expect(world.violation == nil)
-            world.hosts[1].versions = odd
-            world.votersSpeakTheVersion()
-            #expect(world.violation?.property == "votersSpeakTheVersion")
+            world.hosts[1].protocolVersions = odd
+            world.votersSpeakTheVersion(in: 0)
+            #expect(world.violation?.property == .votersSpeakTheVersion)
         }
     }
 }
@@ -198,44 +215,44 @@ import Testing
 extension CheckerTests {
     @Test("a start that finds an old record is reported, and so is a record lost without a fault")
     mutating func memory() {
-        world.hosts[0].stored = RecordID(9)
+        world.hosts[0].syncedRecordID = RecordID(9)
         var record = Record(node: world.hosts[0].node, origin: .join)
         record.id = RecordID(8)
-        world.memoryIsKept(0, record)
-        #expect(world.violation?.property == "memoryIsKept")
-        let other = World(Plan(seed: 1, nodes: 3, profile: .calm))
-        other.lostMemoryHasACause(0, .noWholeCopy)
-        #expect(other.violation?.property == "lostMemoryHasACause")
+        world.memoryIsKept(on: 0, finding: record)
+        #expect(world.violation?.property == .memoryIsKept)
+        let other = World(Plan(seed: 1, founderCount: 3, profile: .calm))
+        other.lostMemoryHasACause(on: 0, .noWholeCopy)
+        #expect(other.violation?.property == .lostMemoryHasACause)
     }
 
     @Test("a host that votes after its disk has failed is reported")
     mutating func failedDisk() {
-        start(0).hasHeardOfFailure = true
-        world.checkSent(0, heartbeat(from: 0, to: 1))
-        #expect(world.violation?.property == "failedHostsVoteNoMore")
+        start(0).knowsOfFailedSync = true
+        world.checkSent(heartbeat(from: 0, to: 1), by: 0)
+        #expect(world.violation?.property == .failedHostsVoteNoMore)
     }
 
     @Test("a host that votes after it has learned of a copy is reported")
     mutating func toldHost() {
         start(0).mustNotVote = true
-        world.checkSent(0, heartbeat(from: 0, to: 1))
-        #expect(world.violation?.property == "toldHostsVoteNoMore")
+        world.checkSent(heartbeat(from: 0, to: 1), by: 0)
+        #expect(world.violation?.property == .toldHostsVoteNoMore)
     }
 
     @Test("a host that hears two copies and does not say so is reported")
     mutating func unnoticed() {
         _ = start(0)
-        world.mustNotice = world.hosts[1].node
-        world.copiesAreNoticed(0, Effects())
-        #expect(world.violation?.property == "copiesAreNoticed")
+        world.copyToReport = world.hosts[1].node
+        world.copiesAreNoticed(by: 0, Effects())
+        #expect(world.violation?.property == .copiesAreNoticed)
     }
 
     @Test("a promise to a known copy is reported")
     mutating func counted() {
         let process = start(0)
-        var known = KnownRuns(node: world.hosts[1].node, run: 7, since: .zero)
+        var known = KnownRuns(node: world.hosts[1].node, run: 7, at: .zero)
         known.copiedUntil = .never
-        process.met = [known]
+        process.knownRuns = [known]
         let promise = PromiseReply(
             promise: Promise(
                 ballot: Ballot(round: 1, owner: world.hosts[1].node),
@@ -244,16 +261,16 @@ extension CheckerTests {
             ),
             writeNumber: 1
         )
-        var said = Effects()
-        said.messages = [
+        var transcript = Effects()
+        transcript.messages = [
             Envelope(
                 to: world.hosts[1].node,
                 number: 1,
                 message: Message(cluster: nil, slot: 0, body: .promise(promise))
             )
         ]
-        world.copiesAreNotCounted(0, said)
-        #expect(world.violation?.property == "copiesAreNotCounted")
+        world.copiesAreNotCounted(by: 0, transcript)
+        #expect(world.violation?.property == .copiesAreNotCounted)
     }
 
     private func heartbeat(from host: Int, to other: Int) -> Envelope {
@@ -289,26 +306,26 @@ extension CheckerTests {
         choose(first)
         var state = decree(slot: 2, epoch: 6, leader: 0).state
         state.cluster = nil
-        world.recoveriesAreApart(Decree(state, digest: MixDigest.self), from: 0)
+        world.recoveriesAreApart(root: Decree(state, digest: MixDigest.self), parent: 0)
         #expect(world.violation == nil)
         state.epoch = 5
-        world.recoveriesAreApart(Decree(state, digest: MixDigest.self), from: 0)
-        #expect(world.violation?.property == "recoveriesAreApart")
-        let other = World(Plan(seed: 1, nodes: 3, profile: .calm))
+        world.recoveriesAreApart(root: Decree(state, digest: MixDigest.self), parent: 0)
+        #expect(world.violation?.property == .recoveriesAreApart)
+        let other = World(Plan(seed: 1, founderCount: 3, profile: .calm))
         state.cluster = first.cluster
-        other.recoveriesAreApart(Decree(state, digest: MixDigest.self), from: 0)
-        #expect(other.violation?.property == "recoveriesAreApart")
+        other.recoveriesAreApart(root: Decree(state, digest: MixDigest.self), parent: 0)
+        #expect(other.violation?.property == .recoveriesAreApart)
     }
 
     @Test("an old cluster that reaches the epochs of a recovery is reported")
     mutating func sharedTokens() {
         _ = recover(epoch: 9)
         world.hosts[1].page = page(.leader, epoch: 8, leader: 1)
-        world.tokensAreNeverShared(1)
+        world.tokensAreNeverShared(on: 1)
         #expect(world.violation == nil)
         world.hosts[1].page = page(.leader, epoch: 9, leader: 1)
-        world.tokensAreNeverShared(1)
-        #expect(world.violation?.property == "tokensAreNeverShared")
+        world.tokensAreNeverShared(on: 1)
+        #expect(world.violation?.property == .tokensAreNeverShared)
     }
 
     @Test("two clusters may have one leader each, but no cluster may have two")
@@ -321,32 +338,32 @@ extension CheckerTests {
         #expect(world.violation == nil)
         world.hosts[2].page = page(.leader, epoch: 5, leader: 2)
         world.readersNeverBothHold()
-        #expect(world.violation?.property == "readersNeverBothHold")
+        #expect(world.violation?.property == .readersNeverBothHold)
     }
 
     @Test("a wrong end of a return after a recovery is reported", arguments: [false, true])
     mutating func wrongReturn(isMistaken: Bool) {
         let newest = decree(slot: 1, epoch: 1, leader: 0)
-        world.returnTrial = ReturnTrial(
-            isMistaken: isMistaken,
+        world.recoveryTrial = RecoveryTrial(
+            kind: isMistaken ? .mistaken : .lostMajority,
             others: [1],
             newest: newest,
             round: 1
         )
         world.hosts[1].staysDown = isMistaken
-        world.playReturnRound()
-        let property = isMistaken ? "mistakesStopNoMajority" : "returningHostsGiveWay"
+        world.playRecoveryTrialRound()
+        let property: Property = isMistaken ? .mistakesStopNoMajority : .returningHostsGiveWay
         #expect(world.violation?.property == property)
     }
 
     @Test("a blank host belongs to a cluster before its first decree is on disk")
     mutating func clusterBeforeSync() throws {
         let foreign = Message(cluster: Digest(high: 9, low: 9), slot: 2, body: .canvass(Canvass()))
-        world = World(Plan(seed: 1, nodes: 1, profile: .calm))
+        world = World(Plan(seed: 1, founderCount: 1, profile: .calm))
         while world.hosts[0].process?.inspect({ $0.learnedCluster }) == nil {
             let soonest = world.queue.next()
             let next = try #require(soonest)
-            world.happen(next.event, at: next.at)
+            world.handle(next.event, at: next.at)
         }
         world.hosts[0].record = Record(node: world.hosts[0].node, origin: .join)
         #expect(world.isForeign(foreign, to: 0))
@@ -367,7 +384,7 @@ extension CheckerTests {
             !world.isForeign(Message(cluster: root.id, slot: 2, body: .canvass(Canvass())), to: 0)
         )
         #expect(!world.isForeign(Message(cluster: nil, slot: 0, body: .canvass(Canvass())), to: 0))
-        world.mustRefuse = world.hosts[1].node
+        world.foreignSender = world.hosts[1].node
         let ack = Ack(
             ballot: Ballot(round: 1, owner: world.hosts[1].node),
             slot: 2,
@@ -385,8 +402,8 @@ extension CheckerTests {
                 message: Message(cluster: root.id, slot: 2, body: .ack(ack))
             )
         ]
-        world.otherClustersGetNoWord(0, effects)
-        #expect(world.violation?.property == "otherClustersGetNoWord")
+        world.otherClustersGetNoWord(from: 0, effects)
+        #expect(world.violation?.property == .otherClustersGetNoWord)
     }
 }
 
@@ -399,7 +416,7 @@ extension World {
         after before: Decree? = nil,
         without left: Int? = nil
     ) -> Decree {
-        let members = hosts.filter { $0.index < plan.members && $0.index != left }.map { host in
+        let members = hosts.filter { $0.index < plan.memberCount && $0.index != left }.map { host in
             var member = host.member
             member.role = .voter
             member.priority = 100
@@ -431,8 +448,8 @@ extension World {
         return page
     }
 
-    mutating func start(_ host: Int) -> Process {
-        let process = Process(run: UInt64(host + 1), seed: 1, hosts: plan.hosts)
+    mutating func start(_ host: Int) -> DaemonProcess {
+        let process = DaemonProcess(run: UInt64(host + 1), seed: 1, hostCount: plan.hostCount)
         process.isStarted = true
         hosts[host].process = process
         return process
@@ -440,10 +457,10 @@ extension World {
 
     /// Lets all hosts accept a decree until it is chosen.
     mutating func choose(_ decree: Decree, _ ballot: UInt64 = 1) {
-        history.record(decree)
+        history.recordProposal(decree)
         let ballot = Ballot(round: ballot, owner: hosts[0].node)
         for host in hosts where history.chosen(decree.slot) == nil {
-            _ = history.accepted(host.node, ballot, decree.slot, decree.id)
+            _ = history.recordVote(of: host.node, for: decree.id, slot: decree.slot, ballot: ballot)
         }
     }
 }

@@ -17,19 +17,25 @@ private struct TwoSites {
 
     init(usesUnits: Bool, moveAfter: Span = .seconds(30)) throws {
         let plans = (UInt64(1)...2_000).lazy.map {
-            Plan(seed: $0, nodes: 3, profile: .jobs, only: Selection([]), safety: 86_400_000)
+            Plan(
+                seed: $0,
+                founderCount: 3,
+                profile: .jobs,
+                only: FaultSelection([]),
+                faultDuration: .milliseconds(86_400_000)
+            )
         }
         let plain: Plan? = plans.first {
             $0.jobFeatures == [.program, .createdSettings] && !Installation($0).isUneven
-                && $0.ordinary.allSatisfy(\.mayLead) && !$0.has(.ripple)
+                && $0.founderEntries.allSatisfy(\.mayLead) && !$0.has(.ripple)
         }
-        let units = JobSetup(JobSetup.Service(restart: .always), moveAfter: moveAfter)
+        let units = JobSetup(ServiceDefinition(restart: .always), moveAfter: moveAfter)
         world = World(try #require(plain), setup: usesUnits ? units : nil)
         wait(10)
-        world.order(.transfer(to: "n1"), on: 0)
+        world.submit(.transfer(to: "n1"), to: 0)
         wait(5)
-        world.order(.set(name: "n3", MemberChange(role: .witness)), on: 0)
-        world.order(.settings([.downAfter: 0]), on: 0)
+        world.submit(.set(name: "n3", MemberChange(role: .witness)), to: 0)
+        world.submit(.settings([.downAfter: 0]), to: 0)
         wait(5)
         try #require(world.isJobUp(0))
         firstEpoch = moves
@@ -38,7 +44,7 @@ private struct TwoSites {
         wait(1)
     }
 
-    mutating func wait(_ seconds: Int64) { _ = world.pass(seconds * World.second) }
+    mutating func wait(_ seconds: Int64) { world.advance(by: .seconds(seconds)) }
 }
 
 @Suite("a simulated standby that the leader cannot reach") struct CutOffStandbyTests {
@@ -55,7 +61,7 @@ private struct TwoSites {
         var sites = try TwoSites(usesUnits: true, moveAfter: .zero)
         sites.world.breakJob(on: 0)
         sites.world.jobCrossesBrokenPath(to: 1)
-        #expect(sites.world.violation?.property == "jobCrossesBrokenPath" && sites.moves == 0)
+        #expect(sites.world.violation?.property == .jobCrossesBrokenPath && sites.moves == 0)
     }
 
     @Test("a unit that was stopped on purpose stays, even on an unready leader", .slow)
@@ -63,7 +69,7 @@ private struct TwoSites {
         var sites = try TwoSites(usesUnits: true, moveAfter: .seconds(3))
         sites.wait(10)
         sites.world.stopByHand(on: 0)
-        sites.world.toggleReadiness(0)
+        sites.world.toggleReadiness(of: 0)
         sites.wait(20)
         #expect(!sites.world.isJobUp(0) && sites.moves == 0)
     }
@@ -89,7 +95,7 @@ private struct TwoSites {
     func bothFail(usesUnits: Bool, repaired: Int) throws {
         var sites = try TwoSites(usesUnits: usesUnits)
         // Most of the hour's work is heartbeats.
-        sites.world.order(.settings([.heartbeat: 500]), on: 0)
+        sites.world.submit(.settings([.heartbeat: 500]), to: 0)
         for host in 0...1 { sites.world.breakJob(on: host) }
         sites.wait(3_600)
         #expect((10...25).contains(sites.moves))

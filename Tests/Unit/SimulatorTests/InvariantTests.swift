@@ -9,7 +9,7 @@ import Wire
 
 /// Slot 1 is chosen, and n2 and n3 have accepted `second` under ballot 2.n2.
 @Suite("the clauses of the proof in the simulator") struct InvariantTests {
-    var world = World(Plan(seed: 1, nodes: 3, profile: .calm))
+    var world = World(Plan(seed: 1, founderCount: 3, profile: .calm))
     let first: Decree
     let second: Decree
 
@@ -17,16 +17,23 @@ import Wire
         first = world.decree(slot: 1, epoch: 1, leader: 0)
         second = world.decree(slot: 2, epoch: 2, leader: 1, after: first)
         world.choose(first)
-        world.history.record(second)
-        for host in [1, 2] { _ = world.history.accepted(node(host), ballot(2, 1), 2, second.id) }
+        world.history.recordProposal(second)
+        for host in [1, 2] {
+            _ = world.history.recordVote(
+                of: node(host),
+                for: second.id,
+                slot: 2,
+                ballot: ballot(2, 1)
+            )
+        }
     }
 
     func node(_ host: Int) -> NodeID { world.hosts[host].node }
 
     func ballot(_ round: UInt64, _ host: Int) -> Ballot { Ballot(round: round, owner: node(host)) }
 
-    func broken(_ check: (inout World) -> Void) -> String? {
-        var world = world.detached
+    func broken(_ check: (inout World) -> Void) -> Property? {
+        var world = world.detached()
         check(&world)
         return world.violation?.property
     }
@@ -39,18 +46,18 @@ import Wire
         proposer.receive(promise, from: node(2))
         let sent = broken { $0.reportsAreHighest(promise, of: node(2), in: 0) }
         let counted = broken { $0.clearMeansNoVote(proposer, of: node(2), for: 2, in: 0) }
-        #expect(sent == (isHidden ? "reportsAreHighest" : nil))
-        #expect(counted == (isHidden ? "clearMeansNoVote" : nil))
+        #expect(sent == (isHidden ? .reportsAreHighest : nil))
+        #expect(counted == (isHidden ? .clearMeansNoVote : nil))
     }
 
     @Test("a proposal needs the promises of a majority, and in slot 1 of all founders")
     mutating func prepared() {
         let accept = Accept(ballot: ballot(3, 0), slot: 2, value: second)
-        #expect(broken { $0.proposalsArePrepared(accept, in: 0) } == "proposalsArePrepared")
-        _ = world.history.recordPromise(node(2), accept.ballot)
+        #expect(broken { $0.proposalsArePrepared(accept, in: 0) } == .proposalsArePrepared)
+        world.history.promisedBallots[node(2)] = accept.ballot
         #expect(broken { $0.proposalsArePrepared(accept, in: 0) } == nil)
         let founding = Accept(ballot: accept.ballot, slot: 1, value: first)
-        #expect(broken { $0.proposalsArePrepared(founding, in: 0) } == "proposalsArePrepared")
+        #expect(broken { $0.proposalsArePrepared(founding, in: 0) } == .proposalsArePrepared)
     }
 
     @Test("a proposal against a chosen value is reported before any voter accepts it")
@@ -59,7 +66,7 @@ import Wire
         for value in [second, other] {
             let accept = Accept(ballot: ballot(3, 0), slot: 2, value: value)
             let found = broken { $0.overruledCannotWin(accept, in: 0) }
-            #expect(found == (value == other ? "overruledCannotWin" : nil))
+            #expect(found == (value == other ? .overruledCannotWin : nil))
         }
     }
 
@@ -68,8 +75,8 @@ import Wire
         let own = ballot(3, 0)
         let process = world.start(0)
         world.ballotsAreNew(own)
-        #expect(broken { $0.ballotsAreNew(own) } == "ballotsAreNew")
-        #expect(broken { $0.heldIsNotVoid(own, on: 0, process) } == "heldIsNotVoid")
+        #expect(broken { $0.ballotsAreNew(own) } == .ballotsAreNew)
+        #expect(broken { $0.heldIsNotVoid(own, on: 0, process) } == .heldIsNotVoid)
         world.hosts[0].record?.promised = own
         #expect(broken { $0.heldIsNotVoid(own, on: 0, process) } == nil)
     }
@@ -81,22 +88,29 @@ import Wire
     )
     mutating func grants(memory: Int, disk: Int) {
         let own = ballot(3, 0)
-        let end = world.local(0) + .milliseconds(90)
-        world.hostRecords[2].counted = [
-            CountedGrant(voter: node(2), ballot: own, cluster: 0, host: 0, boot: 0, until: end)
+        let end = world.localTime(on: 0) + .milliseconds(90)
+        world.hostRecords[2].countedGrants = [
+            CountedGrant(
+                voter: node(2),
+                ballot: own,
+                cluster: 0,
+                leaderHost: 0,
+                end: end,
+                leaderBootCount: 0
+            )
         ]
         world.hosts[2].record?.promised = own
         world.hosts[2].record?.maxLease = .milliseconds(disk)
         var state = world.start(2).replica.voterState
         state.promised = own
         state.grantedTo = own.owner
-        state.grantUntil = world.local(2) + .milliseconds(memory)
+        state.grantUntil = world.localTime(on: 2) + .milliseconds(memory)
         #expect(
-            broken { $0.grantsBind(2, state) } == (min(memory, disk) < 110 ? "grantsBind" : nil)
+            broken { $0.grantsBind(2, state) } == (min(memory, disk) < 110 ? .grantsBind : nil)
         )
         state.promised = ballot(4, 1)
-        #expect(broken { $0.grantsBind(2, state) } == "grantsBind")
-        world.history.released.set(own, of: own.owner)
+        #expect(broken { $0.grantsBind(2, state) } == .grantsBind)
+        world.history.releasedBallots[own.owner] = own
         #expect(broken { $0.grantsBind(2, state) } == nil)
     }
 
@@ -105,11 +119,11 @@ import Wire
         let first = first
         let low = ballot(1, 0)
         let high = ballot(3, 0)
-        #expect(broken { $0.pageIsBacked(by: first, [low]) } == nil)
-        #expect(broken { $0.pageIsBacked(by: first, [high]) } == "pageIsBacked")
+        #expect(broken { $0.pageIsBacked(by: first, ballots: [low]) } == nil)
+        #expect(broken { $0.pageIsBacked(by: first, ballots: [high]) } == .pageIsBacked)
         world.hosts[0].page = world.page(.leader, epoch: 1, leader: 0)
-        #expect(broken { $0.announce(1, in: 0) } == nil)
-        #expect(broken { $0.announce(2, in: 0) } == "newestDecreeNamesTheLeader")
+        #expect(broken { $0.recordAnnouncement(of: 1, in: 0) } == nil)
+        #expect(broken { $0.recordAnnouncement(of: 2, in: 0) } == .newestDecreeNamesTheLeader)
     }
 
     @Test(
@@ -119,11 +133,13 @@ import Wire
         let third = world.decree(slot: 3, epoch: 2, leader: 1, after: second, without: 2)
         world.choose(third, 3)
         for host in [2, 0, 1] {
-            world.hosts[host].drive = Drive(Record(node: node(host), origin: .join, decided: third))
-            world.diskChanged(host)
+            world.hosts[host].disk = SimulatedDisk(
+                Record(node: node(host), origin: .join, decided: third)
+            )
+            world.diskDidChange(on: host)
             world.hosts[0].record = nil
             #expect(
-                broken { $0.checkEvent(2, .removed) } == (host == 1 ? nil : "removedVotersStay")
+                broken { $0.checkEvent(.removed, on: 2) } == (host == 1 ? nil : .removedVotersStay)
             )
         }
     }
@@ -135,14 +151,26 @@ import Wire
             .release(BallotRelease(ballot: ballot(2, 1), successor: nil)),
         ]
         world.queue = EventQueue()
-        world.hosts[0].holdups = [Holdup(kind: .decided, senders: [1], passes: 1, until: .max)]
+        world.hosts[0].reorderBuffers = [
+            ReorderBuffer(kind: .decided, senders: [1], overtakesLeft: 1, deadline: .distantFuture)
+        ]
         var waits: [Bool] = []
         for body in bodies {
             #expect(world.queue.isEmpty)
             let bytes = Message(cluster: first.cluster, slot: 2, body: body).encoded
-            let letter = SketchedMessage(bytes: bytes, number: 1, attempt: 0, withThird: false)
-            let packet = Packet(from: 1, to: 0, content: .letter(letter, session: 0), sent: 0)
-            waits.append(world.holdsBack(packet))
+            let message = SketchedMessage(
+                bytes: bytes,
+                number: 1,
+                attempt: 0,
+                completesHandshake: false
+            )
+            let packet = Packet(
+                from: 1,
+                to: 0,
+                content: .sketched(message, session: 0),
+                sentAt: .zero
+            )
+            waits.append(world.holdBack(packet))
         }
         #expect(waits == [true, true, false])
         var continued = 0

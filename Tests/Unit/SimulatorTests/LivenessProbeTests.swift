@@ -12,15 +12,21 @@ import Testing
 
     init() throws {
         let plans = (UInt64(1)...2_000).lazy.map {
-            Plan(seed: $0, nodes: 3, profile: .jobs, only: Selection([]), safety: 86_400_000)
+            Plan(
+                seed: $0,
+                founderCount: 3,
+                profile: .jobs,
+                only: FaultSelection([]),
+                faultDuration: .milliseconds(86_400_000)
+            )
         }
         // A long lease saves most of the heartbeats.
         let plan: Plan? = plans.first {
             $0.jobFeatures == [.program] && $0.settings.lease == .seconds(10)
-                && $0.ordinary.allSatisfy(\.mayLead) && JobSetup($0).ready.checks.isEmpty
+                && $0.founderEntries.allSatisfy(\.mayLead) && JobSetup($0).ready.checks.isEmpty
         }
         world = World(try #require(plan))
-        _ = world.pass(.seconds(40))
+        world.advance(by: .seconds(40))
         world.moveJob(toPreferred: [0, 1])
         try #require(world.isJobUp(0))
     }
@@ -47,6 +53,6 @@ import Testing
         world.jobEscapesProbe(
             LivenessProbe(brokenHosts: [0, 1], delay: .minutes(12), remedy: .nothing)
         )
-        #expect(world.violation?.property == "jobEscapesProbe")
+        #expect(world.violation?.property == .jobEscapesProbe)
     }
 }

@@ -29,11 +29,12 @@ import Testing
         rows = try String(contentsOf: file, encoding: .utf8).split(separator: "\n")
             .filter { !$0.hasPrefix("#") }
             .map { $0.split(separator: " ").map { $0.split(separator: ",") } }
-        let plans = (1...1_000).lazy.map { Plan(seed: $0, nodes: 3, profile: .jobs) }
+        let plans = (1...1_000).lazy.map { Plan(seed: $0, founderCount: 3, profile: .jobs) }
         plan = try #require(
             plans.first {
-                $0.hosts == 3 && $0.settings.lease == .seconds(2) && $0.has(.ripple) && !$0.isSealed
-                    && $0.ordinary.allSatisfy(\.mayLead)
+                $0.hostCount == 3 && $0.settings.lease == .seconds(2) && $0.has(.ripple)
+                    && !$0.usesRealSessions
+                    && $0.founderEntries.allSatisfy(\.mayLead)
             }
         )
     }
@@ -44,7 +45,7 @@ import Testing
         arguments: events
     )
     func outcome(of event: String) throws {
-        let relations = JobSetup.Service.Relation.allCases
+        let relations = ServiceDefinition.Relation.allCases
         for (index, (type, restart)) in Self.services.enumerated() {
             // Over all events, each service meets each relation.
             let relation = relations[
@@ -55,7 +56,7 @@ import Testing
                 zip(values, $0).allSatisfy { $1 == ["*"] || $1.contains($0[...]) }
             }
             let generated = type == "oneshot" ? "on-failure" : "always"
-            let service = JobSetup.Service(
+            let service = ServiceDefinition(
                 kind: type == "oneshot" ? .task : .daemon,
                 restart: RestartPolicy(restart == "unset" ? generated : restart),
                 relation: relation
@@ -65,9 +66,9 @@ import Testing
         }
     }
 
-    private func result(of event: String, for service: JobSetup.Service) throws -> String {
+    private func result(of event: String, for service: ServiceDefinition) throws -> String {
         var world = World(plan, setup: JobSetup(service, moveAfter: .seconds(4)))
-        world.ending.beginRecovery(at: 0)
+        world.ending.beginConvergence(at: .zero)
         world.pass(seconds: 6)
         let leader = try #require(world.hosts.indices.first(where: world.runsJob))
         let since = world.now
@@ -75,43 +76,44 @@ import Testing
         world.pass(seconds: 7)
         if event == "dependency-failure" {
             // With PartOf=, the service restarts with each attempt. systemd's start limit ends those.
-            world.hosts[leader].machine.dueAt[JobSetup.dependency] = nil
-            world.hosts[leader].machine[JobSetup.dependency] = UnitState(active: .failed)
+            world.hosts[leader].machine.systemd.nextStepAt[JobSetup.dependency] = nil
+            world.hosts[leader].machine.systemd[JobSetup.dependency] = UnitState(active: .failed)
             world.pass(seconds: 1)
         }
         #expect(world.violation == nil)
         guard let host = world.hosts.indices.first(where: world.runsJob) else { return "down" }
         guard host == leader else { return "moves" }
-        return world.hosts[host].machine[JobSetup.service].startAttemptedAt > since
+        return world.hosts[host].machine.systemd[JobSetup.service].startAttemptedAt
+            > since.timestamp
             ? "restarts" : "continues"
     }
 }
 
 extension World {
     fileprivate mutating func pass(seconds: Int64) {
-        let end = now + seconds * Self.second
+        let end = now + .seconds(seconds)
         while now < end, let next = queue.next() {
             if case .endFaults = next.event { continue }
-            happen(next.event, at: next.at)
+            handle(next.event, at: next.at)
         }
     }
 
     fileprivate mutating func cause(_ event: String, on host: Int) {
         switch event {
-        case "crash": kill([JobSetup.service], on: host)
-        case "clean-exit": kill([JobSetup.service], on: host, by: .cleanExit)
-        case "signal": kill([JobSetup.service], on: host, by: .signal)
+        case "crash": killUnits([JobSetup.service], on: host)
+        case "clean-exit": killUnits([JobSetup.service], on: host, by: .cleanExit)
+        case "signal": killUnits([JobSetup.service], on: host, by: .signal)
         case "stop": request(.stop, of: JobSetup.service, on: host)
         case "dependency-stop":
             request(.stop, of: JobSetup.dependency, on: host)
             pass(seconds: 6)
-            #expect(hosts[host].machine[JobSetup.dependency].isDown)
+            #expect(hosts[host].machine.systemd[JobSetup.dependency].isDown)
             request(.start, of: JobSetup.dependency, on: host)
         case "dependency-glitch": crashDependency(on: host, failingStarts: 1)
         case "dependency-failure": crashDependency(on: host, failingStarts: .max)
-        case "reload": stall(.systemd, on: host, for: 5 * Self.second)
+        case "reload": stall(.systemd, on: host, for: .seconds(5))
         default:
-            hosts[host].machine[Observation.shutdown].queuedJob = .start
+            hosts[host].machine.systemd[Observation.shutdown].queuedJob = .start
             request(.stop, of: JobSetup.service, on: host)
         }
     }

@@ -13,7 +13,12 @@ import Testing
 
     @Test("a saved plan gives the same run", .long, arguments: [Profile.storm, .clones, .passing])
     func sameRun(profile: Profile) throws {
-        let plan = Plan(seed: 3, nodes: 3, profile: profile, safety: 1500)
+        let plan = Plan(
+            seed: 3,
+            founderCount: 3,
+            profile: profile,
+            faultDuration: .milliseconds(1500)
+        )
         #expect(Run(try read(plan.fileText, seed: 3)).hash == Run(plan).hash)
     }
 
@@ -23,7 +28,7 @@ import Testing
             let plan = Plan(seed: seed, profile: profile)
             let saved = try read(plan.fileText, seed: seed + 1)
             #expect(saved.fileText == plan.fileText)
-            #expect(saved.ordinary == plan.ordinary)
+            #expect(saved.founderEntries == plan.founderEntries)
             #expect(saved.settings == plan.settings)
             #expect(saved.limits == plan.limits)
         }
@@ -31,11 +36,19 @@ import Testing
 
     @Test("a saved plan can be reduced, and its command names the file")
     func reduced() throws {
-        let saved = try read(Plan(seed: 1, nodes: 7, profile: .narrow).fileText, seed: 9)
-        let small = saved.reduced(nodes: 1).reduced(only: Selection([]), safety: 5)
-        #expect(small.command == "electsim replay 9 --nodes 1 --plan saved --only none --safety 5")
-        #expect(small.hosts == 1 && small.links.count == 1 && small.safety == 5_000_000)
-        #expect(small.delay == saved.delay)
+        let saved = try read(Plan(seed: 1, founderCount: 7, profile: .narrow).fileText, seed: 9)
+        let small = saved.reduced(founderCount: 1).reduced(
+            only: FaultSelection([]),
+            faultDuration: .milliseconds(5)
+        )
+        #expect(
+            small.command() == "electsim replay 9 --nodes 1 --plan saved --only none --safety 5"
+        )
+        #expect(
+            small.hostCount == 1 && small.narrowLinks.count == 1
+                && small.faultDuration == .milliseconds(5)
+        )
+        #expect(small.packetDelay == saved.packetDelay)
     }
 
     @Test(
@@ -46,7 +59,7 @@ import Testing
         ]
     )
     func wrong(line: String) {
-        #expect(throws: PlanFile.Mistake.self) {
+        #expect(throws: PlanFile.ParseError.self) {
             try read(line + "\n" + Plan(seed: 1).fileText, seed: 1)
         }
     }

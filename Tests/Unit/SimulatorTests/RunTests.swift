@@ -13,7 +13,7 @@ import Testing
         let first = Run(Plan(seed: seed))
         let second = Run(Plan(seed: seed)) { _ in }
         #expect(first.hash == second.hash)
-        #expect(first.events == second.events)
+        #expect(first.eventCount == second.eventCount)
         #expect(first.hash != Run(Plan(seed: seed + 1)).hash)
     }
 
@@ -24,7 +24,7 @@ import Testing
     func calm(seed: UInt64) throws {
         let run = Run(Plan(seed: seed, profile: .calm))
         #expect(run.violation == nil, "seed \(seed)")
-        #expect(try #require(run.election) < run.bound, "seed \(seed)")
+        #expect(try #require(run.electionTime) < run.electionBound, "seed \(seed)")
     }
 
     @Test("with random faults every property holds", arguments: (UInt64(1)...5).sampled(every: 5))
@@ -35,19 +35,19 @@ import Testing
 
     @Test("an acceptor that forgets its promises is reported")
     func canary() throws {
-        let runs = (UInt64(1)...6).map { Run(Plan(seed: $0, nodes: 3, profile: .canary)) }
+        let runs = (UInt64(1)...6).map { Run(Plan(seed: $0, founderCount: 3, profile: .canary)) }
         let caught = runs.compactMap(\.violation)
         #expect(!caught.isEmpty)
-        let forgotten = caught.first { $0.property == "promisesSurvive" }
+        let forgotten = caught.first { $0.property == .promisesSurvive }
         #expect(try #require(forgotten).detail.contains("remembers"))
     }
 
     @Test("the table of a seed lists its hosts and faults")
     func table() {
-        let calm = Plan(seed: 1, nodes: 3, profile: .calm).table
+        let calm = Plan(seed: 1, founderCount: 3, profile: .calm).table
         #expect(calm.contains("hosts         3 found the cluster"))
         #expect(!calm.contains("fault"))
-        let storm = Plan(seed: 1, nodes: 3, profile: .storm).table
+        let storm = Plan(seed: 1, founderCount: 3, profile: .storm).table
         #expect(storm.contains("fault         links are cut, one way or both"))
     }
 }
@@ -64,27 +64,27 @@ import Testing
     @Test("writing a trace does not change the run", .long, arguments: [UInt64(1), 3, 24])
     func watches(seed: UInt64) throws {
         let writer = TLATraceWriter(Plan(seed: seed))
-        #expect(Run(Plan(seed: seed)).hash == Run(Plan(seed: seed), traceWriter: writer).hash)
+        #expect(Run(Plan(seed: seed)).hash == Run(Plan(seed: seed), tlaWriter: writer).hash)
         #expect(try #require(writer.module(named: "Seed")).contains("MODULE Seed "))
     }
 
     @Test("the trace of a founding has every action in order")
     func founding() throws {
-        let plan = Plan(seed: 1, nodes: 1, profile: .calm)
+        let plan = Plan(seed: 1, founderCount: 1, profile: .calm)
         let writer = TLATraceWriter(plan)
-        #expect(Run(plan, traceWriter: writer).violation == nil)
+        #expect(Run(plan, tlaWriter: writer).violation == nil)
         let score = moves(try #require(writer.module(named: "Alone")))
         let first = ["stand", "sync", "promise", "propose", "accept", "sync", "choose"]
         #expect(score.prefix(first.count).map(String.init) == first)
         #expect(score.contains("leads"))
-        #expect(writer.objection == nil)
+        #expect(writer.endReason == nil)
     }
 
     @Test("a trace ends at its limit", .slow)
     func limit_slow() throws {
         let plan = Plan(seed: 1)
-        let writer = TLATraceWriter(plan, limit: 40)
-        _ = Run(plan, traceWriter: writer)
+        let writer = TLATraceWriter(plan, stepCountMax: 40)
+        _ = Run(plan, tlaWriter: writer)
         #expect(try #require(writer.module(named: "Short")).split(separator: "\n").count < 70)
     }
 }
@@ -92,9 +92,9 @@ import Testing
 @Suite("electsim shape") struct ShapeTests {
     private func shape(trip: Int, sync: Int, lossPPM: Int = 0) -> Shape {
         Shape(
-            members: 3,
+            memberCount: 3,
             roundTrip: .milliseconds(trip),
-            sync: .milliseconds(sync),
+            syncTime: .milliseconds(sync),
             lossPPM: lossPPM,
             lease: .milliseconds(500)
         )
@@ -105,9 +105,9 @@ import Testing
         .long
     )
     func rack() throws {
-        let outcome = shape(trip: 1, sync: 1).play(failures: 5)
+        let outcome = shape(trip: 1, sync: 1).measureFailovers(count: 5)
         let worst = try #require(outcome.worst)
-        #expect(outcome.failovers.count == 5)
+        #expect(outcome.times.count == 5)
         #expect(worst > .milliseconds(300) && worst <= outcome.bound)
         #expect(outcome.leaderlessPPM == 0)
         #expect(outcome.lease == .milliseconds(500))
@@ -118,7 +118,7 @@ import Testing
         .long
     )
     func slow() throws {
-        let outcome = shape(trip: 1000, sync: 1000).play(failures: 2)
+        let outcome = shape(trip: 1000, sync: 1000).measureFailovers(count: 2)
         #expect(try #require(outcome.worst) <= outcome.bound)
         #expect(outcome.lease > .milliseconds(1500))
     }
@@ -130,9 +130,9 @@ import Testing
     func advice() throws {
         var rack = shape(trip: 1, sync: 1)
         #expect(rack.advised()?.lease == .milliseconds(2000))
-        rack.silence = .milliseconds(3000)
+        rack.outage = .milliseconds(3000)
         #expect(rack.advised()?.lease == .milliseconds(10_000))
-        rack.silence = .milliseconds(40_000)
+        rack.outage = .milliseconds(40_000)
         #expect(rack.advised()?.lease == nil)
         let far = try #require(shape(trip: 1000, sync: 1, lossPPM: 150_000).advised())
         #expect(far.lease > .milliseconds(3000))
@@ -141,7 +141,7 @@ import Testing
     @Test("with a follower down and a fifth of all packets lost, the job is not ended", .long)
     func loss() {
         var lossy = shape(trip: 1, sync: 1, lossPPM: 200_000)
-        lossy.down = 1
+        lossy.downCount = 1
         let job = lossy.watchJob(for: .milliseconds(60_000))
         #expect(job == Shape.JobOutcome(lease: .milliseconds(500)))
     }
@@ -154,26 +154,26 @@ import Testing
         var shape = shape(trip: 1, sync: 1)
         shape.lease = .milliseconds(10_000)
         shape.heartbeat = .milliseconds(1000)
-        shape.silence = shape.margin.silence
-        #expect(shape.watchJob(for: .milliseconds(300_000))?.ended == 0)
-        shape.silence = shape.silence + shape.heartbeat
+        shape.outage = shape.margin.silence
+        #expect(shape.watchJob(for: .milliseconds(300_000))?.jobsEnded == 0)
+        shape.outage = shape.outage + shape.heartbeat
         let job = try #require(shape.watchJob(for: .milliseconds(100_000)))
         // The leader gives way after the second silence.
-        #expect(job.ended == 2 && job.silences == 3 && job.leaderChanges == 1)
+        #expect(job.jobsEnded == 2 && job.outageCount == 3 && job.leaderChanges == 1)
     }
 
     @Test("a shorter lease does not end the job", .slow)
     func shorter_slow() throws {
         var shape = shape(trip: 1, sync: 1)
         shape.lease = .milliseconds(5000)
-        var world = World(Plan(seed: 1, shape: shape))
-        _ = world.pass(12_000_000_000)
+        var world = World(shape.plan)
+        world.advance(by: .seconds(12))
         let leader = try #require(world.leader)
         world.step(
             leader,
             .asked(.command(Ask(id: RequestID(1), command: .settings([.lease: 500]))))
         )
-        _ = world.pass(6_000_000_000)
+        world.advance(by: .seconds(6))
         #expect(world.history.newest?.state.settings.lease == .milliseconds(500))
         #expect(world.runsJob(leader) && world.jobsEnded == 0)
     }
@@ -189,7 +189,7 @@ import Testing
     func selection(seed: UInt64, profile: Profile) {
         let whole = Run(Plan(seed: seed, profile: profile))
         let same = Run(
-            Plan(seed: seed, profile: profile, only: Selection(whole.faults))
+            Plan(seed: seed, profile: profile, only: FaultSelection(whole.faults))
         )
         #expect(same.hash == whole.hash, "seed \(seed)")
         #expect(same.faults == whole.faults)
@@ -200,60 +200,66 @@ import Testing
         let whole = Run(Plan(seed: 8, profile: .storm))
         let some = whole.faults.filter { $0.fault == .crash || $0.fault == .cut }
         try #require(some.count > 4)
-        let less = Run(Plan(seed: 8, profile: .storm, only: Selection(some)))
+        let less = Run(Plan(seed: 8, profile: .storm, only: FaultSelection(some)))
         #expect(less.faults.allSatisfy { $0.fault == .crash || $0.fault == .cut })
         #expect(less.faults == some)
-        #expect(Run(Plan(seed: 8, profile: .storm, only: Selection([]))).faults.isEmpty)
+        #expect(Run(Plan(seed: 8, profile: .storm, only: FaultSelection([]))).faults.isEmpty)
     }
 
     @Test("a selection reads its own description")
     func spelling() throws {
         let text = "loss.4-6,loss.9,cut.1"
-        let selection = try #require(Selection(text))
+        let selection = try #require(FaultSelection(text))
         #expect("\(selection)" == text)
-        #expect(Selection("none")?.description == "none")
+        #expect(FaultSelection("none")?.description == "none")
         for wrong in ["rain.1", "loss", "loss.0", "loss.x", "loss.3-2", "loss.1.2"] {
-            #expect(Selection(wrong) == nil, "\(wrong)")
+            #expect(FaultSelection(wrong) == nil, "\(wrong)")
         }
+    }
+
+    private func shrink(
+        _ plan: Plan,
+        attempt: @escaping (Plan) -> Shrinker.Failure? = { Shrinker.Failure(running: $0) }
+    ) throws -> Shrinker {
+        let failing = Shrinker(plan, attempt: attempt)
+        var shrinker = try #require(failing)
+        shrinker.shrink()
+        return shrinker
     }
 
     /// A world that fails only with two certain faults and at least two hosts.
     private func brittle(_ plan: Plan) -> Shrinker.Failure? {
         let all =
             (1...40).map { InjectedFault(.loss, $0) } + (1...9).map { InjectedFault(.cut, $0) }
-        let happened = all.filter { plan.only?.contains($0) ?? true }
+        let happened = all.filter { plan.selection?.contains($0) ?? true }
         let isBroken =
             happened.contains(InjectedFault(.loss, 17)) && happened.contains(InjectedFault(.cut, 3))
-            && plan.nodes ?? 5 >= 2
+            && plan.founderCount >= 2
         return isBroken
-            ? Shrinker.Failure(property: "p", faults: happened, isLate: false) : nil
+            ? Shrinker.Failure(cause: .trap, faults: happened, isAfterFaults: false) : nil
     }
 
     @Test("shrinking leaves the two necessary faults of forty-nine, and two hosts")
     func two() throws {
-        var shrinker = Shrinker(play: brittle)
-        let shrunk = shrinker.shrink(Plan(seed: 1, nodes: 5))
-        let found = try #require(shrunk)
-        #expect(found.plan.only?.description == "loss.17,cut.3")
-        #expect(found.plan.nodes == 2)
-        #expect(shrinker.tries < 100)
+        let found = try shrink(Plan(seed: 1, founderCount: 5), attempt: brittle)
+        #expect(found.plan.selection?.description == "loss.17,cut.3")
+        #expect(found.plan.founderCount == 2)
+        #expect(found.tries < 100)
     }
 
     @Test("shrinking ignores failures of other properties")
     func another() throws {
-        var shrinker = Shrinker { plan in
+        let found = try shrink(Plan(seed: 1, founderCount: 1)) { plan in
             let isWhole =
-                plan.only == nil || plan.only?.description == "crash.1,crash.7"
+                plan.selection == nil || plan.selection?.description == "crash.1,crash.7"
             return Shrinker.Failure(
-                property: isWhole ? "looked for" : "another",
+                cause: .violation(isWhole ? .slotsInOrder : .grantsBind),
                 faults: [InjectedFault(.crash, 1), InjectedFault(.crash, 7)],
-                isLate: false
+                isAfterFaults: false
             )
         }
-        let shrunk = shrinker.shrink(Plan(seed: 1, nodes: 1))
-        let found = try #require(shrunk)
-        #expect(found.failure.property == "looked for")
-        #expect(found.plan.only?.description == "crash.1,crash.7")
+        #expect(found.failure.cause == .violation(.slotsInOrder))
+        #expect(found.plan.selection?.description == "crash.1,crash.7")
     }
 
     @Test(
@@ -262,47 +268,41 @@ import Testing
         arguments: [UInt64(2), 4, 7, 24]
     )
     func canary(seed: UInt64) throws {
-        let plan = Plan(seed: seed, nodes: 3, profile: .canary)
-        let whole = Run(plan)
-        var shrinker = Shrinker()
-        let shrunk = shrinker.shrink(plan)
-        let found = try #require(shrunk)
-        #expect(found.failure.property == whole.violation?.property, "seed \(seed)")
-        #expect(found.plan.only == Selection(found.failure.faults))
+        let plan = Plan(seed: seed, founderCount: 3, profile: .canary)
+        let property = try #require(Run(plan).violation).property
+        let found = try shrink(plan)
+        #expect(found.failure.cause == .violation(property), "seed \(seed)")
+        #expect(found.plan.selection == FaultSelection(found.failure.faults))
         for one in found.failure.faults {
-            let rest = Selection(found.failure.faults.filter { $0 != one })
+            let rest = FaultSelection(found.failure.faults.filter { $0 != one })
             let run = Run(found.plan.reduced(only: rest))
-            #expect(run.violation?.property != found.failure.property, "seed \(seed), \(one)")
+            #expect(run.violation?.property != property, "seed \(seed), \(one)")
         }
-        var lines: [String] = []
+        var lines: [TraceLine] = []
         let again = Run(found.plan) { lines.append($0) }
-        #expect(again.violation?.property == whole.violation?.property)
-        let story = Story(lines).lines
-        #expect(story.count <= 40)
-        #expect(story.last?.contains("VIOLATED \(found.failure.property)") ?? false)
+        #expect(again.violation?.property == property)
+        let excerpt = TraceExcerpt(lines).lines
+        #expect(excerpt.count <= 40)
+        #expect(excerpt.last?.description.contains("VIOLATED \(property)") ?? false)
         for one in found.failure.faults {
-            #expect(story.contains { InjectedFault(line: $0) == one }, "seed \(seed), \(one)")
+            #expect(excerpt.contains { $0.fault == one }, "seed \(seed), \(one)")
         }
-        var second = Shrinker()
-        let repeated = second.shrink(plan)
-        #expect(repeated?.plan.command == found.plan.command)
+        #expect(try shrink(plan).plan.command() == found.plan.command())
     }
 
-    @Test("a summary keeps the faults and the last messages")
-    func story() {
-        var lines = ["      1.000  n1  cut.1: links are cut, one way or both"]
-        for _ in 0..<100 { lines.append("      2.000  n2  hears n1 -> n2 heartbeat 1.n1 slot=1") }
-        for index in 0..<30 {
-            lines.append("      3.000  n2  hears n1 -> n2 prepare \(index).n1 slot=1")
+    @Test("an excerpt keeps the faults and the last messages")
+    func excerpt() {
+        let fault = TraceLine(topic: .fault(InjectedFault(.cut, 1)), description: "cut")
+        let heartbeats = (0..<100).map { _ in TraceLine(topic: .routine, description: "heartbeat") }
+        let prepares = (0..<30).map {
+            TraceLine(topic: .paxosMessage, description: "prepare \($0)")
         }
-        lines.append("      4.000  n2  standing with ballot 9.n2")
-        lines.append("      5.000  --  VIOLATED leasesNeverOverlap: two")
-        let story = Story(lines, rows: 10).lines
-        #expect(story.count == 10)
-        #expect(story.first == lines.first)
-        #expect(story.last == lines.last)
-        #expect(story.contains { $0.contains("standing") })
-        #expect(story.contains { $0.contains("prepare 29.n1") })
-        #expect(!story.contains { $0.contains("prepare 1.n1") || $0.contains("heartbeat") })
+        let end = [
+            TraceLine(topic: .action, description: "candidacy"),
+            TraceLine(topic: .violation, description: "violation"),
+        ]
+        let excerpt = TraceExcerpt([fault] + heartbeats + prepares + end, lineCountMax: 5)
+        let expected = ["cut", "prepare 28", "prepare 29", "candidacy", "violation"]
+        #expect(excerpt.lines.map(\.description) == expected)
     }
 }

@@ -11,11 +11,11 @@ import Testing
     @Test("events come in the order of their time, then of their insertion")
     func queue() {
         var queue = EventQueue<Int>()
-        var dice = Dice(seed: 5, 1)
+        var dice = Dice(seed: 5, stream: .plan)
         var expected: [(at: Moment, event: Int)] = []
         for event in 0..<500 {
-            let at = Moment(dice.below(40))
-            queue.plan(event, at: at)
+            let at = Moment(elapsed: Span(nanoseconds: dice.pick(0...39)))
+            queue.schedule(event, at: at)
             expected.append((at, event))
         }
         expected.sort { ($0.at, $0.event) < ($1.at, $1.event) }
@@ -32,22 +32,24 @@ import Testing
         arguments: [Int64(-50_000), -1000, 0, 1, 1000, 50_000]
     )
     func clock(ppm: Int64) {
-        var clock = HostClock(at: 7_000, reading: 1_000_000, ppm: ppm)
+        let start = Moment(elapsed: .microseconds(7))
+        var clock = HostClock(at: start, reading: Instant(nanoseconds: 1_000_000), ppm: ppm)
         for ahead in [Int64(0), 1, 999, 1_000_000, 500_000_000, 60_000_000_000, 1 << 48] {
             let instant = Instant(nanoseconds: 1_000_000 + ahead)
             let moment = clock.moment(of: instant)
-            #expect(clock.now(at: moment) >= instant)
-            if moment > 7_000 { #expect(clock.now(at: moment - 1) < instant) }
+            #expect(clock.reading(at: moment) >= instant)
+            if moment > start { #expect(clock.reading(at: moment - .nanosecond) < instant) }
         }
-        let before = clock.now(at: 900_000_000)
-        clock.run(ppm: -ppm, from: 900_000_000)
-        #expect(clock.now(at: 900_000_000) == before)
-        #expect(clock.now(at: 900_001_000) > before)
+        let change = Moment(elapsed: .milliseconds(900))
+        let before = clock.reading(at: change)
+        clock.setRate(ppm: -ppm, at: change)
+        #expect(clock.reading(at: change) == before)
+        #expect(clock.reading(at: change + .microseconds(1)) > before)
     }
 
     @Test("a log-uniform number stays in its range and reaches both ends")
     func dice() {
-        var dice = Dice(seed: 9, 1)
+        var dice = Dice(seed: 9, stream: .plan)
         var low = Int64.max
         var high = Int64.min
         for _ in 0..<2000 {
@@ -73,43 +75,43 @@ import Testing
     }
 }
 
-@Suite("the disk of a simulated host") struct DriveTests {
-    private let node = World.identity("n1", host: 0, incarnation: 0)
-    private var dice = Dice(seed: 5, 1)
+@Suite("the disk of a simulated host") struct DiskTests {
+    private let node = Host(index: 0, plan: Plan(seed: 1)).node
+    private var dice = Dice(seed: 5, stream: .plan)
 
     private func record(_ number: UInt64) -> Record {
         Record(id: RecordID(number), node: node, origin: .join, maxLease: .milliseconds(number))
     }
 
-    /// A drive with write 7 on both sides.
-    private func filled() -> (Drive, RecordSlots<MixDigest>) {
-        (Drive(record(7)), RecordSlots(a: RecordID(7), b: RecordID(7)))
+    /// A disk with write 7 on both sides.
+    private func filled() -> (SimulatedDisk, RecordSlots<MixDigest>) {
+        (SimulatedDisk(record(7)), RecordSlots(a: RecordID(7), b: RecordID(7)))
     }
 
-    private func seen(_ drive: Drive) -> RecordID? {
-        guard case .recovered(let record, _) = drive.recover(node) else { return nil }
+    private func seen(_ disk: SimulatedDisk) -> RecordID? {
+        guard case .recovered(let record, _) = disk.read(as: node) else { return nil }
         #expect(record == self.record(record.id.number))
         return record.id
     }
 
     @Test("a write is readable at once, and durable after a sync")
     func cache() {
-        var (drive, slots) = filled()
-        drive.write(slots.next(record(8)))
-        #expect(seen(drive) == RecordID(8))
-        #expect(drive.durable(node)?.id == RecordID(7))
-        drive.sync()
-        #expect(drive.durable(node)?.id == RecordID(8))
+        var (disk, slots) = filled()
+        disk.write(slots.next(record(8)))
+        #expect(seen(disk) == RecordID(8))
+        #expect(disk.durableRecord(of: node)?.id == RecordID(7))
+        disk.sync()
+        #expect(disk.durableRecord(of: node)?.id == RecordID(8))
     }
 
     @Test("a power failure during a write leaves the old record or the new one")
     mutating func tornWrites() {
         var found: Set<UInt64> = []
         for _ in 0..<200 {
-            var (drive, slots) = filled()
-            drive.write(slots.next(record(8)))
-            drive.losePower(tears: true, &dice)
-            found.insert(seen(drive)?.number ?? 0)
+            var (disk, slots) = filled()
+            disk.write(slots.next(record(8)))
+            disk.losePower(tearsWrites: true, &dice)
+            found.insert(seen(disk)?.number ?? 0)
         }
         #expect(found == [7, 8])
     }
@@ -117,23 +119,23 @@ import Testing
     @Test("one damaged copy is ignored, two are a lost record")
     mutating func rot() {
         for side in RecordSide.allCases {
-            var (drive, _) = filled()
-            drive.rot(side, &dice)
-            #expect(drive.number(side, of: node) == nil)
-            #expect(seen(drive) == RecordID(7))
-            drive.rot(side == .a ? .b : .a, &dice)
-            #expect(drive.recover(node) == .lost(.noWholeCopy))
+            var (disk, _) = filled()
+            disk.flipRandomBit(in: side, &dice)
+            #expect(disk.recordID(in: side, of: node) == nil)
+            #expect(seen(disk) == RecordID(7))
+            disk.flipRandomBit(in: side == .a ? .b : .a, &dice)
+            #expect(disk.read(as: node) == .lost(.noWholeCopy))
         }
     }
 
     @Test("after a failed sync one complete record is left")
     mutating func failedSync() {
         for _ in 0..<100 {
-            var (drive, slots) = filled()
-            drive.write(slots.next(record(8)))
-            drive.failSync(tears: true, &dice)
-            drive.losePower(tears: true, &dice)
-            #expect([7, 8].contains(seen(drive)?.number))
+            var (disk, slots) = filled()
+            disk.write(slots.next(record(8)))
+            disk.failSync(tearsWrites: true, &dice)
+            disk.losePower(tearsWrites: true, &dice)
+            #expect([7, 8].contains(seen(disk)?.number))
         }
     }
 }

@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// How many events of some kinds may still happen in a world.
+/// How many ticks, crashes and commands may still happen in a world, or how many of them an event uses
+/// up. Without such limits, a world would have infinitely many states.
 struct Budget: Hashable, Sendable {
     var ticks: UInt8 = 0
     var crashes: UInt8 = 0
-    var orders: UInt8 = 0
+    var commands: UInt8 = 0
 
     func covers(_ cost: Budget) -> Bool {
-        ticks >= cost.ticks && crashes >= cost.crashes && orders >= cost.orders
+        ticks >= cost.ticks && crashes >= cost.crashes && commands >= cost.commands
     }
 
-    static func - (a: Budget, b: Budget) -> Budget {
-        Budget(
-            ticks: a.ticks - b.ticks,
-            crashes: a.crashes - b.crashes,
-            orders: a.orders - b.orders
-        )
+    mutating func spend(_ cost: Budget) {
+        ticks -= cost.ticks
+        crashes -= cost.crashes
+        commands -= cost.commands
     }
 
-    var word: UInt64 { UInt64(ticks) << 16 | UInt64(crashes) << 8 | UInt64(orders) }
+    /// All three counts in the lowest three bytes, for a fingerprint.
+    var packed: UInt64 { UInt64(ticks) << 16 | UInt64(crashes) << 8 | UInt64(commands) }
 }

@@ -1,145 +1,133 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A few participants, and a network that keeps every letter forever.
+/// A few participants, and a network that keeps every message forever.
 ///
-/// A letter may arrive at any time, any number of times, or never. This covers every order, loss
-/// and duplication. Marks are letters as well, and the properties depend on them alone.
+/// A message may arrive at any time, any number of times, or never, which covers every order, loss and
+/// duplication. A state holds only the numbers that its `TransitionCache` has given out, so that it is
+/// small and quick to copy.
 struct ClusterWorld<Host: Participant>: SmallWorld {
-    /// The number of each participant's state. There are eight participants at most.
-    private(set) var hosts: SIMD8<UInt32>
-    private(set) var tick = 0
-    private(set) var budget: Budget
-    /// Letters and marks by number, the oldest first.
-    private(set) var letters: [UInt32] = []
-    private var letterSum: UInt64 = 0
-    private var broken: UInt32?
-    /// Whether the last step has added a mark. Otherwise the properties need no new check.
-    private var isWorthAnEvent = true
-    let hostCount: Int
-    let registry: Registry<Host>
+    private typealias Cache = TransitionCache<Host>
 
-    init(
-        _ participants: [Host],
-        letters: [Host.Letter],
-        tick: Int = 0,
-        budget: Budget,
-        check: @escaping (ClusterWorld) -> Violation?
-    ) {
-        registry = Registry(check: check)
-        hostCount = participants.count
-        hosts = SIMD8()
-        self.tick = tick
-        self.budget = budget
-        for (index, host) in participants.enumerated() { hosts[index] = registry.number(host) }
-        for letter in letters { add(registry.number(letter)) }
+    private enum Step {
+        case delivery(Cache.FactID, recipient: Int)
+        case event(Host.LocalEvent, host: Int)
+        case tick
     }
 
-    private mutating func add(_ letter: UInt32) {
-        guard !letters.contains(letter) else { return }
-        letters.append(letter)
-        letterSum &+= stir(UInt64(letter))
-        if registry.marks[Int(letter)] { isWorthAnEvent = true }
+    /// The state of each participant. A vector needs no allocation, and has room for eight of them.
+    private var states = SIMD8<Cache.StateID>()
+    private let hostCount: Int
+    private var tick: Int
+    private var budget: Budget
+    /// The oldest first, and a hash of them that does not depend on their order.
+    private var facts: [Cache.FactID] = []
+    private var factHash: UInt64 = 0
+    /// The transition in which a participant has broken a property on its own.
+    private var violatingTransition: Cache.TransitionID?
+    /// False if the last step has added no fact that the properties depend on.
+    private var needsCheck = true
+    private let cache: Cache
+
+    /// - Parameter check: Finds a violation in the facts that affect the properties.
+    init(
+        _ participants: [Host],
+        facts initialFacts: [Host.Fact] = [],
+        tick: Int = 0,
+        budget: Budget,
+        check: @escaping ([Host.Fact]) -> Violation?
+    ) {
+        cache = Cache(check: check)
+        hostCount = participants.count
+        self.tick = tick
+        self.budget = budget
+        for (host, participant) in participants.enumerated() {
+            states[host] = cache.id(of: participant)
+        }
+        for fact in initialFacts { add(cache.id(of: fact)) }
     }
 
     var fingerprint: UInt64 {
-        var print = stir(letterSum)
-        for index in 0..<hostCount {
-            print = stir(print ^ UInt64(hosts[index]) << 3 ^ UInt64(index))
-        }
-        return stir(print ^ UInt64(tick) << 32 ^ budget.word) ^ UInt64(broken ?? 0)
+        var hash = mix(factHash)
+        for host in 0..<hostCount { hash = mix(hash ^ UInt64(states[host])) }
+        let timeAndBudget = UInt64(tick) << UInt32.bitWidth | budget.packed
+        return mix(hash ^ timeAndBudget) ^ UInt64(violatingTransition ?? 0)
     }
 
     var violation: Violation? {
-        if let broken { return registry.results[Int(broken)].violation }
-        var claiming = 0
-        for host in 0..<hostCount where registry.claims[Int(hosts[host])] >> tick & 1 == 1 {
-            claiming += 1
+        if let violatingTransition { return cache.transition(violatingTransition).violation }
+        let leaseCount = (0..<hostCount).count { cache.holdsLease(states[$0], at: tick) }
+        if leaseCount > 1 {
+            return Violation(.leasesNeverOverlap, "\(leaseCount) hosts hold a lease at once")
         }
-        if claiming > 1 {
-            return Violation("leasesNeverOverlap", "\(claiming) hosts hold a lease at once")
+        return needsCheck ? cache.checkProperties(of: facts) : nil
+    }
+
+    func forEachSuccessor(_ visit: (ClusterWorld) -> Void) {
+        forEachStep { _, successor in visit(successor) }
+    }
+
+    func describeStep(_ number: Int) -> [String] {
+        var steps: [Step] = []
+        forEachStep { step, _ in steps.append(step) }
+        switch steps[number] {
+        case .delivery(let id, let recipient):
+            var participant = cache.participant(states[recipient])
+            let message = cache.fact(id)
+            return [Host.describe(message)] + participant.handle(.message(message), at: tick).notes
+        case .event(let event, let host):
+            var participant = cache.participant(states[host])
+            return [participant.describe(event)] + participant.handle(.event(event), at: tick).notes
+        case .tick: return ["time passes"]
         }
-        return isWorthAnEvent ? registry.check(self) : nil
     }
 
-    /// The world after this outcome of a host; nil if nothing has changed.
-    private func after(_ result: UInt32, at host: Int, cost: Budget?) -> ClusterWorld? {
-        let outcome = registry.results[Int(result)]
-        if outcome.host == hosts[host], outcome.violation == nil,
-            outcome.letters.allSatisfy({ letters.contains($0) })
-        {
-            return nil
-        }
-        var world = self
-        world.isWorthAnEvent = false
-        world.hosts[host] = outcome.host
-        for letter in outcome.letters { world.add(letter) }
-        if let cost { world.budget = budget - cost }
-        if outcome.violation != nil { world.broken = result }
-        return world
-    }
-
-    func forEachStep(_ visit: (ClusterWorld) -> Void) {
-        enumerate { world, _ in visit(world) }
-    }
-
-    private enum Step {
-        case arrival(UInt32)
-        case cue(Int, Host.Cue)
-        case time
-    }
-
-    private func enumerate(_ visit: (ClusterWorld, Step) -> Void) {
-        for letter in letters {
-            let host = registry.recipients[Int(letter)]
-            guard host >= 0 else { continue }
-            let result = registry.arrival(of: letter, at: hosts[host], tick: tick)
-            if let world = after(UInt32(result), at: host, cost: nil) {
-                visit(world, .arrival(letter))
+    /// Visits the steps that change anything: first deliveries, then local events, and last a tick.
+    private func forEachStep(_ visit: (Step, ClusterWorld) -> Void) {
+        for id in facts {
+            guard let recipient = cache.recipient(of: id) else { continue }
+            let transition = cache.deliver(id, to: states[recipient], at: tick)
+            if let successor = applying(transition, to: recipient, cost: Budget()) {
+                visit(.delivery(id, recipient: recipient), successor)
             }
         }
         for host in 0..<hostCount {
-            for choice in registry.choices(of: hosts[host], tick: tick)
-            where budget.covers(choice.cost) {
-                if let world = after(choice.result, at: host, cost: choice.cost) {
-                    visit(world, .cue(host, choice.cue))
+            for option in cache.localEvents(of: states[host], at: tick)
+            where budget.covers(option.cost) {
+                if let successor = applying(option.transition, to: host, cost: option.cost) {
+                    visit(.event(option.event, host: host), successor)
                 }
             }
         }
         if budget.ticks > 0 {
-            var world = self
-            world.tick += 1
-            world.isWorthAnEvent = false
-            world.budget.ticks -= 1
-            visit(world, .time)
+            var successor = self
+            successor.tick += 1
+            successor.budget.ticks -= 1
+            successor.needsCheck = false
+            visit(.tick, successor)
         }
     }
 
-    func story(ofStep number: Int) -> [String] {
-        var wanted: Step?
-        var count = 0
-        enumerate { _, step in
-            if count == number { wanted = step }
-            count += 1
+    /// Returns the world after a transition of one participant, or nil if nothing would change.
+    private func applying(_ id: Cache.TransitionID, to host: Int, cost: Budget) -> ClusterWorld? {
+        let transition = cache.transition(id)
+        if transition.state == states[host], transition.violation == nil,
+            transition.facts.allSatisfy({ facts.contains($0) })
+        {
+            return nil
         }
-        switch wanted {
-        case .arrival(let letter):
-            let letter = registry.letters[Int(letter)]
-            guard let at = Host.recipient(of: letter) else { return [] }
-            var host = participant(at)
-            return [Host.text(of: letter)] + host.handle(.letter(letter), at: tick).told
-        case .cue(let at, let cue):
-            var host = participant(at)
-            return [host.text(of: cue)] + host.handle(.cue(cue), at: tick).told
-        case .time: return ["time passes"]
-        case nil: preconditionFailure("no step \(number)")
-        }
+        var successor = self
+        successor.needsCheck = false
+        successor.states[host] = transition.state
+        successor.budget.spend(cost)
+        for fact in transition.facts { successor.add(fact) }
+        if transition.violation != nil { successor.violatingTransition = id }
+        return successor
     }
 
-    func participant(_ index: Int) -> Host { registry.hosts[Int(hosts[index])] }
-
-    func forEachMark(_ visit: (Host.Letter) -> Void) {
-        for letter in letters where registry.marks[Int(letter)] {
-            visit(registry.letters[Int(letter)])
-        }
+    private mutating func add(_ fact: Cache.FactID) {
+        guard !facts.contains(fact) else { return }
+        facts.append(fact)
+        factHash &+= mix(UInt64(fact))
+        if cache.affectsProperties(fact) { needsCheck = true }
     }
 }

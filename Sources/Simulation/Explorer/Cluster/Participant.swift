@@ -1,43 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A proposer, acceptor or replica, with its disk and its lease page. The outcome of an input
-/// depends only on the participant and the time, so `Registry` computes it once.
+/// One host of a `ClusterWorld`: a proposer, an acceptor or a whole replica, with its disk.
+///
+/// What it does with an input must depend only on its own value and on the time, because
+/// `TransitionCache` computes that only once. Time is counted in ticks.
 protocol Participant: Hashable, Sendable {
-    /// A message, or a mark. A mark notes something that has happened.
-    associatedtype Letter: Hashable & Sendable
-    /// An event on the host that is not a message, for example a crash.
-    associatedtype Cue: Hashable & Sendable
+    /// Something that has happened and stays true: that a message was sent, or for example that a vote
+    /// has reached a disk. Like the history variables of a TLA+ model, facts only accumulate.
+    associatedtype Fact: Hashable & Sendable
+    /// An event on the host that is not the arrival of a message, for example a crash.
+    associatedtype LocalEvent: Hashable & Sendable
 
-    func cues(at tick: Int) -> [Cue]
+    /// The local events that can happen in this state.
+    func possibleEvents(at tick: Int) -> [LocalEvent]
 
-    static func cost(of cue: Cue) -> Budget
+    mutating func handle(_ input: ParticipantInput<Self>, at tick: Int) -> Reaction<Fact>
 
-    /// Nil for a mark.
-    static func recipient(of letter: Letter) -> Int?
+    /// Whether the participant's lease page says that it leads.
+    func holdsLease(at tick: Int) -> Bool
 
-    /// Whether the properties of the world depend on this letter.
-    static func isMark(_ letter: Letter) -> Bool
+    static func cost(of event: LocalEvent) -> Budget
 
-    mutating func handle(_ input: HostInput<Self>, at tick: Int) -> Outcome<Letter>
+    /// The index of the participant that may receive this fact; nil if it is not a message.
+    static func recipient(of fact: Fact) -> Int?
 
-    /// Whether the participant claims to lead.
-    func claims(at tick: Int) -> Bool
+    /// Whether the world's properties depend on this fact.
+    static func affectsProperties(_ fact: Fact) -> Bool
 
-    static func text(of letter: Letter) -> String
-    func text(of cue: Cue) -> String
+    // The lines of a counterexample.
+    static func describe(_ fact: Fact) -> String
+    func describe(_ event: LocalEvent) -> String
 }
 
-enum HostInput<Host: Participant> {
-    case letter(Host.Letter)
-    case cue(Host.Cue)
+enum ParticipantInput<Host: Participant> {
+    case message(Host.Fact)
+    case event(Host.LocalEvent)
 }
 
-struct Outcome<Letter> {
-    /// A letter that was sent before changes nothing.
-    var letters: [Letter] = []
-    /// Lines for the story of the step, after its first one.
-    var told: [String] = []
+/// What a participant does in one step, beside changing its own state.
+struct Reaction<Fact> {
+    /// The messages that it sends, and other new facts. One that is already known changes nothing.
+    var facts: [Fact] = []
+    /// Lines that describe these consequences in a counterexample.
+    var notes: [String] = []
+    /// A property that the participant has broken on its own.
     var violation: Violation?
-
-    init() {}
 }

@@ -1,87 +1,132 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Gives a number to each state of a host and to each letter, and computes only once what a letter
-/// does to a host in that state. Three hosts with a thousand states each make a billion worlds, but
-/// only three thousand states of hosts.
+/// Numbers each state of a participant and each fact, and computes only once what an input does to a
+/// participant in that state. Three hosts with a thousand states each make a billion worlds, but the real
+/// code has to run for only three thousand states.
 ///
-/// Numbers are given in the order of the search, so they are the same in each run.
-final class Registry<Host: Participant> {
-    private(set) var hosts: [Host] = []
-    private var hostNumbers: [Host: UInt32] = [:]
-    /// For each host a bit for each tick: whether it claims to lead then.
-    private(set) var claims: [UInt32] = []
-    private(set) var letters: [Host.Letter] = []
-    private(set) var recipients: [Int] = []
-    private(set) var marks: [Bool] = []
-    private var letterNumbers: [Host.Letter: UInt32] = [:]
-    private var arrivals: [UInt64: UInt32] = [:]
-    private var cues: [UInt64: [Choice]] = [:]
-    private(set) var results: [Result] = []
-    let check: (ClusterWorld<Host>) -> Violation?
+/// All worlds of one search share a cache. Numbers are given out in the order of the search, so they are
+/// the same in each run.
+final class TransitionCache<Host: Participant> {
+    typealias StateID = UInt32
+    typealias FactID = UInt32
+    typealias TransitionID = UInt32
 
-    struct Result {
-        let host: UInt32
-        let letters: [UInt32]
+    /// The result of one input.
+    struct Transition {
+        let state: StateID
+        let facts: [FactID]
         let violation: Violation?
     }
 
-    struct Choice {
-        let cue: Host.Cue
+    /// A local event that can happen in some state, and where it leads.
+    struct EventOption {
+        let event: Host.LocalEvent
         let cost: Budget
-        let result: UInt32
+        let transition: TransitionID
     }
 
-    static var nobody: Int { -1 }
+    /// No world may have more ticks, so that a state and a tick fit into half of a key together.
+    private static var tickCountMax: Int { 32 }
 
-    init(check: @escaping (ClusterWorld<Host>) -> Violation?) { self.check = check }
+    // Indexed by `StateID`.
+    private var participants: [Host] = []
+    /// A bit for each tick, which says whether the participant holds a lease then.
+    private var leaseTicks: [UInt32] = []
+    private var stateIDs: [Host: StateID] = [:]
 
-    func number(_ host: Host) -> UInt32 {
-        if let number = hostNumbers[host] { return number }
-        let number = UInt32(hosts.count)
-        hosts.append(host)
-        claims.append((0..<32).reduce(0) { $0 | (host.claims(at: $1) ? 1 << UInt32($1) : 0) })
-        hostNumbers[host] = number
-        return number
+    // Indexed by `FactID`.
+    private var facts: [Host.Fact] = []
+    private var recipients: [Int?] = []
+    private var relevance: [Bool] = []
+    private var factIDs: [Host.Fact: FactID] = [:]
+
+    private var transitions: [Transition] = []
+    private var deliveries: [UInt64: TransitionID] = [:]
+    private var eventOptions: [UInt32: [EventOption]] = [:]
+    private let check: ([Host.Fact]) -> Violation?
+
+    init(check: @escaping ([Host.Fact]) -> Violation?) { self.check = check }
+
+    // States.
+
+    func id(of participant: Host) -> StateID {
+        if let id = stateIDs[participant] { return id }
+        let id = StateID(participants.count)
+        let ticks = (0..<Self.tickCountMax).filter(participant.holdsLease)
+        participants.append(participant)
+        leaseTicks.append(ticks.reduce(0) { bits, tick in bits | 1 << tick })
+        stateIDs[participant] = id
+        return id
     }
 
-    func number(_ letter: Host.Letter) -> UInt32 {
-        if let number = letterNumbers[letter] { return number }
-        let number = UInt32(letters.count)
-        letters.append(letter)
-        recipients.append(Host.recipient(of: letter) ?? Self.nobody)
-        marks.append(Host.isMark(letter))
-        letterNumbers[letter] = number
-        return number
+    func participant(_ id: StateID) -> Host { participants[Int(id)] }
+
+    func holdsLease(_ id: StateID, at tick: Int) -> Bool { leaseTicks[Int(id)] & (1 << tick) != 0 }
+
+    // Facts.
+
+    func id(of fact: Host.Fact) -> FactID {
+        if let id = factIDs[fact] { return id }
+        let id = FactID(facts.count)
+        facts.append(fact)
+        recipients.append(Host.recipient(of: fact))
+        relevance.append(Host.affectsProperties(fact))
+        factIDs[fact] = id
+        return id
     }
 
-    private func record(_ number: UInt32, _ input: HostInput<Host>, _ tick: Int) -> UInt32 {
-        var host = hosts[Int(number)]
-        let outcome = host.handle(input, at: tick)
-        let result = Result(
-            host: self.number(host),
-            letters: outcome.letters.map { self.number($0) },
-            violation: outcome.violation
-        )
-        results.append(result)
-        return UInt32(results.count - 1)
+    func fact(_ id: FactID) -> Host.Fact { facts[Int(id)] }
+
+    func recipient(of id: FactID) -> Int? { recipients[Int(id)] }
+
+    func affectsProperties(_ id: FactID) -> Bool { relevance[Int(id)] }
+
+    func checkProperties(of ids: [FactID]) -> Violation? {
+        check(ids.filter(affectsProperties).map(fact))
     }
 
-    func arrival(of letter: UInt32, at host: UInt32, tick: Int) -> Int {
-        precondition(host < 1 << 27 && tick < 32, "\(hosts.count) hosts, tick \(tick)")
-        let key = UInt64(letter) << 32 | UInt64(host) << 5 | UInt64(tick)
-        if let result = arrivals[key] { return Int(result) }
-        let result = record(host, .letter(letters[Int(letter)]), tick)
-        arrivals[key] = result
-        return Int(result)
+    // Transitions.
+
+    func transition(_ id: TransitionID) -> Transition { transitions[Int(id)] }
+
+    func deliver(_ message: FactID, to state: StateID, at tick: Int) -> TransitionID {
+        let key = UInt64(message) << UInt32.bitWidth | UInt64(Self.key(for: state, at: tick))
+        if let id = deliveries[key] { return id }
+        let id = computeTransition(from: state, on: .message(fact(message)), at: tick)
+        deliveries[key] = id
+        return id
     }
 
-    func choices(of host: UInt32, tick: Int) -> [Choice] {
-        let key = UInt64(host) << 5 | UInt64(tick)
-        if let choices = cues[key] { return choices }
-        let choices = hosts[Int(host)].cues(at: tick).map { cue in
-            Choice(cue: cue, cost: Host.cost(of: cue), result: record(host, .cue(cue), tick))
+    func localEvents(of state: StateID, at tick: Int) -> [EventOption] {
+        let key = Self.key(for: state, at: tick)
+        if let options = eventOptions[key] { return options }
+        let options = participant(state).possibleEvents(at: tick).map { event in
+            let transition = computeTransition(from: state, on: .event(event), at: tick)
+            return EventOption(event: event, cost: Host.cost(of: event), transition: transition)
         }
-        cues[key] = choices
-        return choices
+        eventOptions[key] = options
+        return options
+    }
+
+    /// One number is much quicker to hash than a pair. The multiplication traps if there are too many states.
+    private static func key(for state: StateID, at tick: Int) -> UInt32 {
+        precondition(tick < tickCountMax, "a world has reached tick \(tick)")
+        return state * UInt32(tickCountMax) + UInt32(tick)
+    }
+
+    private func computeTransition(
+        from state: StateID,
+        on input: ParticipantInput<Host>,
+        at tick: Int
+    ) -> TransitionID {
+        var participant = participant(state)
+        let reaction = participant.handle(input, at: tick)
+        let transition = Transition(
+            state: id(of: participant),
+            facts: reaction.facts.map { id(of: $0) },
+            violation: reaction.violation
+        )
+        transitions.append(transition)
+        return TransitionID(transitions.count - 1)
     }
 }

@@ -2,84 +2,97 @@
 
 import Paxos
 
-/// An acceptor with its disk. Its replies wait until the disk has what they rest on (R4, sync
+/// An acceptor with its disk. A reply waits until the disk has the state that it rests on (R4, sync
 /// before reply).
-struct AcceptorHost<A: Accepting>: Hashable, Sendable {
-    let number: Int
-    private var memory = A()
-    private var disk = A()
-    private var waiting: [PaxosLetter] = []
-    /// The highest ballot of all replies. A crash does not change it.
-    private var word = Ballot.zero
-    /// Whether each sync is a step of its own.
-    let syncsLater: Bool
+struct AcceptorHost<Role: Accepting>: Hashable, Sendable {
+    private let index: Int
+    /// Whether each sync is a step of its own, so that a crash can come before it.
+    private let syncsSeparately: Bool
+    private var memory = Role()
+    private var disk = Role()
+    /// The replies and votes that become facts with the next sync.
+    private var unsynced: [PaxosFact] = []
+    /// The highest ballot of all replies so far. It belongs to the check, so a crash does not change it.
+    private var highestReply = Ballot.zero
 
-    init(number: Int, syncsLater: Bool) {
-        self.number = number
-        self.syncsLater = syncsLater
+    init(index: Int, syncsSeparately: Bool) {
+        self.index = index
+        self.syncsSeparately = syncsSeparately
     }
 
-    var isClean: Bool { memory == disk && waiting.isEmpty }
+    var name: String { PaxosNodes.name(index) }
 
-    mutating func hear(_ letter: PaxosLetter, _ outcome: inout Outcome<PaxosLetter>) {
-        let answer: PaxosLetter
-        switch letter {
-        case .prepare(let prepare, let from, _):
+    var isSynced: Bool { memory == disk && unsynced.isEmpty }
+
+    mutating func receive(
+        _ message: PaxosMessage,
+        from sender: Int,
+        _ reaction: inout Reaction<PaxosFact>
+    ) {
+        switch message {
+        case .prepare(let prepare):
             guard case .promise(let promise) = memory.receive(prepare) else { return }
-            answer = .promise(promise, from: number, to: from)
-        case .accept(let accept, let from, _):
+            reply(.promise(promise), to: sender, &reaction)
+        case .accept(let accept):
             guard case .accepted(let accepted) = memory.receive(accept) else { return }
-            answer = .accepted(accepted, from: number, to: from)
-            // The write may already hold a later acceptance, so this one gets its own mark.
-            let proposal = Proposal(ballot: accept.ballot, value: accept.value)
-            let mark = PaxosLetter.hasAccepted(proposal, by: number)
-            if !waiting.contains(mark) { waiting.append(mark) }
-        case .decided(let value, _, _):
+            // By the time of the sync, a later vote may have replaced this one, which still counts.
+            holdUntilSync(
+                .hasAccepted(Proposal(ballot: accept.ballot, value: accept.value), by: index)
+            )
+            reply(.accepted(accepted), to: sender, &reaction)
+        case .decided(let value):
             if value.slot >= memory.slot { memory.open(value.slot + 1) }
-            if !syncsLater { store(&outcome) }
-            return
-        default: return
+            if !syncsSeparately { sync(&reaction) }
+        case .promise, .accepted: break
         }
-        // The reply to a duplicate waits for the same write.
-        if !waiting.contains(answer) { waiting.append(answer) }
-        if !syncsLater || memory == disk { store(&outcome) }
     }
 
-    mutating func store(_ outcome: inout Outcome<PaxosLetter>) {
+    mutating func sync(_ reaction: inout Reaction<PaxosFact>) {
         if memory.promised < disk.promised {
-            outcome.violation = Violation(
-                "promisesNeverGoDown",
-                "\(PaxosNodes.name(number)) has promised \(disk.promised), now \(memory.promised)"
+            reaction.violation = Violation(
+                .promisesNeverGoDown,
+                "\(name) has promised \(disk.promised), now \(memory.promised)"
             )
         }
         disk = memory
-        for answer in waiting {
-            check(answer, &outcome)
-            outcome.letters.append(answer)
+        for fact in unsynced {
+            switch fact {
+            case .sent(.promise(let promise), _, _): checkReply(under: promise.ballot, &reaction)
+            case .sent(.accepted(let accepted), _, _): checkReply(under: accepted.ballot, &reaction)
+            default: break
+            }
         }
-        waiting = []
-    }
-
-    /// No reply has a lower ballot than an earlier reply.
-    private mutating func check(_ answer: PaxosLetter, _ outcome: inout Outcome<PaxosLetter>) {
-        let ballot: Ballot
-        switch answer {
-        case .promise(let promise, _, _): ballot = promise.ballot
-        case .accepted(let accepted, _, _): ballot = accepted.ballot
-        default: return
-        }
-        if ballot > disk.promised || ballot < word {
-            outcome.violation = Violation(
-                "promisesNeverGoDown",
-                "\(PaxosNodes.name(number)) answers \(ballot) after \(word), and has promised "
-                    + "\(disk.promised)"
-            )
-        }
-        word = max(word, ballot)
+        reaction.facts += unsynced
+        unsynced = []
     }
 
     mutating func crash() {
         memory = disk
-        waiting = []
+        unsynced = []
+    }
+
+    private mutating func reply(
+        _ message: PaxosMessage,
+        to sender: Int,
+        _ reaction: inout Reaction<PaxosFact>
+    ) {
+        holdUntilSync(.sent(message, from: index, to: sender))
+        if !syncsSeparately || memory == disk { sync(&reaction) }
+    }
+
+    /// A duplicate of a request waits for the same sync as the original.
+    private mutating func holdUntilSync(_ fact: PaxosFact) {
+        if !unsynced.contains(fact) { unsynced.append(fact) }
+    }
+
+    /// The ballot of a reply is on disk, and is not lower than that of an earlier reply.
+    private mutating func checkReply(under ballot: Ballot, _ reaction: inout Reaction<PaxosFact>) {
+        if ballot > disk.promised || ballot < highestReply {
+            reaction.violation = Violation(
+                .promisesNeverGoDown,
+                "\(name) answers \(ballot) after \(highestReply), and has promised \(disk.promised)"
+            )
+        }
+        highestReply = max(highestReply, ballot)
     }
 }

@@ -2,49 +2,83 @@
 
 import Paxos
 
-enum PaxosHost<A: Accepting, P: Proposing>: Participant {
-    case proposer(ProposerHost<P>)
-    case acceptor(AcceptorHost<A>)
+/// A participant of a `PaxosWorld`, which plays one of the two roles.
+enum PaxosHost<AcceptorRole: Accepting, ProposerRole: Proposing>: Participant {
+    case proposer(ProposerHost<ProposerRole>)
+    case acceptor(AcceptorHost<AcceptorRole>)
 
-    /// Events other than messages.
-    enum Cue: Hashable {
+    enum LocalEvent: Hashable {
         /// A proposer takes its next ballot.
-        case stand
-        case store
+        case newBallot
+        /// An acceptor's state reaches its disk.
+        case sync
+        /// An acceptor dies, and starts again from its disk.
         case crash
     }
 
-    func cues(at tick: Int) -> [Cue] {
+    func possibleEvents(at tick: Int) -> [LocalEvent] {
         switch self {
-        case .proposer(let host): host.attemptsLeft > 0 ? [.stand] : []
-        case .acceptor(let host): host.isClean ? [] : [.store, .crash]
+        case .proposer(let host): host.ballotsLeft > 0 ? [.newBallot] : []
+        case .acceptor(let host): host.isSynced ? [] : [.sync, .crash]
         }
     }
 
-    static func cost(of cue: Cue) -> Budget { Budget(crashes: cue == .crash ? 1 : 0) }
-
-    func claims(at tick: Int) -> Bool { false }
-
-    mutating func handle(
-        _ input: HostInput<Self>,
-        at tick: Int
-    ) -> Outcome<PaxosLetter> {
-        var outcome = Outcome<PaxosLetter>()
+    mutating func handle(_ input: ParticipantInput<Self>, at tick: Int) -> Reaction<PaxosFact> {
+        var reaction = Reaction<PaxosFact>()
         switch self {
         case .proposer(var host):
             switch input {
-            case .letter(let letter): host.hear(letter, &outcome)
-            case .cue: host.stand(&outcome)
+            case .message(.sent(let message, let sender, _)):
+                host.receive(message, from: sender, &reaction)
+            case .event(.newBallot): host.takeNewBallot(&reaction)
+            default: break
             }
             self = .proposer(host)
         case .acceptor(var host):
             switch input {
-            case .letter(let letter): host.hear(letter, &outcome)
-            case .cue(.store): host.store(&outcome)
-            case .cue: host.crash()
+            case .message(.sent(let message, let sender, _)):
+                host.receive(message, from: sender, &reaction)
+            case .event(.sync): host.sync(&reaction)
+            case .event(.crash): host.crash()
+            default: break
             }
             self = .acceptor(host)
         }
-        return outcome
+        return reaction
+    }
+
+    /// Plain Paxos has no leases.
+    func holdsLease(at tick: Int) -> Bool { false }
+
+    static func cost(of event: LocalEvent) -> Budget {
+        event == .crash ? Budget(crashes: 1) : Budget()
+    }
+
+    static func recipient(of fact: PaxosFact) -> Int? {
+        if case .sent(_, _, let recipient) = fact { recipient } else { nil }
+    }
+
+    static func affectsProperties(_ fact: PaxosFact) -> Bool {
+        switch fact {
+        case .sent(.accept, _, _), .hasAccepted, .hasLearned: true
+        case .sent: false
+        }
+    }
+
+    static func describe(_ fact: PaxosFact) -> String { fact.description }
+
+    func describe(_ event: LocalEvent) -> String {
+        switch event {
+        case .newBallot: "\(name) takes a ballot"
+        case .sync: "\(name) has it on disk"
+        case .crash: "\(name) dies and starts again"
+        }
+    }
+
+    private var name: String {
+        switch self {
+        case .proposer(let host): host.name
+        case .acceptor(let host): host.name
+        }
     }
 }

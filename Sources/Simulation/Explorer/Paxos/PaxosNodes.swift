@@ -2,19 +2,20 @@
 
 import Paxos
 
-/// The nodes `p1 p2 a1 a2 a3`.
+/// The participants of a `PaxosWorld`, by their indices: the proposers `p1` and `p2`, followed by the
+/// acceptors `a1`, `a2` and `a3`.
 enum PaxosNodes {
-    static let proposers = 2
-    static let acceptors = 3
+    static let proposers = 0..<2
+    static let acceptors = 2..<5
 
-    static func node(_ index: Int) -> NodeID {
-        NodeID(name: name(index), key: PublicKey(words: (UInt64(index) + 1, 0, 0, 0)))
+    static let ids = (proposers.lowerBound..<acceptors.upperBound).map { index in
+        NodeID(name: name(index), index: index)
     }
+
+    /// Only the acceptors vote.
+    static let quorum = Quorum(of: Array(ids[acceptors]))
 
     static func name(_ index: Int) -> String {
-        index < proposers ? "p\(index + 1)" : "a\(index - proposers + 1)"
+        proposers.contains(index) ? "p\(index + 1)" : "a\(index - acceptors.lowerBound + 1)"
     }
-
-    static let nodes = (0..<proposers + acceptors).map(node)
-    static let quorum = Quorum(of: Array(nodes[proposers...]))
 }

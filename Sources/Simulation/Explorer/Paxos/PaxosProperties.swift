@@ -2,41 +2,49 @@
 
 import Paxos
 
-struct PaxosRules {
-    private var acceptances: [(proposal: Proposal<ProposedValue>, by: Int)] = []
-    private var chosen: [ProposedValue] = []
-    private var issued: [Accept<ProposedValue>] = []
+/// The safety requirements of "Paxos Made Simple", checked against everything that has happened in a
+/// `PaxosWorld`. The numbers refer to the sections of the paper.
+struct PaxosProperties {
+    private typealias Vote = (proposal: Proposal<ProposedValue>, acceptor: Int)
 
-    init<A, P>(of stage: ClusterWorld<PaxosHost<A, P>>) {
-        stage.forEachMark { letter in
-            switch letter {
-            case .hasAccepted(let proposal, let by): acceptances.append((proposal, by))
-            case .hasChosen(let value, _): chosen.append(value)
-            case .accept(let accept, _, _): issued.append(accept)
-            default: break
+    private var votes: [Vote] = []
+    private var learnedValues: [ProposedValue] = []
+    private var issuedProposals: [Accept<ProposedValue>] = []
+
+    init(_ facts: [PaxosFact]) {
+        for fact in facts {
+            switch fact {
+            case .hasAccepted(let proposal, let acceptor): votes.append((proposal, acceptor))
+            case .hasLearned(let value, _): learnedValues.append(value)
+            case .sent(.accept(let accept), _, _): issuedProposals.append(accept)
+            case .sent: break
             }
         }
     }
 
-    var violation: Violation? { oneValueIsChosen ?? whatIsLearntIsChosen ?? p2c }
-
-    private var majorities: [Proposal<ProposedValue>] {
-        var majorities: [Proposal<ProposedValue>] = []
-        for (proposal, _) in acceptances where !majorities.contains(proposal) {
-            let count = acceptances.count { $0.proposal == proposal }
-            if count >= PaxosNodes.quorum.needed { majorities.append(proposal) }
-        }
-        return majorities
+    var violation: Violation? {
+        let chosen = chosenProposals
+        return oneValueIsChosen(among: chosen) ?? whatIsLearntIsChosen(among: chosen) ?? p2c
     }
 
-    /// Only a single value is chosen (2.1), in each slot.
-    private var oneValueIsChosen: Violation? {
-        let majorities = majorities
-        for a in majorities {
-            for b in majorities where a.value.slot == b.value.slot && a.value != b.value {
+    /// The proposals that a majority has accepted.
+    private var chosenProposals: [Proposal<ProposedValue>] {
+        var chosen: [Proposal<ProposedValue>] = []
+        for (proposal, _) in votes where !chosen.contains(proposal) {
+            let voteCount = votes.count { $0.proposal == proposal }
+            if voteCount >= PaxosNodes.quorum.needed { chosen.append(proposal) }
+        }
+        return chosen
+    }
+
+    /// Only a single value is chosen in each slot (2.1).
+    private func oneValueIsChosen(among chosen: [Proposal<ProposedValue>]) -> Violation? {
+        for one in chosen {
+            for other in chosen where one.value.slot == other.value.slot && one.value != other.value
+            {
                 return Violation(
-                    "oneValueIsChosen",
-                    "\(a.value) under \(a.ballot), and \(b.value) under \(b.ballot)"
+                    .oneValueIsChosen,
+                    "\(one.value) under \(one.ballot), and \(other.value) under \(other.ballot)"
                 )
             }
         }
@@ -44,45 +52,36 @@ struct PaxosRules {
     }
 
     /// A process never learns that a value has been chosen unless it actually has been (2.1).
-    private var whatIsLearntIsChosen: Violation? {
-        if chosen.isEmpty { return nil }
-        let majorities = majorities
-        for value in chosen where !majorities.contains(where: { $0.value == value }) {
-            return Violation("whatIsLearntIsChosen", "\(value) has no majority")
-        }
-        return nil
+    private func whatIsLearntIsChosen(among chosen: [Proposal<ProposedValue>]) -> Violation? {
+        let unchosen = learnedValues.first { value in !chosen.contains { $0.value == value } }
+        return unchosen.map { Violation(.whatIsLearntIsChosen, "\($0) has no majority") }
     }
 
-    /// P2c (2.2): for every proposal there is a majority that has accepted nothing below its
-    /// ballot, or whose highest acceptance below it has the same value.
+    /// P2c (2.2): for every proposal, there is a majority that has accepted nothing below its ballot, or
+    /// whose highest vote below that ballot has the same value.
     private var p2c: Violation? {
-        for accept in issued {
-            let free = PaxosNodes.nodes.indices.dropFirst(PaxosNodes.proposers)
-            let below = acceptances.filter {
-                $0.proposal.ballot < accept.ballot && $0.proposal.value.slot == accept.slot
-            }
-            let silent = free.count { index in !below.contains { $0.by == index } }
-            if silent >= PaxosNodes.quorum.needed { continue }
-            let allowed = below.filter { $0.proposal.value == accept.value }
-                .contains { candidate in
-                    let members = free.count { index in
-                        !below.contains {
-                            $0.by == index && $0.proposal.ballot > candidate.proposal.ballot
-                        }
-                    }
-                    let isIn = !below.contains {
-                        $0.by == candidate.by && $0.proposal.ballot > candidate.proposal.ballot
-                    }
-                    return isIn && members >= PaxosNodes.quorum.needed
-                }
-            if !allowed {
-                return Violation(
-                    "P2c",
-                    "\(accept.value) is proposed under \(accept.ballot) against what a majority "
-                        + "has accepted"
-                )
-            }
+        guard let accept = issuedProposals.first(where: { !satisfiesP2c($0) }) else { return nil }
+        return Violation(
+            .p2c,
+            "\(accept.value) is proposed under \(accept.ballot) against what a majority has accepted"
+        )
+    }
+
+    private func satisfiesP2c(_ accept: Accept<ProposedValue>) -> Bool {
+        let lowerVotes = votes.filter {
+            $0.proposal.ballot < accept.ballot && $0.proposal.value.slot == accept.slot
         }
-        return nil
+        func hasNoVote(_ acceptor: Int, above ballot: Ballot) -> Bool {
+            !lowerVotes.contains { $0.acceptor == acceptor && $0.proposal.ballot > ballot }
+        }
+        func majorityHasNoVote(above ballot: Ballot) -> Bool {
+            PaxosNodes.acceptors.count { hasNoVote($0, above: ballot) } >= PaxosNodes.quorum.needed
+        }
+        if majorityHasNoVote(above: .zero) { return true }
+        // A vote is the highest in some majority if its own acceptor can be a part of that majority.
+        return lowerVotes.contains { proposal, acceptor in
+            proposal.value == accept.value && hasNoVote(acceptor, above: proposal.ballot)
+                && majorityHasNoVote(above: proposal.ballot)
+        }
     }
 }

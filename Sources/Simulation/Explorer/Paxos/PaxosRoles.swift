@@ -2,15 +2,19 @@
 
 import Paxos
 
+// The two roles of Paxos as protocols, so that a test can replace the real ones with broken ones, and
+// show that the search finds their mistakes.
+
 /// The value that a proposer wants for a slot.
 struct ProposedValue: Chained, CustomStringConvertible {
     let slot: Slot
-    let by: Int
+    /// The index of the proposer in `PaxosNodes`.
+    let proposer: Int
 
-    var description: String { "p\(by + 1)'s value for slot \(slot)" }
+    var description: String { "\(PaxosNodes.name(proposer))'s value for slot \(slot)" }
 }
 
-/// An acceptor: the real one or, in a test, a broken one.
+/// The interface of `Acceptor`.
 protocol Accepting: Hashable, Sendable {
     init()
     var slot: Slot { get }
@@ -25,6 +29,7 @@ extension Acceptor<ProposedValue>: Accepting {
     init() { self.init(slot: 1) }
 }
 
+/// The interface of `Proposer`.
 protocol Proposing: Hashable, Sendable {
     init(ballot: Ballot)
     var ballot: Ballot { get }
@@ -32,9 +37,8 @@ protocol Proposing: Hashable, Sendable {
     mutating func receive(_ promise: Promise<ProposedValue>, from node: NodeID)
     func isPrepared(for slot: Slot, by quorum: Quorum) -> Bool
     func hasPromise(of node: NodeID, for slot: Slot) -> Bool
-    mutating func propose(_ own: ProposedValue, for slot: Slot, quorum: Quorum) -> Accept<
-        ProposedValue
-    >
+    mutating func propose(_ own: ProposedValue, for slot: Slot, quorum: Quorum)
+        -> Accept<ProposedValue>
     mutating func receive(_ accepted: Accepted, from node: NodeID)
     func chosen(by quorum: Quorum) -> ProposedValue?
 }

@@ -2,40 +2,36 @@
 
 import Paxos
 
-/// The world of "Paxos Made Simple": two proposers, three acceptors, and an arbitrary network.
+/// The world of "Paxos Made Simple": two proposers, three acceptors, and a network that may do anything.
 struct PaxosWorld: Hashable, Sendable {
-    /// How many ballots each proposer takes.
-    var attempts: [Int]
-    var slots: Slot
-    /// How many times an acceptor may die. Above 0, each sync is a step of its own.
-    var crashes: Int
+    /// How many ballots each of the proposers may take.
+    var ballotCounts = [1, 1]
+    var slotCount: Slot = 1
+    /// How many times an acceptor may die. If any may, each sync is a step of its own.
+    var crashes: UInt8 = 0
 
-    init(attempts: [Int] = [1, 1], slots: Slot = 1, crashes: Int = 0) {
-        precondition(attempts.count == PaxosNodes.proposers, "\(attempts)")
-        self.attempts = attempts
-        self.slots = slots
-        self.crashes = crashes
-    }
-
-    func explore<A: Accepting, P: Proposing>(
-        acceptor: A.Type = Acceptor<ProposedValue>.self,
-        proposer: P.Type = Proposer<ProposedValue>.self,
+    /// Searches the world. Tests pass broken roles in place of the real ones.
+    func explore<AcceptorRole: Accepting, ProposerRole: Proposing>(
+        acceptor: AcceptorRole.Type = Acceptor<ProposedValue>.self,
+        proposer: ProposerRole.Type = Proposer<ProposedValue>.self,
         depth: Int? = nil,
-        progress: (Int, Int, Int) -> Void = { _, _, _ in }
+        progress: (SearchProgress) -> Void = { _ in }
     ) -> Findings {
-        var hosts: [PaxosHost<A, P>] = []
-        for (number, attempts) in attempts.enumerated() {
-            hosts.append(
-                .proposer(ProposerHost(number: number, attempts: attempts, slots: slots))
+        var hosts: [PaxosHost<AcceptorRole, ProposerRole>] = []
+        for index in PaxosNodes.proposers {
+            let host = ProposerHost<ProposerRole>(
+                index: index,
+                ballotCount: ballotCounts[index],
+                lastSlot: slotCount
             )
+            hosts.append(.proposer(host))
         }
-        for number in PaxosNodes.proposers..<PaxosNodes.nodes.count {
-            hosts.append(.acceptor(AcceptorHost(number: number, syncsLater: crashes > 0)))
+        for index in PaxosNodes.acceptors {
+            hosts.append(.acceptor(AcceptorHost(index: index, syncsSeparately: crashes > 0)))
         }
-        let budget = Budget(crashes: UInt8(crashes))
-        let stage = ClusterWorld(hosts, letters: [], budget: budget) {
-            PaxosRules(of: $0).violation
+        let start = ClusterWorld(hosts, budget: Budget(crashes: crashes)) {
+            PaxosProperties($0).violation
         }
-        return Search(from: stage).run(depth: depth, progress: progress)
+        return Search(from: start).run(depth: depth, progress: progress)
     }
 }

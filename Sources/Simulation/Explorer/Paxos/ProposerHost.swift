@@ -2,81 +2,98 @@
 
 import Paxos
 
-/// A proposer that keeps its ballot for the next slot (R13, proposing).
-struct ProposerHost<P: Proposing>: Hashable, Sendable {
-    let number: Int
-    private(set) var attemptsLeft: Int
-    let slots: Slot
-    private var round: UInt64 = 0
-    private var proposer: P?
+/// A proposer that tries to get its own value chosen in one slot after another, and keeps its ballot
+/// from one slot to the next (R13, proposing).
+struct ProposerHost<Role: Proposing>: Hashable, Sendable {
+    private let index: Int
+    private let lastSlot: Slot
+    private(set) var ballotsLeft: Int
+    /// The role for the present ballot; nil before the first one.
+    private var proposer: Role?
     private var learner = Learner<ProposedValue>()
 
-    init(number: Int, attempts: Int, slots: Slot) {
-        self.number = number
-        attemptsLeft = attempts
-        self.slots = slots
+    init(index: Int, ballotCount: Int, lastSlot: Slot) {
+        self.index = index
+        self.lastSlot = lastSlot
+        ballotsLeft = ballotCount
     }
 
-    private var open: Slot { learner.slot + 1 }
+    var name: String { PaxosNodes.name(index) }
 
-    mutating func stand(_ outcome: inout Outcome<PaxosLetter>) {
-        attemptsLeft -= 1
-        round += 1
-        proposer = P(ballot: Ballot(round: round, owner: PaxosNodes.nodes[number]))
-        fetchPromises(&outcome)
+    /// The first slot whose value this proposer does not know.
+    private var openSlot: Slot { learner.slot + 1 }
+
+    mutating func takeNewBallot(_ reaction: inout Reaction<PaxosFact>) {
+        let previous = proposer?.ballot ?? .zero
+        ballotsLeft -= 1
+        proposer = Role(ballot: Ballot(round: previous.round + 1, owner: PaxosNodes.ids[index]))
+        requestMissingPromises(&reaction)
     }
 
-    private func fetchPromises(_ outcome: inout Outcome<PaxosLetter>) {
-        guard let proposer, open <= slots else { return }
-        let prepare = Prepare(ballot: proposer.ballot, slot: open)
-        for (index, node) in PaxosNodes.nodes.enumerated() where index >= PaxosNodes.proposers {
-            guard !proposer.hasPromise(of: node, for: open) else { continue }
-            outcome.letters.append(.prepare(prepare, from: number, to: index))
-        }
-    }
-
-    mutating func hear(_ letter: PaxosLetter, _ outcome: inout Outcome<PaxosLetter>) {
-        switch letter {
-        case .promise(let promise, let from, _):
-            proposer?.receive(promise, from: PaxosNodes.nodes[from])
-        case .accepted(let accepted, let from, _):
-            guard let proposed = proposer?.proposed, proposed.slot == open else { return }
-            proposer?.receive(accepted, from: PaxosNodes.nodes[from])
+    mutating func receive(
+        _ message: PaxosMessage,
+        from sender: Int,
+        _ reaction: inout Reaction<PaxosFact>
+    ) {
+        switch message {
+        case .promise(let promise):
+            proposer?.receive(promise, from: PaxosNodes.ids[sender])
+            proposeIfPrepared(&reaction)
+        case .accepted(let accepted):
+            guard proposer?.proposed?.slot == openSlot else { return }
+            proposer?.receive(accepted, from: PaxosNodes.ids[sender])
             guard let value = proposer?.chosen(by: PaxosNodes.quorum), learner.learn(value) else {
                 return
             }
-            outcome.told.append("\(PaxosNodes.name(number)) knows: \(value) is chosen")
-            outcome.letters.append(.hasChosen(value, by: number))
-            for index in PaxosNodes.nodes.indices where index != number && value.slot < slots {
-                outcome.letters.append(.decided(value, from: number, to: index))
-            }
-            fetchPromises(&outcome)
-        case .decided(let value, _, _):
+            announce(value, &reaction)
+            beginNextSlot(&reaction)
+        case .decided(let value):
             if learner.contradicts(value) {
-                outcome.violation = Violation(
-                    "oneValueIsChosen",
-                    "\(PaxosNodes.name(number)) has decided otherwise than \(value)"
+                reaction.violation = Violation(
+                    .oneValueIsChosen,
+                    "\(name) has decided otherwise than \(value)"
                 )
             }
-            guard learner.learn(value) else { return }
-            fetchPromises(&outcome)
-        default: return
+            if learner.learn(value) { beginNextSlot(&reaction) }
+        case .prepare, .accept: break
         }
-        propose(&outcome)
     }
 
-    private mutating func propose(_ outcome: inout Outcome<PaxosLetter>) {
-        guard var proposer, open <= slots, proposer.proposed?.slot != open,
-            proposer.isPrepared(for: open, by: PaxosNodes.quorum)
+    /// After the last slot nobody needs the decision, and leaving out its messages saves many states.
+    private func announce(_ value: ProposedValue, _ reaction: inout Reaction<PaxosFact>) {
+        let fact = PaxosFact.hasLearned(value, by: index)
+        reaction.facts.append(fact)
+        reaction.notes.append(fact.description)
+        guard value.slot < lastSlot else { return }
+        for other in PaxosNodes.ids.indices where other != index {
+            reaction.facts.append(.sent(.decided(value), from: index, to: other))
+        }
+    }
+
+    private mutating func beginNextSlot(_ reaction: inout Reaction<PaxosFact>) {
+        requestMissingPromises(&reaction)
+        proposeIfPrepared(&reaction)
+    }
+
+    private func requestMissingPromises(_ reaction: inout Reaction<PaxosFact>) {
+        guard let proposer, openSlot <= lastSlot else { return }
+        let prepare = Prepare(ballot: proposer.ballot, slot: openSlot)
+        for acceptor in PaxosNodes.acceptors
+        where !proposer.hasPromise(of: PaxosNodes.ids[acceptor], for: openSlot) {
+            reaction.facts.append(.sent(.prepare(prepare), from: index, to: acceptor))
+        }
+    }
+
+    private mutating func proposeIfPrepared(_ reaction: inout Reaction<PaxosFact>) {
+        guard var proposer, openSlot <= lastSlot, proposer.proposed?.slot != openSlot,
+            proposer.isPrepared(for: openSlot, by: PaxosNodes.quorum)
         else { return }
-        let own = ProposedValue(slot: open, by: number)
-        let accept = proposer.propose(own, for: open, quorum: PaxosNodes.quorum)
+        let ownValue = ProposedValue(slot: openSlot, proposer: index)
+        let accept = proposer.propose(ownValue, for: openSlot, quorum: PaxosNodes.quorum)
         self.proposer = proposer
-        outcome.told.append(
-            "\(PaxosNodes.name(number)) proposes \(accept.value) under \(accept.ballot)"
-        )
-        for index in PaxosNodes.nodes.indices where index >= PaxosNodes.proposers {
-            outcome.letters.append(.accept(accept, from: number, to: index))
+        reaction.notes.append("\(name) proposes \(accept.value) under \(accept.ballot)")
+        for acceptor in PaxosNodes.acceptors {
+            reaction.facts.append(.sent(.accept(accept), from: index, to: acceptor))
         }
     }
 }

@@ -3,114 +3,109 @@
 import Election
 import Paxos
 
-/// The run before the first state. Every message arrives in order and without delay.
-struct InitialRun<R: Replicating> {
-    private(set) var hosts: [ReplicaHost<R>]
-    /// The marks, and the messages that are still under way.
-    private(set) var letters: [ReplicaLetter] = []
+/// The run that leads to the first state of a `ReplicaWorld`. It is not searched: each message arrives
+/// once, in order and without delay.
+struct Prelude<Implementation: Replicating> {
+    private typealias Host = ReplicaHost<Implementation>
+
+    /// A prelude with more facts than this would never come to rest.
+    private static var factCountMax: Int { 1000 }
+
+    private(set) var hosts: [ReplicaHost<Implementation>]
+    /// What the search begins with, which includes the messages that may still arrive.
+    private(set) var facts: [ReplicaFact] = []
     private(set) var tick = 0
     private(set) var violation: Violation?
-    private let world: ReplicaWorld
-    private var next = 0
+    /// The facts before this position have been delivered or skipped.
+    private var deliveredCount = 0
+    /// Blank hosts only greet each other, because their election is what the search is about.
+    private let isBlank: Bool
 
-    init(_ world: ReplicaWorld) {
-        self.world = world
-        let settings = ReplicaNodes.settings
-        hosts = (0..<ReplicaNodes.count).map { number in
-            ReplicaHost<R>(
-                number: number,
-                disk: InitialRun.record(of: number, world.start, settings),
-                settings: settings,
-                clocks: world.clocks,
-                order: world.order
+    init(to world: ReplicaWorld) {
+        let isBlank = world.start == .blank
+        self.isBlank = isBlank
+        hosts = ReplicaNodes.indices.map { index in
+            let record =
+                isBlank
+                ? ReplicaNodes.blankRecord(of: index) : ReplicaNodes.foundedRecord(of: index)
+            return Host(
+                index: index,
+                disk: record,
+                clockBound: world.clockBound,
+                command: world.command
             )
         }
-    }
+        for host in hosts.indices { handle(.event(.start), on: host) }
+        runUntilQuiet(among: hosts.indices)
+        if world.start == .oneGrantExpired { letLastGrantExpire() }
+        forgetDeliveredMessages()
 
-    mutating func play() {
-        for host in hosts.indices { handle(host, .cue(.restart)) }
-        settle(among: [0, 1, 2])
         switch world.start {
-        case .blank, .calm: break
-        case .apart:
-            for _ in 0..<2 {
-                tick += 1
-                next = letters.count
-                settle(among: [0, 1])
-            }
-        case .asleep: tick += 2
-        case .obeyed, .pending: break
+        case .blank, .leading, .oneGrantExpired: break
+        case .leaseExpired: tick += ReplicaNodes.ticksPerLease
+        case .commandDone:
+            handle(.event(.command), on: ReplicaNodes.firstLeader)
+            runUntilQuiet(among: hosts.indices)
+        case .commandAccepted:
+            handle(.event(.command), on: ReplicaNodes.firstLeader)
+            deliverRequestsOfLeader()
+            tick += ReplicaNodes.ticksPerLease
         }
-        letters = letters.filter { !isDone($0) }
-        next = letters.count
-        switch world.start {
-        case .obeyed:
-            handle(0, .cue(.order))
-            settle(among: [0, 1, 2])
-        case .pending:
-            handle(0, .cue(.order))
-            // The others receive the messages, but their replies are lost.
-            for letter in letters[next...] {
-                guard case .message(_, 0, let to, _) = letter else { continue }
-                handle(to, .letter(letter))
-            }
-            tick += 2
-        default: break
-        }
-        if world.syncsLater { for host in hosts.indices { hosts[host].syncLater() } }
+        for host in hosts.indices { hosts[host].syncsSeparately = world.syncsSeparately }
     }
 
-    /// Whether this run delivers the message. For `blank` it delivers only the greetings.
-    private func isDone(_ letter: ReplicaLetter) -> Bool {
-        guard case .message(let message, _, _, _) = letter else { return false }
-        return world.start != .blank || message.isGreeting
+    /// Lets a lease pass in which the last host receives nothing.
+    private mutating func letLastGrantExpire() {
+        for _ in 0..<ReplicaNodes.ticksPerLease {
+            tick += 1
+            runUntilQuiet(among: hosts.indices.dropLast())
+        }
     }
 
-    private mutating func settle(among some: [Int]) {
+    /// Delivers the leader's new messages, but not the replies to them.
+    private mutating func deliverRequestsOfLeader() {
+        for fact in facts[deliveredCount...] {
+            guard case .sent(_, ReplicaNodes.firstLeader, let recipient, _) = fact else { continue }
+            handle(.message(fact), on: recipient)
+        }
+    }
+
+    private mutating func forgetDeliveredMessages() {
+        facts = facts.filter { !isForPrelude($0) }
+        deliveredCount = facts.count
+    }
+
+    private func isForPrelude(_ fact: ReplicaFact) -> Bool {
+        guard case .sent(let message, _, _, _) = fact else { return false }
+        return !isBlank || message.isHello
+    }
+
+    /// Handles the deadlines of some hosts and the messages between them, until there are no more.
+    private mutating func runUntilQuiet(among active: Range<Int>) {
         var isBusy = true
         while isBusy {
             isBusy = false
-            for host in some where world.start != .blank {
-                guard hosts[host].cues(at: tick).contains(.wake) else { continue }
-                handle(host, .cue(.wake))
+            for host in active
+            where !isBlank && hosts[host].possibleEvents(at: tick).contains(.deadline) {
+                handle(.event(.deadline), on: host)
                 isBusy = true
             }
-            while next < letters.count {
-                let letter = letters[next]
-                next += 1
-                guard case .message(_, let from, let to, _) = letter, isDone(letter),
-                    some.contains(from), some.contains(to)
+            while deliveredCount < facts.count {
+                let fact = facts[deliveredCount]
+                deliveredCount += 1
+                guard case .sent(_, let sender, let recipient, _) = fact, isForPrelude(fact),
+                    active.contains(sender), active.contains(recipient)
                 else { continue }
-                handle(to, .letter(letter))
+                handle(.message(fact), on: recipient)
                 isBusy = true
             }
-            precondition(next < 1000, "no calm: \(letters.map(ReplicaHost<R>.text))")
+            precondition(facts.count < Self.factCountMax, "the hosts never come to rest: \(facts)")
         }
     }
 
-    private mutating func handle(_ host: Int, _ input: HostInput<ReplicaHost<R>>) {
-        let outcome = hosts[host].handle(input, at: tick)
-        violation = violation ?? outcome.violation
-        for letter in outcome.letters where !letters.contains(letter) { letters.append(letter) }
-    }
-
-    private static func record(
-        of host: Int,
-        _ start: ReplicaWorld.Start,
-        _ settings: Settings
-    ) -> Record {
-        let node = ReplicaNodes.nodes[host]
-        if start == .blank {
-            let list = InitialList(
-                ReplicaNodes.nodes.map { InitialList.Entry(name: $0.name, addresses: []) }
-            )
-            return Record(node: node, origin: .bootstrap(list))
-        }
-        return Record(
-            node: node,
-            origin: .join,
-            decided: ReplicaNodes.first(settings),
-            promised: Ballot(round: 1, owner: ReplicaNodes.nodes[0])
-        )
+    private mutating func handle(_ input: ParticipantInput<Host>, on host: Int) {
+        let reaction = hosts[host].handle(input, at: tick)
+        violation = violation ?? reaction.violation
+        for fact in reaction.facts where !facts.contains(fact) { facts.append(fact) }
     }
 }

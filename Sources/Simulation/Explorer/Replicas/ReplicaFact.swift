@@ -3,43 +3,65 @@
 import Election
 import Paxos
 
-/// Messages, and marks of what has happened.
-enum ReplicaLetter: Hashable {
-    /// `since` is the tick at which the session of a greeting began.
-    case message(Message, from: Int, to: Int, since: Int)
-    /// A mark: the host has this on disk.
+/// Something that has happened in a `ReplicaWorld`. Hosts are given by their indices in `ReplicaNodes`.
+enum ReplicaFact: Hashable, CustomStringConvertible {
+    /// The message was sent, and may arrive at any time from now on. `sessionTick` is the tick at which
+    /// its session began.
+    case sent(Message, from: Int, to: Int, sessionTick: Int)
+    /// The host has this vote on disk.
     case hasAccepted(Ballot, DecreeID, by: Int)
-    /// A mark: a host regards this as decided.
-    case holds(Decree)
-    /// A mark: the host's page said that it leads.
+    /// Some host takes this decree as decided.
+    case isDecided(Decree)
+    /// The host's lease page has said that it leads.
     case hasLed(epoch: UInt64, by: Int)
+
+    /// The fact that a message was sent at this tick, with as little detail as safety allows, so that fewer
+    /// facts differ. Only a Hello depends on the start of its session, and it is sent at that start.
+    init(sending message: Message, from sender: Int, to recipient: Int, at tick: Int) {
+        let sessionTick = message.isHello ? tick : 0
+        self = .sent(
+            message.withoutIncidentals,
+            from: sender,
+            to: recipient,
+            sessionTick: sessionTick
+        )
+    }
+
+    var description: String {
+        switch self {
+        case .sent(let message, let sender, let recipient, _):
+            "\(ReplicaNodes.name(sender)) -> \(ReplicaNodes.name(recipient))  \(message)"
+        case .hasAccepted(let ballot, _, let host):
+            "\(ReplicaNodes.name(host)) has accepted \(ballot)"
+        case .isDecided(let decree): "slot \(decree.slot) is decided: \(decree.leader) leads"
+        case .hasLed(let epoch, let host): "\(ReplicaNodes.name(host)) has led epoch \(epoch)"
+        }
+    }
 }
 
 extension Message {
-    /// The message without the fields that only detect copied disks (R23, copies and old images),
-    /// so that fewer messages differ. Without abilities, tables and decrees are sent whole.
-    var plain: Message {
-        var plain = self
-        plain.abilities = []
+    var isHello: Bool { if case .hello = body { true } else { false } }
+
+    /// Drops the numbers of writes, which only detect older images (R23), and the table of successors.
+    /// It also drops the abilities, so that decrees are always sent whole, and never as patches.
+    fileprivate var withoutIncidentals: Message {
+        var message = self
+        message.abilities = []
         switch body {
         case .promise(var reply):
             reply.writeNumber = 0
-            plain.body = .promise(reply)
+            message.body = .promise(reply)
         case .accepted(var reply):
             reply.writeNumber = 0
-            plain.body = .accepted(reply)
+            message.body = .accepted(reply)
         case .ack(var ack):
             ack.writeNumber = 0
-            plain.body = .ack(ack)
+            message.body = .ack(ack)
         case .heartbeat(var heartbeat):
             heartbeat.table = []
-            plain.body = .heartbeat(heartbeat)
+            message.body = .heartbeat(heartbeat)
         default: break
         }
-        return plain
-    }
-
-    var isGreeting: Bool {
-        if case .hello = body { true } else { false }
+        return message
     }
 }

@@ -3,247 +3,197 @@
 import Election
 import Paxos
 
-/// A real replica with a disk and a lease page. Any message may be lost, so a crash between two
-/// messages needs no step of its own.
-struct ReplicaHost<R: Replicating>: Participant {
-    let number: Int
-    private let settings: Settings
-    private let clocks: ClockBound
-    let order: LocalRequest?
-    private(set) var syncsLater = false
-    private(set) var replica: R?
-    private(set) var disk: Record
-    private var writing: Record?
-    private var page = Answer.unsure
-    private var runs = 0
-    /// The highest ballot of all promises, acceptances and grants. A crash does not change it.
-    private var word = Ballot.zero
-
-    /// Events other than messages.
-    enum Cue: Hashable {
+/// A real replica with a disk and a lease page. Any message may be lost, so a crash between two messages
+/// of one step needs no step of its own.
+struct ReplicaHost<Implementation: Replicating>: Participant {
+    enum LocalEvent: Hashable {
         /// The replica's deadline has come.
-        case wake
-        case store
+        case deadline
+        case sync
         /// The process dies, and its page stays.
         case crash
-        case restart
-        case order
+        case start
+        /// An operator submits the world's command.
+        case command
     }
 
-    init(number: Int, disk: Record, settings: Settings, clocks: ClockBound, order: LocalRequest?) {
-        self.number = number
+    /// Each host has this many numbers for its runs, so that no two runs of a world share one.
+    private static var runsPerHost: Int { 100 }
+
+    private let index: Int
+    private let clockBound: ClockBound
+    private let command: LocalRequest?
+    /// Whether each sync is a step of its own, so that a crash can come before it.
+    var syncsSeparately = false
+
+    /// Nil while the process is down.
+    private var replica: Implementation?
+    private var runCount = 0
+    private var disk: Record
+    private var unsyncedRecord: Record?
+    private var page = Answer.unsure
+    private var checker = HostChecker()
+
+    init(index: Int, disk: Record, clockBound: ClockBound, command: LocalRequest?) {
+        self.index = index
         self.disk = disk
-        self.settings = settings
-        self.clocks = clocks
-        self.order = order
+        self.clockBound = clockBound
+        self.command = command
     }
 
-    mutating func syncLater() { syncsLater = true }
+    private var name: String { ReplicaNodes.name(index) }
 
-    func cues(at tick: Int) -> [Cue] {
-        guard let replica else { return [.restart] }
-        var cues: [Cue] = []
-        if writing != nil { cues.append(.store) }
-        if let due = replica.deadline, due <= ReplicaNodes.clock(number, tick: tick) {
-            cues.append(.wake)
-        }
-        if order != nil, claims(at: tick) { cues.append(.order) }
-        cues.append(.crash)
-        return cues
+    private func time(at tick: Int) -> Instant { ReplicaNodes.time(on: index, at: tick) }
+
+    func possibleEvents(at tick: Int) -> [LocalEvent] {
+        guard let replica else { return [.start] }
+        var events: [LocalEvent] = []
+        if unsyncedRecord != nil { events.append(.sync) }
+        if let deadline = replica.deadline, deadline <= time(at: tick) { events.append(.deadline) }
+        if command != nil, holdsLease(at: tick) { events.append(.command) }
+        return events + [.crash]
     }
 
-    static func cost(of cue: Cue) -> Budget {
-        switch cue {
-        case .crash: Budget(crashes: 1)
-        case .order: Budget(orders: 1)
-        default: Budget()
-        }
+    /// The page counts even while the process is dead.
+    func holdsLease(at tick: Int) -> Bool {
+        page.standing == .leader && page.validUntil > time(at: tick)
     }
 
-    /// Whether the page says that this host leads, even if the process is dead.
-    func claims(at tick: Int) -> Bool {
-        page.standing == .leader && page.validUntil > ReplicaNodes.clock(number, tick: tick)
-    }
-
-    mutating func handle(_ input: HostInput<Self>, at tick: Int) -> Outcome<ReplicaLetter> {
-        var outcome = Outcome<ReplicaLetter>()
-        let now = ReplicaNodes.clock(number, tick: tick)
+    mutating func handle(_ input: ParticipantInput<Self>, at tick: Int) -> Reaction<ReplicaFact> {
+        var reaction = Reaction<ReplicaFact>()
         switch input {
-        case .letter(.message(let message, let from, _, let since)):
-            guard replica != nil else { break }
-            let session = ReplicaNodes.clock(number, tick: since) + .microseconds(1)
+        case .message(.sent(let message, let sender, _, let sessionTick)):
+            // The session begins just after its tick, so that it is newer than a run met at that tick.
+            let sessionStart = time(at: sessionTick) + .microseconds(1)
             step(
-                .received(message, from: ReplicaNodes.nodes[from], session: session),
-                tick,
-                &outcome
+                .received(message, from: ReplicaNodes.ids[sender], session: sessionStart),
+                at: tick,
+                &reaction
             )
-        case .letter: break
-        case .cue(.wake): step(.deadline, tick, &outcome)
-        case .cue(.store): store(tick, &outcome)
-        case .cue(.crash):
+        case .message: break
+        case .event(.deadline): step(.deadline, at: tick, &reaction)
+        case .event(.sync): sync(at: tick, &reaction)
+        case .event(.crash):
             replica = nil
-            writing = nil
-        case .cue(.restart): start(tick, &outcome)
-        case .cue(.order):
-            if let order { step(.asked(order), tick, &outcome) }
+            unsyncedRecord = nil
+        case .event(.start): start(at: tick, &reaction)
+        case .event(.command): if let command { step(.asked(command), at: tick, &reaction) }
         }
-        replica?.settleDown(at: now)
-        return outcome
+        let now = time(at: tick)
+        replica?.forgetIncidentals(at: now)
+        return reaction
     }
 
-    private mutating func start(_ tick: Int, _ outcome: inout Outcome<ReplicaLetter>) {
-        runs += 1
-        // A start writes the record again.
+    private mutating func start(at tick: Int, _ reaction: inout Reaction<ReplicaFact>) {
+        runCount += 1
+        // A starting daemon writes its record again.
         disk.id = RecordID(disk.id.number + 1)
-        let stands = claims(at: tick) && page.decree == disk.decided
+        let inheritsLease = holdsLease(at: tick) && page.decree == disk.decided
         var recovered = Recovered(
             record: disk,
-            member: MemberEntry(id: ReplicaNodes.nodes[number]),
+            member: MemberEntry(id: ReplicaNodes.ids[index]),
             clusterName: ReplicaNodes.clusterName,
-            settings: settings,
-            run: UInt64(number * 100 + runs),
-            inherited: stands ? page.validUntil : nil
+            settings: ReplicaNodes.settings,
+            run: UInt64(index * Self.runsPerHost + runCount),
+            inherited: inheritsLease ? page.validUntil : nil
         )
-        recovered.own.clocks = clocks
-        replica = R(seed: 0)
-        step(.started(recovered), tick, &outcome)
-        for (index, node) in ReplicaNodes.nodes.enumerated() where index != number {
-            step(.connected(node), tick, &outcome)
+        recovered.own.clocks = clockBound
+        replica = Implementation(seed: 0)
+        step(.started(recovered), at: tick, &reaction)
+        for peer in ReplicaNodes.indices where peer != index {
+            step(.connected(ReplicaNodes.ids[peer]), at: tick, &reaction)
         }
     }
 
     private mutating func step(
         _ input: Input,
-        _ tick: Int,
-        _ outcome: inout Outcome<ReplicaLetter>
+        at tick: Int,
+        _ reaction: inout Reaction<ReplicaFact>
     ) {
-        let now = ReplicaNodes.clock(number, tick: tick)
+        let now = time(at: tick)
         guard let effects = replica?.step(input, at: now) else { return }
         for effect in effects {
             switch effect {
-            case .withdraw, .publish: publish(now, &outcome)
-            case .write(let record): writing = record
-            case .send(let envelope): send(envelope, tick, &outcome)
-            case .emit(let event): hear(event, &outcome)
+            case .withdraw, .publish: publish(at: now, &reaction)
+            case .write(let record): unsyncedRecord = record
+            case .send(let envelope): send(envelope, at: tick, &reaction)
+            case .emit(let event):
+                reaction.notes.append("\(name): \(event)")
+                reaction.report(HostChecker.check(event, of: disk.node))
+                if case .decided(let decree) = event { reaction.facts.append(.isDecided(decree)) }
             }
         }
-        if writing != nil, !syncsLater { store(tick, &outcome) }
+        if !syncsSeparately { sync(at: tick, &reaction) }
     }
 
-    private mutating func publish(_ now: Instant, _ outcome: inout Outcome<ReplicaLetter>) {
+    private mutating func publish(at now: Instant, _ reaction: inout Reaction<ReplicaFact>) {
         guard var answer = replica?.answer(at: now) else { return }
+        // Only a leader's time matters to safety, so fewer states differ without the others.
         if answer.standing != .leader { answer.validUntil = .zero }
-        if let violation = PageRules.violation(of: answer, after: page, disk: disk) {
-            outcome.violation = violation
-        }
+        reaction.report(HostChecker.check(page: answer, after: page, disk: disk))
         page = answer
         if page.standing == .leader, let decree = page.decree {
-            outcome.letters.append(.hasLed(epoch: decree.epoch, by: number))
+            reaction.facts.append(.hasLed(epoch: decree.epoch, by: index))
         }
     }
 
-    /// The content of a message must be on disk (R4, sync before reply), and must not contradict an
-    /// earlier message.
     private mutating func send(
         _ envelope: Envelope,
-        _ tick: Int,
-        _ outcome: inout Outcome<ReplicaLetter>
+        at tick: Int,
+        _ reaction: inout Reaction<ReplicaFact>
     ) {
-        guard let to = ReplicaNodes.number(of: envelope.to) else { return }
-        let since = envelope.message.isGreeting ? tick : 0
-        outcome.letters.append(
-            .message(envelope.message.plain, from: number, to: to, since: since)
+        guard let recipient = ReplicaNodes.ids.firstIndex(of: envelope.to) else { return }
+        reaction.facts.append(
+            ReplicaFact(sending: envelope.message, from: index, to: recipient, at: tick)
         )
-        let given: Ballot
         switch envelope.message.body {
-        case .promise(let reply): given = reply.promise.ballot
         case .accepted(let reply):
-            given = reply.accepted.ballot
-            outcome.letters.append(.hasAccepted(given, reply.decree, by: number))
-        case .ack(let ack) where ack.lease > .zero:
-            given = ack.ballot
-            if ack.lease > disk.maxLease {
-                outcome.violation = Violation(
-                    "durableThenSent",
-                    "\(disk.node) grants \(ack.lease) and remembers \(disk.maxLease) at most"
-                )
-            }
-        case .decided(let decree):
-            outcome.letters.append(.holds(decree))
-            return
-        default: return
-        }
-        if given > disk.promised {
-            outcome.violation = Violation(
-                "durableThenSent",
-                "\(disk.node) sends a message under \(given), on disk is \(disk.promised)"
-            )
-        }
-        if given < word {
-            outcome.violation = Violation(
-                "promisesSurvive",
-                "\(disk.node) sends a message under \(given) after \(word)"
-            )
-        }
-        word = max(word, given)
-    }
-
-    private func hear(_ event: Event, _ outcome: inout Outcome<ReplicaLetter>) {
-        outcome.told.append("\(ReplicaNodes.name(number)): \(event)")
-        switch event {
-        case .decided(let decree): outcome.letters.append(.holds(decree))
-        case .contradiction, .chosenTwice, .olderImage, .olderImageOf, .copied, .otherCluster,
-            .listsDiffer, .superseded,
-            .foundedBefore, .notBlank:
-            outcome.violation = Violation("noFalseAlarm", "\(disk.node): \(event)")
+            reaction.facts.append(.hasAccepted(reply.accepted.ballot, reply.decree, by: index))
+        case .decided(let decree): reaction.facts.append(.isDecided(decree))
         default: break
         }
+        reaction.report(checker.check(sent: envelope.message, disk: disk))
     }
 
-    private mutating func store(_ tick: Int, _ outcome: inout Outcome<ReplicaLetter>) {
-        guard let record = writing else { return }
-        if record.promised < disk.promised {
-            outcome.violation = Violation(
-                "promisesSurvive",
-                "\(record.node) forgets \(disk.promised) for \(record.promised)"
-            )
-        }
+    private mutating func sync(at tick: Int, _ reaction: inout Reaction<ReplicaFact>) {
+        guard let record = unsyncedRecord.take() else { return }
+        reaction.report(HostChecker.check(record, replacing: disk))
         disk = record
-        writing = nil
-        if let accepted = disk.accepted {
-            outcome.letters.append(
-                .hasAccepted(accepted.ballot, accepted.value.id, by: number)
-            )
+        if let vote = record.accepted {
+            reaction.facts.append(.hasAccepted(vote.ballot, vote.value.id, by: index))
         }
-        step(.stored(record.id), tick, &outcome)
+        step(.stored(record.id), at: tick, &reaction)
+    }
+
+    static func cost(of event: LocalEvent) -> Budget {
+        switch event {
+        case .crash: Budget(crashes: 1)
+        case .command: Budget(commands: 1)
+        case .deadline, .sync, .start: Budget()
+        }
+    }
+
+    static func recipient(of fact: ReplicaFact) -> Int? {
+        if case .sent(_, _, let recipient, _) = fact { recipient } else { nil }
+    }
+
+    static func affectsProperties(_ fact: ReplicaFact) -> Bool { recipient(of: fact) == nil }
+
+    static func describe(_ fact: ReplicaFact) -> String { fact.description }
+
+    func describe(_ event: LocalEvent) -> String {
+        switch event {
+        case .deadline: "\(name) looks at its clock"
+        case .sync: "\(name) has it on disk"
+        case .crash: "\(name) dies; its page stays"
+        case .start: "\(name) starts again"
+        case .command: "\(name) is asked: \(command.map { "\($0)" } ?? "")"
+        }
     }
 }
 
-extension ReplicaHost {
-    static func recipient(of letter: ReplicaLetter) -> Int? {
-        if case .message(_, _, let to, _) = letter { to } else { nil }
-    }
-
-    static func isMark(_ letter: ReplicaLetter) -> Bool { recipient(of: letter) == nil }
-
-    static func text(of letter: ReplicaLetter) -> String {
-        switch letter {
-        case .message(let message, let from, let to, _):
-            "\(ReplicaNodes.name(from)) -> \(ReplicaNodes.name(to))  \(message)"
-        case .hasAccepted(let ballot, _, let by): "\(ReplicaNodes.name(by)) has accepted \(ballot)"
-        case .holds(let decree): "slot \(decree.slot) is decided: \(decree.leader) leads"
-        case .hasLed(let epoch, let by): "\(ReplicaNodes.name(by)) has led epoch \(epoch)"
-        }
-    }
-
-    func text(of cue: Cue) -> String {
-        let name = ReplicaNodes.name(number)
-        return switch cue {
-        case .wake: "\(name) looks at its clock"
-        case .store: "\(name) has it on disk"
-        case .crash: "\(name) dies; its page stays"
-        case .restart: "\(name) starts again"
-        case .order: "\(name) is asked: \(order.map { "\($0)" } ?? "")"
-        }
+extension Reaction {
+    fileprivate mutating func report(_ found: Violation?) {
+        if let found { violation = found }
     }
 }

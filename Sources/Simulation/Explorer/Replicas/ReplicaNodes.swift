@@ -3,50 +3,60 @@
 import Election
 import Paxos
 
-/// The first clock is as slow as the bound allows, and the others are as fast as it allows.
+/// The three hosts of a `ReplicaWorld`, with their settings and their clocks.
 ///
-/// The leader counts 18 ms of a lease of 22 ms (R15, heartbeats and grants). On its clock these are
-/// two ticks of 10 ms of true time. The grants end at the same tick on the other clocks, so an
-/// error of one nanosecond shows.
+/// A tick is 10 ms of true time. The first leader's clock is as slow as the protocol allows, and the others
+/// are as fast as it allows. That leader counts 18 ms of a lease of 22 ms (R15, heartbeats and grants), so
+/// both its lease and the grants end after exactly two ticks, and an error of one nanosecond shows.
 enum ReplicaNodes {
-    static let count = 3
+    static let indices = 0..<3
+    static let firstLeader = 0
+    static let ticksPerLease = 2
+    static let clusterName = "small"
     static let settings = Settings(leaseMilliseconds: 22, heartbeatMilliseconds: 7)
+
+    private static let slowTick = Span.milliseconds(9)
+    private static let fastTick = Span.milliseconds(11)
+
+    static let ids = indices.map { NodeID(name: name($0), index: $0) }
 
     static func name(_ index: Int) -> String { "n\(index + 1)" }
 
-    static let nodes = (0..<count).map {
-        NodeID(name: name($0), key: PublicKey(words: (UInt64($0) + 1, 0, 0, 0)))
+    /// What a host's clock shows at a tick. The hosts have booted one second apart.
+    static func time(on host: Int, at tick: Int) -> Instant {
+        let boot = Instant.zero + .seconds(host + 1)
+        return boot + (host == firstLeader ? slowTick : fastTick) * tick
     }
 
-    static func number(of node: NodeID) -> Int? { nodes.firstIndex(of: node) }
-
-    /// A tick is 9 or 11 ms long. The hosts booted at different times.
-    static func clock(_ host: Int, tick: Int) -> Instant {
-        let rate: Int64 = host == 0 ? 9 : 11
-        return Instant(nanoseconds: (Int64(host + 1) * 1000 + Int64(tick) * rate) * 1_000_000)
+    /// All hosts as members, of which those with these names are voters, and the others observers.
+    static func members(voters: [String]) -> [MemberEntry] {
+        ids.map { MemberEntry(id: $0, role: voters.contains($0.name) ? .voter : .observer) }
     }
 
-    static func members(voters: [Int]) -> [MemberEntry] {
-        nodes.enumerated().map {
-            MemberEntry(id: $1, role: voters.contains($0) ? .voter : .observer)
-        }
+    /// The record of a founder that has never run.
+    static func blankRecord(of host: Int) -> Record {
+        let list = InitialList(ids.map { InitialList.Entry(name: $0.name, addresses: []) })
+        return Record(node: ids[host], origin: .bootstrap(list))
     }
 
-    /// All hosts begin with this decree, unless they are blank.
-    static func first(_ settings: Settings) -> Decree {
+    /// The record of a host that has taken part in electing `firstLeader` in slot 1.
+    static func foundedRecord(of host: Int) -> Record {
         let state = ClusterState(
             cluster: nil,
             slot: 1,
             previous: .none,
             epoch: 1,
-            leader: nodes[0],
+            leader: ids[firstLeader],
             name: clusterName,
             settings: settings,
-            members: members(voters: [0, 1, 2]),
+            members: members(voters: ids.map(\.name)),
             cause: .elected
         )
-        return Decree(state, digest: WordDigest.self)
+        return Record(
+            node: ids[host],
+            origin: .join,
+            decided: Decree(state, digest: WordDigest.self),
+            promised: Ballot(round: 1, owner: ids[firstLeader])
+        )
     }
-
-    static let clusterName = "small"
 }

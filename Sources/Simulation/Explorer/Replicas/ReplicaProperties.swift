@@ -3,23 +3,24 @@
 import Election
 import Paxos
 
-struct ReplicaRules {
-    private var acceptances: [(ballot: Ballot, decree: DecreeID, by: NodeID)] = []
+/// The properties that concern several replicas, checked against everything that has happened in a
+/// `ReplicaWorld`. `HostChecker` has those that concern only one.
+struct ReplicaProperties {
+    private var votes: [(ballot: Ballot, decree: DecreeID, voter: NodeID)] = []
     private var decrees: [Decree] = []
-    private var leaders: [(epoch: UInt64, by: Int)] = []
+    private var leaderships: [(epoch: UInt64, host: Int)] = []
+    /// Whether the hosts have chosen the first decree in this world, rather than starting with it.
+    private let includesFounding: Bool
 
-    /// Whether the first decree existed from the start.
-    private let beginsDecided: Bool
-
-    init<R>(of stage: ClusterWorld<ReplicaHost<R>>, beginsDecided: Bool) {
-        self.beginsDecided = beginsDecided
-        stage.forEachMark { letter in
-            switch letter {
-            case .hasAccepted(let ballot, let decree, let by):
-                acceptances.append((ballot, decree, ReplicaNodes.nodes[by]))
-            case .holds(let decree): decrees.append(decree)
-            case .hasLed(let epoch, let by): leaders.append((epoch, by))
-            case .message: break
+    init(_ facts: [ReplicaFact], includesFounding: Bool) {
+        self.includesFounding = includesFounding
+        for fact in facts {
+            switch fact {
+            case .hasAccepted(let ballot, let id, let host):
+                votes.append((ballot, id, ReplicaNodes.ids[host]))
+            case .isDecided(let decree): decrees.append(decree)
+            case .hasLed(let epoch, let host): leaderships.append((epoch, host))
+            case .sent: break
             }
         }
     }
@@ -29,47 +30,42 @@ struct ReplicaRules {
     }
 
     private var oneLeaderPerEpoch: Violation? {
-        for a in leaders {
-            for b in leaders where a.epoch == b.epoch && a.by < b.by {
-                return Violation(
-                    "oneLeaderPerEpoch",
-                    "\(ReplicaNodes.name(a.by)) and \(ReplicaNodes.name(b.by)) have both led epoch "
-                        + "\(a.epoch)"
-                )
+        for one in leaderships {
+            for other in leaderships where one.epoch == other.epoch && one.host < other.host {
+                let names = "\(ReplicaNodes.name(one.host)) and \(ReplicaNodes.name(other.host))"
+                return Violation(.oneLeaderPerEpoch, "\(names) have both led epoch \(one.epoch)")
             }
         }
         return nil
     }
 
+    /// No two hosts take different decrees as decided in the same slot.
     private var chosenNeverChanges: Violation? {
-        for a in decrees {
-            for b in decrees where a.slot == b.slot && a != b {
+        for one in decrees {
+            for other in decrees where one.slot == other.slot && one != other {
                 return Violation(
-                    "chosenNeverChanges",
-                    "slot \(a.slot) is decided twice: \(a.leader) leads epoch \(a.epoch), and "
-                        + "\(b.leader) leads epoch \(b.epoch)"
+                    .chosenNeverChanges,
+                    "slot \(one.slot) is decided twice: \(one.leader) leads epoch \(one.epoch), and "
+                        + "\(other.leader) leads epoch \(other.epoch)"
                 )
             }
         }
         return nil
     }
 
-    /// R12, chosen.
+    /// A decided decree has the votes of a majority under one ballot (R12, chosen).
     private var decidedIsChosen: Violation? {
-        for decree in decrees where decree.slot > 1 || !beginsDecided {
-            let before = decrees.first { $0.slot + 1 == decree.slot }
-            guard let voters = decree.slot == 1 ? decree.quorum : before?.quorum else { continue }
-            let isChosen = acceptances.contains { accepted in
-                accepted.decree == decree.id
-                    && voters.isMet { voter in
-                        acceptances.contains {
-                            $0.decree == decree.id && $0.ballot == accepted.ballot && $0.by == voter
-                        }
+        for decree in decrees {
+            guard let quorum = electorate(of: decree) else { continue }
+            let isChosen = votes.contains { vote in
+                vote.decree == decree.id
+                    && quorum.isMet { voter in
+                        votes.contains { $0 == (vote.ballot, decree.id, voter) }
                     }
             }
             if !isChosen {
                 return Violation(
-                    "decidedIsChosen",
+                    .decidedIsChosen,
                     "slot \(decree.slot) is decided without a majority"
                 )
             }
@@ -77,17 +73,22 @@ struct ReplicaRules {
         return nil
     }
 
-    /// R13, proposing.
+    /// The voters that had to choose a decree; nil if this world has not seen their votes, or their decree.
+    private func electorate(of decree: Decree) -> Quorum? {
+        if decree.slot == 1 { return includesFounding ? decree.quorum : nil }
+        return decrees.first { $0.slot + 1 == decree.slot }?.quorum
+    }
+
+    /// The epoch rises by one with each new leader, and stays the same otherwise (R13, proposing).
     private var epochsRiseWithTheLeader: Violation? {
-        for a in decrees {
-            for b in decrees where a.slot + 1 == b.slot {
-                let isRight = b.epoch == a.epoch + (a.leader == b.leader ? 0 : 1)
-                if !isRight {
-                    return Violation(
-                        "epochsRiseWithTheLeader",
-                        "epoch \(b.epoch) of \(b.leader) follows epoch \(a.epoch) of \(a.leader)"
-                    )
-                }
+        for old in decrees {
+            for new in decrees where new.slot == old.slot + 1 {
+                let expectedEpoch = new.leader == old.leader ? old.epoch : old.epoch + 1
+                guard new.epoch != expectedEpoch else { continue }
+                return Violation(
+                    .epochsRiseWithTheLeader,
+                    "epoch \(new.epoch) of \(new.leader) follows epoch \(old.epoch) of \(old.leader)"
+                )
             }
         }
         return nil

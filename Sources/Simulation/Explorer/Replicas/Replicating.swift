@@ -3,33 +3,31 @@
 import Election
 import Paxos
 
-/// A replica: the real one or, in a test, one that breaks a rule.
+/// The interface of `Replica`, so that a test can replace the real one with one that breaks a rule, and
+/// show that the search finds the mistake.
 protocol Replicating: Hashable, Sendable {
     init(seed: UInt64)
     mutating func step(_ input: Input, at now: Instant) -> Effects
     var deadline: Instant? { get }
     func answer(at now: Instant) -> Answer
-    /// Clears the fields that do not matter to safety, so that fewer states differ.
-    mutating func settleDown(at now: Instant)
+    /// Clears the fields that cannot affect safety, so that fewer states differ.
+    mutating func forgetIncidentals(at now: Instant)
 }
 
-extension Replica<WordDigest, NoPolicy>: Replicating {
-    mutating func settleDown(at now: Instant) { forgetIncidentals(at: now) }
-}
-
+/// The real replica, without the job.
 typealias RealReplica = Replica<WordDigest, NoPolicy>
 
-/// A weak digest is enough, because no host forges decrees here.
-struct WordDigest: DigestFunction {
-    init() {}
+extension RealReplica: Replicating {}
 
+/// A weak but fast digest, which is enough because no host forges decrees here.
+struct WordDigest: DigestFunction {
     static func digest(_ bytes: [UInt8]) -> Digest {
-        var a: UInt64 = 0
-        var b: UInt64 = 1
+        var high: UInt64 = 0
+        var low: UInt64 = 1
         for byte in bytes {
-            a = stir(a ^ UInt64(byte))
-            b = stir(b &+ UInt64(byte) << 8)
+            high = mix(high ^ UInt64(byte))
+            low = mix(low &+ (UInt64(byte) << UInt8.bitWidth))
         }
-        return Digest(PublicKey(words: (a, b, 0, 0)).bytes) ?? .none
+        return Digest(high: high, low: low)
     }
 }

@@ -1,25 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
 
+/// The result of a search.
 package struct Findings: Sendable {
+    package enum Outcome: Sendable {
+        /// Every state was visited, and all properties hold.
+        case complete
+        /// All properties hold so far, but there are more states farther from the start.
+        case bounded
+        /// The counterexample describes the shortest sequence of steps that leads to the violation.
+        case broken(Violation, counterexample: [String])
+    }
+
     package let states: Int
     package let transitions: Int
-    /// The largest distance from the start.
+    /// The largest distance from the start, in steps.
     package let depth: Int
-    package let collisionChance: Double
     package let outcome: Outcome
 
-    package enum Outcome: Sendable {
-        case complete
-        /// There are more states, farther away.
-        case bounded
-        case broken(Violation, story: [String])
+    /// The probability that two states had the same fingerprint, so that one of them was skipped. Each
+    /// of the n²/2 pairs collides with a chance of one in 2⁶⁴.
+    package var collisionChance: Double {
+        let pairCount = Double(states) * Double(states) / 2
+        return pairCount / Double(UInt64.max)
     }
 
     package var violation: Violation? {
         if case .broken(let violation, _) = outcome { violation } else { nil }
     }
 
-    package var story: [String] {
-        if case .broken(_, let story) = outcome { story } else { [] }
+    /// Empty unless a property is broken.
+    package var counterexample: [String] {
+        if case .broken(_, let lines) = outcome { lines } else { [] }
     }
+}
+
+/// How far a search has come when it begins with the states of one depth.
+package struct SearchProgress: Sendable {
+    package let depth: Int
+    /// The states of this depth, and those together with all earlier ones.
+    package let newStates: Int
+    package let totalStates: Int
 }

@@ -1,44 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
 
-func pad(_ text: String, _ width: Int) -> String {
-    String(repeating: " ", count: max(0, width - text.count)) + text
-}
+/// A hash set that needs only eight bytes for each bucket. A fingerprint is a hash already, so its low
+/// bits give its bucket, and collisions go to the next free one.
+struct FingerprintSet {
+    /// Marks a free bucket. A fingerprint of this value is stored as its successor.
+    private static let empty: UInt64 = 0
+    /// The number of buckets is always a power of two.
+    private static let initialBucketCount = 4096
 
-/// Eight bytes for each visited state. A fingerprint is a hash already, so its low bits are its
-/// place in the table.
-struct Fingerprints {
-    private var slots: [UInt64]
+    private var buckets = Array(repeating: empty, count: initialBucketCount)
     private(set) var count = 0
-
-    init() { slots = Array(repeating: 0, count: 1 << 12) }
 
     /// Returns whether the fingerprint is new.
     mutating func insert(_ fingerprint: UInt64) -> Bool {
-        // Zero marks a free slot.
-        let wanted = fingerprint == 0 ? 1 : fingerprint
-        if count * 4 >= slots.count * 3 { grow() }
-        let mask = slots.count - 1
-        var index = Int(truncatingIfNeeded: wanted) & mask
-        while slots[index] != 0 {
-            if slots[index] == wanted { return false }
-            index = (index + 1) & mask
-        }
-        slots[index] = wanted
+        let isThreeQuartersFull = count * 4 >= buckets.count * 3
+        if isThreeQuartersFull { grow() }
+        let stored = fingerprint == Self.empty ? Self.empty + 1 : fingerprint
+        let index = bucket(for: stored)
+        guard buckets[index] == Self.empty else { return false }
+        buckets[index] = stored
         count += 1
         return true
     }
 
-    private mutating func grow() {
-        let old = slots
-        slots = Array(repeating: 0, count: old.count * 2)
-        let mask = slots.count - 1
-        for fingerprint in old where fingerprint != 0 {
-            var index = Int(truncatingIfNeeded: fingerprint) & mask
-            while slots[index] != 0 { index = (index + 1) & mask }
-            slots[index] = fingerprint
+    /// The bucket that holds the fingerprint, or else the free one where it belongs.
+    private func bucket(for fingerprint: UInt64) -> Int {
+        let mask = buckets.count - 1
+        var index = Int(truncatingIfNeeded: fingerprint) & mask
+        while buckets[index] != Self.empty, buckets[index] != fingerprint {
+            index = (index + 1) & mask
         }
+        return index
     }
 
-    /// The probability that two states share a fingerprint: n²/2 pairs in 2⁶⁴.
-    var collisionChance: Double { Double(count) * Double(count) / 36_893_488_147_419_103_232 }
+    private mutating func grow() {
+        let old = buckets
+        buckets = Array(repeating: Self.empty, count: old.count * 2)
+        for fingerprint in old where fingerprint != Self.empty {
+            buckets[bucket(for: fingerprint)] = fingerprint
+        }
+    }
 }

@@ -1,93 +1,106 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Visits every state, the nearest first, so that the first violation has the shortest story.
+/// A breadth-first search through all states of a world, so that the first violation that it finds has
+/// the shortest counterexample.
 ///
-/// A visited state is stored as its fingerprint, the state before it, and the number of the step
-/// between them. A story repeats these steps.
+/// Only the states of the present depth are kept. Of the others, the search remembers their fingerprints
+/// and how it reached them, which is enough to repeat the steps of a counterexample.
 struct Search<World: SmallWorld> {
+    /// The search stops beyond this number of states, because memory is limited.
+    private static var stateCountMax: Int { 40_000_000 }
+    /// States are numbered in the order in which they are found.
+    private static var startIndex: Int { 0 }
+
     private let start: World
-    private var seen = Fingerprints()
+    private var visited = FingerprintSet()
+    /// For each state, the state before it, and the number of the step between the two.
     private var parents: [UInt32] = []
-    private var steps: [UInt16] = []
-    private var transitions = 0
+    private var stepNumbers: [UInt16] = []
+    private var transitionCount = 0
 
     init(from start: World) { self.start = start }
 
-    /// - Parameter statesMax: Ends the search, because memory is limited.
-    consuming func run(
-        depth: Int?,
-        statesMax: Int = 40_000_000,
-        progress: (Int, Int, Int) -> Void = { _, _, _ in }
-    ) -> Findings {
-        _ = seen.insert(start.fingerprint)
-        parents.append(0)
-        steps.append(0)
-        if let violation = start.violation { return findings(0, .broken(violation, story: [])) }
-        var frontier = [start]
-        var first = 0
-        var reached = 0
-        while !frontier.isEmpty {
-            progress(reached, seen.count, frontier.count)
-            if let depth, reached == depth { return findings(reached, .bounded) }
-            if seen.count > statesMax { return findings(reached, .bounded) }
-            var next: [World] = []
-            var broken: (Int, Violation)?
-            for (place, world) in frontier.enumerated() {
-                var number: UInt16 = 0
-                world.forEachStep { after in
-                    defer { number += 1 }
-                    guard broken == nil else { return }
-                    transitions += 1
-                    guard seen.insert(after.fingerprint) else { return }
-                    parents.append(UInt32(first + place))
-                    steps.append(number)
-                    if let violation = after.violation { broken = (parents.count - 1, violation) }
-                    next.append(after)
-                }
-                if let (state, violation) = broken {
-                    return findings(reached + 1, .broken(violation, story: story(of: state)))
-                }
-            }
-            if next.isEmpty { return findings(reached, .complete) }
-            first = parents.count - next.count
-            frontier = next
-            reached += 1
+    /// - Parameter depthMax: The largest distance from the start; nil for no limit.
+    consuming func run(depth depthMax: Int?, progress: (SearchProgress) -> Void = { _ in })
+        -> Findings
+    {
+        // The start has no parent, so these two numbers are never read.
+        _ = visit(start, parent: Self.startIndex, step: 0)
+        if let violation = start.violation {
+            return findings(depth: 0, .broken(violation, counterexample: []))
         }
-        return findings(reached, .complete)
+        var frontier = [start]
+        var depth = 0
+        while true {
+            progress(
+                SearchProgress(depth: depth, newStates: frontier.count, totalStates: visited.count)
+            )
+            if depth == depthMax || visited.count > Self.stateCountMax {
+                return findings(depth: depth, .bounded)
+            }
+            if let violation = advance(&frontier) {
+                let lines = counterexample(endingIn: parents.count - 1)
+                return findings(depth: depth + 1, .broken(violation, counterexample: lines))
+            }
+            if frontier.isEmpty { return findings(depth: depth, .complete) }
+            depth += 1
+        }
     }
 
-    private func findings(_ depth: Int, _ outcome: Findings.Outcome) -> Findings {
+    /// Replaces the frontier with its new successors. It stops at the first one that breaks a property,
+    /// which is then the last visited state, and returns that violation.
+    private mutating func advance(_ frontier: inout [World]) -> Violation? {
+        let firstIndex = parents.count - frontier.count
+        var successors: [World] = []
+        var violation: Violation?
+        for (offset, world) in frontier.enumerated() {
+            var step = 0
+            world.forEachSuccessor { successor in
+                guard violation == nil else { return }
+                transitionCount += 1
+                if visit(successor, parent: firstIndex + offset, step: step) {
+                    violation = successor.violation
+                    successors.append(successor)
+                }
+                step += 1
+            }
+            if violation != nil { break }
+        }
+        frontier = successors
+        return violation
+    }
+
+    /// Returns whether the state is new.
+    private mutating func visit(_ world: World, parent: Int, step: Int) -> Bool {
+        guard visited.insert(world.fingerprint) else { return false }
+        parents.append(UInt32(parent))
+        stepNumbers.append(UInt16(step))
+        return true
+    }
+
+    private func findings(depth: Int, _ outcome: Findings.Outcome) -> Findings {
         Findings(
-            states: seen.count,
-            transitions: transitions,
+            states: visited.count,
+            transitions: transitionCount,
             depth: depth,
-            collisionChance: seen.collisionChance,
             outcome: outcome
         )
     }
 
-    private func story(of state: Int) -> [String] {
-        var way: [Int] = []
-        var at = state
-        while at != 0 {
-            way.append(Int(steps[at]))
-            at = Int(parents[at])
+    /// Repeats the steps from the start to a state, and describes them in a numbered list.
+    private func counterexample(endingIn lastIndex: Int) -> [String] {
+        let indices = sequence(first: lastIndex) { Int(parents[$0]) }.prefix {
+            $0 != Self.startIndex
         }
         var lines: [String] = []
         var world = start
-        for (count, wanted) in way.reversed().enumerated() {
-            let told = world.story(ofStep: wanted)
-            for (line, text) in told.enumerated() {
-                lines.append((line == 0 ? pad("\(count + 1)", 3) + "  " : "       ") + text)
-            }
-            var number = 0
-            var after: World?
-            world.forEachStep {
-                if number == wanted { after = $0 }
-                number += 1
-            }
-            guard let after else { preconditionFailure("no step \(wanted) in \(world)") }
-            world = after
+        for (position, index) in indices.reversed().enumerated() {
+            let step = Int(stepNumbers[index])
+            let description = world.describeStep(step)
+            let number = "  \(position + 1)".suffix(3)
+            lines += description.prefix(1).map { "\(number)  \($0)" }
+            lines += description.dropFirst().map { "       \($0)" }
+            world = world.successor(step)
         }
         return lines
     }

@@ -1,17 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A state of a world that is small enough to visit all its states.
+/// A state of a world that is small enough for a `Search` to visit all its states.
 ///
-/// A step is one event: a message arrives, a write reaches the disk, a host dies, time passes. An
-/// event may also never happen, so loss and silence need no steps. The steps always have the same
-/// order, so that a story can repeat them.
+/// A step is one event: a message arrives, a write reaches the disk, a host dies, or time passes. An
+/// event may also never happen, so lost messages need no steps of their own.
 protocol SmallWorld {
     /// Two states with the same fingerprint count as one.
     var fingerprint: UInt64 { get }
 
+    /// The property that this state breaks, if any.
     var violation: Violation? { get }
 
-    func forEachStep(_ visit: (Self) -> Void)
+    /// Visits the state after each possible step. The order must always be the same, because a search
+    /// remembers only the number of each step.
+    func forEachSuccessor(_ visit: (Self) -> Void)
 
-    func story(ofStep number: Int) -> [String]
+    /// Describes a step for a counterexample: first the event, and then its consequences.
+    func describeStep(_ number: Int) -> [String]
+}
+
+extension SmallWorld {
+    func successor(_ number: Int) -> Self {
+        var successors: [Self] = []
+        forEachSuccessor { successors.append($0) }
+        return successors[number]
+    }
 }

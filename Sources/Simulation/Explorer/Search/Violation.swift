@@ -1,11 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package struct Violation: Hashable, Sendable {
-    package let property: String
-    package let summary: String
+/// A guarantee that the explorer checks in every state. Where the simulator has the same guarantee, it
+/// has the same name.
+package enum Property: String, Sendable {
+    // Of the acceptors and proposers of "Paxos Made Simple".
+    case oneValueIsChosen, whatIsLearntIsChosen, promisesNeverGoDown
+    case p2c = "P2c"
 
-    init(_ property: String, _ summary: String) {
+    // Of whole replicas.
+    case leasesNeverOverlap, oneLeaderPerEpoch, epochsNeverGoBack, epochsRiseWithTheLeader
+    case chosenNeverChanges, decidedIsChosen, publishedNeverExceedsDecided
+    case durableThenSent, promisesSurvive, noFalseAlarm
+}
+
+/// A property that a state has broken.
+package struct Violation: Hashable, Sendable {
+    package let property: Property
+    /// What has happened, in a sentence.
+    package let detail: String
+
+    init(_ property: Property, _ detail: String) {
         self.property = property
-        self.summary = summary
+        self.detail = detail
     }
 }

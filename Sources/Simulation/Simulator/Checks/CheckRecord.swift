@@ -4,7 +4,7 @@
 ///
 /// No function in this folder is `mutating` on `World`, so the compiler keeps a check from changing
 /// the hosts, the event queue or the dice. A check can still set a property with this wrapper.
-/// `Process` and `Machine` are classes for speed, and lack that protection.
+/// `DaemonProcess` and `Machine` are classes for speed, and lack that protection.
 @propertyWrapper struct CheckRecord<Value> {
     private final class Storage {
         var value: Value

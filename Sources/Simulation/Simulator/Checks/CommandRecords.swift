@@ -3,40 +3,21 @@
 import Election
 import Paxos
 
-// Every command that an operator gives is recorded, and its result is compared with the decrees that
-// are chosen, also long after the result (R26, commands).
-
+/// What the checks remember about one command that an operator has submitted.
 struct CommandRecord {
     let ask: Ask
-    /// A whole list of members, in place of the command.
-    var members: [MemberEntry]?
+    /// A whole list of members, if that was requested in place of the command.
+    let members: [MemberEntry]?
+    /// The node to which the command was submitted.
     let asker: NodeID
-    /// For each cluster, the newest slot that a caller had been told of when the command was given.
-    let floors: [Int: Slot]
+    /// The value of `CommandRecords.reportedSlots` at that time. The result must not name an older slot.
+    let earlierReportedSlots: [Int: Slot]
     var carriedOutIn: Slot?
     var result: Outcome?
-}
 
-struct CommandRecords {
-    private var records: [UInt32: CommandRecord] = [:]
-    /// For each cluster, the newest slot in a result so far.
-    var reported: [Int: Slot] = [:]
-    /// The hosts that have asked for their own removal.
-    var leavers: Set<NodeID> = []
-    /// Those of them that their own command has removed.
-    var departed: Set<NodeID> = []
-
-    /// All attempts of a command share the lower half of their number.
-    subscript(id: RequestID) -> CommandRecord? {
-        get { records[UInt32(truncatingIfNeeded: id.number)] }
-        set { records[UInt32(truncatingIfNeeded: id.number)] = newValue }
-    }
-}
-
-extension CommandRecord {
     /// Whether the command needs no decree in this state. This is written from the manual, and does
     /// not use the rules of the product.
-    func isInForce(in state: ClusterState) -> Bool {
+    func isAlreadyInForce(in state: ClusterState) -> Bool {
         if let members { return members == state.members }
         switch ask.command {
         case .transfer(let name): return name == state.leader.name
@@ -57,5 +38,32 @@ extension CommandRecord {
         case .undrain(let name): return state.member(named: name)?.isDrained == false
         case .resume: return state.pause == nil
         }
+    }
+}
+
+/// All commands of a world.
+struct CommandRecords {
+    private var records: [UInt32: CommandRecord] = [:]
+    /// For each cluster, the newest slot that any result has named.
+    var reportedSlots: [Int: Slot] = [:]
+    /// The nodes that have asked for their own removal.
+    private(set) var askedToLeave: Set<NodeID> = []
+    /// Those of them that their own command has removed.
+    var haveLeft: Set<NodeID> = []
+
+    /// All attempts of a command share the lower half of their number, and so find the same record.
+    subscript(id: RequestID) -> CommandRecord? {
+        get { records[UInt32(truncatingIfNeeded: id.number)] }
+        set { records[UInt32(truncatingIfNeeded: id.number)] = newValue }
+    }
+
+    mutating func add(_ ask: Ask, members: [MemberEntry]?, submittedTo node: NodeID) {
+        self[ask.id] = CommandRecord(
+            ask: ask,
+            members: members,
+            asker: node,
+            earlierReportedSlots: reportedSlots
+        )
+        if ask.command == .remove(name: node.name) { askedToLeave.insert(node) }
     }
 }

@@ -3,8 +3,8 @@
 import Election
 import Paxos
 
-/// The true history of a cluster, which no host can know. A decree is chosen when a majority has it
-/// on disk under one ballot (R12, chosen). That is long before any host knows it.
+/// The true history of a cluster, which no host can know. A decree is chosen as soon as a majority has
+/// it on disk under one ballot (R12, chosen), and that is before any host learns of it.
 struct GlobalHistory {
     /// A proposal, and the voters that have accepted it.
     struct Vote {
@@ -12,131 +12,142 @@ struct GlobalHistory {
         let decree: Decree
         var voters: [NodeID] = []
     }
-    private var votes: [Slot: [Vote]] = [:]
-    private var proposed: [DecreeID: Decree] = [:]
-    /// The newest write that the fenced register accepted.
-    var lastWrite: ClientRequest?
+
+    // Where the cluster comes from. The first cluster has no root and no parent, and begins in slot 1.
+    /// The decree of the recovery that began this cluster.
+    let root: Decree?
+    /// The index of the cluster that the recovery has left.
+    let parent: Int?
+    private let firstSlot: Slot
+
+    // Decrees.
+    private(set) var chosen: [Decree] = []
+    private var proposals: [DecreeID: Decree] = [:]
+    private var votesBySlot: [Slot: [Vote]] = [:]
+    /// The highest slot that any message has shown as decided.
+    var announcedSlot: Slot = 0
+
+    // What each node has said and done.
+    /// The highest ballot under which it has promised, accepted or granted.
+    var promisedBallots = NodeTable<Ballot>()
+    /// The highest ballot of its own that it has taken, and the highest that it has released.
+    var takenBallots = NodeTable<Ballot>()
+    var releasedBallots = NodeTable<Ballot>()
+    /// The newest slot that it has had on disk, and the newest decree on its lease page.
+    var storedSlots = NodeTable<Slot>()
+    var publications = NodeTable<(slot: Slot, epoch: UInt64)>()
     /// The nodes that have sent messages in this cluster. Only recovered clusters record them.
     var senders: Set<NodeID> = []
-    private(set) var chosen: [Decree] = []
-    /// The last slot before this cluster: 0, unless a recovery began it.
-    private let before: Slot
-    /// The decree of the recovery that began this cluster, and the cluster that it left.
-    let root: Decree?
-    let parent: Int?
-    /// The leader of each epoch, by the lease pages.
-    private(set) var leaders: [UInt64: NodeID] = [:]
-    /// The newest slot that each node has had on disk.
-    var stored = NodeTable<Slot>()
-    private var published = NodeTable<(slot: Slot, epoch: UInt64)>()
-    /// The highest ballot under which each node promised, accepted or granted.
-    private var word = NodeTable<Ballot>()
-    /// The highest ballot that each node has taken, and the highest that it has released.
-    var taken = NodeTable<Ballot>()
-    var released = NodeTable<Ballot>()
-    /// The highest slot that a message has shown as decided.
-    var announced: Slot = 0
+
+    // What applications have seen.
+    var leadersByEpoch: [UInt64: NodeID] = [:]
+    /// The newest write that the cluster's `FencedRegister` has accepted.
+    var lastWrite: FencedWrite?
 
     init() {
-        before = 0
         root = nil
         parent = nil
+        firstSlot = 1
     }
 
     init(root: Decree, parent: Int) {
-        before = root.slot - 1
         self.root = root
         self.parent = parent
+        firstSlot = root.slot
         chosen = [root]
     }
 
-    var highest: Slot { before + Slot(chosen.count) }
-
     var newest: Decree? { chosen.last }
 
+    /// The slot and the epoch of the newest decree; zero before the first one.
+    var highestSlot: Slot { firstSlot + Slot(chosen.count) - 1 }
+    var epoch: UInt64 { newest?.epoch ?? 0 }
+
     func chosen(_ slot: Slot) -> Decree? {
-        slot > before && slot <= highest ? chosen[Int(slot - before) - 1] : nil
+        slot >= firstSlot && slot <= highestSlot ? chosen[Int(slot - firstSlot)] : nil
     }
 
-    func votes(in slot: Slot) -> [Vote] { votes[slot] ?? [] }
+    /// The decree that has removed a node, unless the node never was a member or still is one.
+    func removal(of node: NodeID) -> Decree? {
+        chosen.last { $0.state.member(node) != nil }.flatMap { chosen($0.slot + 1) }
+    }
+
+    func wasProposed(_ id: DecreeID) -> Bool { proposals[id] != nil }
+
+    func votes(in slot: Slot) -> [Vote] { votesBySlot[slot] ?? [] }
 
     func highestVote(of node: NodeID, in slot: Slot, below ballot: Ballot) -> Ballot? {
         votes(in: slot).filter { $0.ballot < ballot && $0.voters.contains(node) }.map(\.ballot)
             .max()
     }
 
-    func knows(_ id: DecreeID) -> Bool { proposed[id] != nil }
-
-    mutating func record(_ decree: Decree) {
-        if proposed[decree.id] == nil { proposed[decree.id] = decree }
+    mutating func recordProposal(_ decree: Decree) {
+        if !wasProposed(decree.id) { proposals[decree.id] = decree }
     }
 
-    struct Wrong: Hashable {
-        let property: String
-        let detail: String
-
-        init(_ property: String, _ detail: String) {
-            self.property = property
-            self.detail = detail
+    /// Records that a node has accepted a proposal, which may make it chosen. Returns what is wrong
+    /// with that, if anything is.
+    mutating func recordVote(of node: NodeID, for id: DecreeID, slot: Slot, ballot: Ballot)
+        -> Finding?
+    {
+        guard let decree = proposals[id] else {
+            return Finding(.chosenNeverChanges, "\(node) accepted a decree that no host proposed")
         }
-    }
-
-    mutating func accepted(
-        _ node: NodeID,
-        _ ballot: Ballot,
-        _ slot: Slot,
-        _ id: DecreeID
-    ) -> Wrong? {
-        guard let decree = proposed[id] else {
-            return Wrong("chosenNeverChanges", "\(node) accepted a decree that no host proposed")
+        guard let voters = addVoter(node, to: decree, slot: slot, ballot: ballot) else {
+            return nil
         }
-        var all = votes(in: slot)
-        let index = all.firstIndex { $0.ballot == ballot && $0.decree.id == id } ?? all.count
-        if index == all.count { all.append(Vote(ballot: ballot, decree: decree)) }
-        guard !all[index].voters.contains(node) else { return nil }
-        all[index].voters.append(node)
-        votes[slot] = all
-        let quorum: Quorum
-        if slot == 1, root == nil {
-            quorum = decree.quorum
-        } else if let before = chosen(slot - 1) {
-            quorum = before.quorum
-        } else {
-            return Wrong(
-                "slotsInOrder",
+        // The voters of the previous decree choose each decree, except that the first one names its own.
+        let isFirstDecree = root == nil && slot == firstSlot
+        guard let quorum = isFirstDecree ? decree.quorum : chosen(slot - 1)?.quorum else {
+            return Finding(
+                .slotsInOrder,
                 "\(node) accepted in slot \(slot), and slot \(slot - 1) is not chosen"
             )
         }
         guard quorum.contains(node) else {
-            return Wrong(
-                "observersNeverCount",
+            return Finding(
+                .observersNeverCount,
                 "\(node) accepted in slot \(slot) and has no vote there"
             )
         }
-        guard quorum.isMet(where: { all[index].voters.contains($0) }) else { return nil }
-        return choose(decree)
+        return quorum.isMet(where: voters.contains) ? choose(decree) : nil
     }
 
-    private mutating func choose(_ decree: Decree) -> Wrong? {
-        if let before = chosen(decree.slot) {
-            if before.id == decree.id { return nil }
-            return Wrong(
-                "chosenNeverChanges",
-                "slot \(decree.slot) had \(Self.text(before)) and now has \(Self.text(decree))"
+    /// Returns all voters of the proposal, or nil if the node was already among them.
+    private mutating func addVoter(_ node: NodeID, to decree: Decree, slot: Slot, ballot: Ballot)
+        -> [NodeID]?
+    {
+        var votes = votes(in: slot)
+        let index =
+            votes.firstIndex { $0.ballot == ballot && $0.decree.id == decree.id } ?? votes.endIndex
+        if index == votes.endIndex { votes.append(Vote(ballot: ballot, decree: decree)) }
+        guard !votes[index].voters.contains(node) else { return nil }
+        votes[index].voters.append(node)
+        votesBySlot[slot] = votes
+        return votes[index].voters
+    }
+
+    private mutating func choose(_ decree: Decree) -> Finding? {
+        if let existing = chosen(decree.slot) {
+            guard existing.id != decree.id else { return nil }
+            return Finding(
+                .chosenNeverChanges,
+                "slot \(decree.slot) had \(existing.synopsis) and now has \(decree.synopsis)"
             )
         }
-        if let before = chosen(decree.slot - 1) {
-            guard decree.state.previous == before.id else {
-                return Wrong(
-                    "slotsInOrder",
+        if let previous = chosen(decree.slot - 1) {
+            guard decree.state.previous == previous.id else {
+                return Finding(
+                    .slotsInOrder,
                     "slot \(decree.slot) does not follow the chosen decree"
                 )
             }
-            let step: UInt64 = decree.leader == before.leader ? 0 : 1
-            guard decree.epoch == before.epoch + step else {
-                return Wrong(
-                    "epochsNeverGoBack",
-                    "epoch \(before.epoch) of \(before.leader) is followed by "
+            let expectedEpoch =
+                decree.leader == previous.leader ? previous.epoch : previous.epoch + 1
+            guard decree.epoch == expectedEpoch else {
+                return Finding(
+                    .epochsNeverGoBack,
+                    "epoch \(previous.epoch) of \(previous.leader) is followed by "
                         + "\(decree.epoch) of \(decree.leader)"
                 )
             }
@@ -144,39 +155,9 @@ struct GlobalHistory {
         chosen.append(decree)
         return nil
     }
+}
 
-    static func text(_ decree: Decree) -> String {
-        "\(decree.id) (leader \(decree.leader), epoch \(decree.epoch))"
-    }
-
-    /// Returns another leader of the same epoch, if there was one.
-    mutating func led(_ node: NodeID, epoch: UInt64) -> NodeID? {
-        if let before = leaders[epoch] { return before == node ? nil : before }
-        leaders[epoch] = node
-        return nil
-    }
-
-    func shown(_ node: NodeID) -> Slot? { published[node]?.slot }
-
-    /// Returns what the node published before, if that was newer.
-    mutating func published(
-        _ node: NodeID,
-        slot: Slot,
-        epoch: UInt64
-    ) -> (slot: Slot, epoch: UInt64)? {
-        if let before = published[node], before.slot > slot || before.epoch > epoch {
-            return before
-        }
-        published.set((slot, epoch), of: node)
-        return nil
-    }
-
-    /// Returns the higher ballot of an earlier promise, acceptance or grant.
-    mutating func recordPromise(_ node: NodeID, _ ballot: Ballot) -> Ballot? {
-        if let before = word[node], before > ballot { return before }
-        word.set(ballot, of: node)
-        return nil
-    }
-
-    func word(of node: NodeID) -> Ballot { word[node] ?? .zero }
+extension Decree {
+    /// Names the decree in the detail of a violation.
+    var synopsis: String { "\(id) (leader \(leader), epoch \(epoch))" }
 }

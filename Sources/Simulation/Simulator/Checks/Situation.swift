@@ -3,7 +3,8 @@
 import Election
 import Paxos
 
-/// A rare situation that a rule exists for. Seeds that never reach it say nothing about that rule.
+/// A rare situation that a rule exists for. Seeds that never reach it say nothing about that rule, so
+/// `electsim run --situations` counts how many do.
 package enum Situation: String, CaseIterable, Sendable {
     case lostPromise = "R4   a host loses power before its promise is on disk"
     case jump = "R6   a host skips a slot"
@@ -27,103 +28,117 @@ package enum Situation: String, CaseIterable, Sendable {
 }
 
 extension World {
-    /// Called before the replica gets the input.
-    func countSituations(_ host: Int, _ process: Process, _ input: Input) {
+    /// Must be called before the replica gets the input.
+    func countSituations(on host: Int, _ process: DaemonProcess, before input: Input) {
         if case .started(let recovered) = input {
-            countSituation(.inheritedLease, recovered.inherited != nil)
+            count(.inheritedLease, if: recovered.inherited != nil)
         }
-        guard case .received(let message, let sender, _) = input, mustRefuse == nil else { return }
-        let own = cluster(named: message.cluster)
+        guard case .received(let message, let sender, _) = input, foreignSender == nil else {
+            return
+        }
+        let cluster = clusterIndex(named: message.cluster)
         switch message.body {
         case .ack(let ack):
-            let older = process.inspect { $0.proposers }.dropLast()
-            countSituation(
+            let olderProposers = process.inspect { $0.proposers }.dropLast()
+            count(
                 .olderBallot,
-                ack.lease > .zero && older.contains { $0.ballot == ack.ballot }
+                if: ack.lease > .zero && olderProposers.contains { $0.ballot == ack.ballot }
             )
         case .promise(let reply):
-            let ballot = reply.promise.ballot
-            let slot = reply.promise.slot
-            guard let reported = reply.promise.accepted?.ballot,
-                let proposer = process.inspect({ $0.proposers }).first(where: {
-                    $0.ballot == ballot
-                }),
-                !proposer.hasPromise(of: sender, for: slot)
-            else { return }
-            let older = histories[own].highestVote(of: sender, in: slot, below: ballot)
-            countSituation(reported == ballot ? .hiddenValue : .report, older != nil)
-        default: countSituations(host, process.inspect { $0.voterState }, message, in: own)
+            countProposerSituations(process, reply.promise, from: sender, in: cluster)
+        default:
+            countVoterSituations(on: host, process.inspect { $0.voterState }, message, in: cluster)
         }
     }
 
-    private func countSituations(
-        _ host: Int,
+    /// Must be called before a running daemon loses power.
+    func countPowerLoss(on host: Int) {
+        guard let process = hosts[host].process, let record = hosts[host].record else { return }
+        count(.lostPromise, if: process.inspect { $0.voterState }.promised > record.promised)
+    }
+
+    private func countProposerSituations(
+        _ process: DaemonProcess,
+        _ promise: Promise<Decree>,
+        from voter: NodeID,
+        in cluster: Int
+    ) {
+        guard let reported = promise.accepted?.ballot,
+            let proposer = process.inspect({ $0.proposers }).first(where: {
+                $0.ballot == promise.ballot
+            }),
+            !proposer.hasPromise(of: voter, for: promise.slot)
+        else { return }
+        let olderVote = histories[cluster].highestVote(
+            of: voter,
+            in: promise.slot,
+            below: promise.ballot
+        )
+        count(reported == promise.ballot ? .hiddenValue : .report, if: olderVote != nil)
+    }
+
+    private func countVoterSituations(
+        on host: Int,
         _ voter: VoterState,
         _ message: Message,
-        in own: Int
+        in cluster: Int
     ) {
-        let now = local(host)
+        let time = localTime(on: host)
         let slot = voter.newest?.slot ?? 0
         let promised = voter.promised
         switch message.body {
         case .prepare(let request) where message.slot == slot:
             let ballot = request.prepare.ballot
-            let votes = histories[own].votes(in: slot + 1)
-            countGuardSituations(voter, ballot, at: now)
-            countSituation(
+            let values = Set(histories[cluster].votes(in: slot + 1).map(\.decree.id))
+            countRequestSituations(voter, ballot, at: time)
+            count(
                 .rivalFounders,
-                slot == 0 && promised > .zero && promised.owner != ballot.owner
+                if: voter.newest == nil && promised > .zero && promised.owner != ballot.owner
             )
-            countSituation(.rivalValues, votes.contains { $0.decree.id != votes[0].decree.id })
-        case .prepare: countSituation(.latePrepare, message.slot < slot)
+            count(.rivalValues, if: values.count > 1)
+        case .prepare: count(.latePrepare, if: message.slot < slot)
         case .accept(let request) where message.slot == slot:
-            countGuardSituations(voter, request.accept.ballot, at: now)
-            countSituation(.lateAccept, request.accept.ballot < promised)
+            countRequestSituations(voter, request.accept.ballot, at: time)
+            count(.lateAccept, if: request.accept.ballot < promised)
         case .heartbeat(let heartbeat) where message.slot == slot:
-            countGuardSituations(voter, heartbeat.ballot, at: now)
-            countSituation(.futureVoter, heartbeat.isForFutureVoter)
-            countSituation(.lateHeartbeat, heartbeat.ballot < promised)
-            countSituation(
+            countRequestSituations(voter, heartbeat.ballot, at: time)
+            count(.futureVoter, if: heartbeat.isForFutureVoter)
+            count(.lateHeartbeat, if: heartbeat.ballot < promised)
+            count(
                 .shorterGrant,
-                now + heartbeat.lease < voter.grantUntil && heartbeat.ballot == promised
+                if: time + heartbeat.lease < voter.grantUntil && heartbeat.ballot == promised
             )
         case .release(let release):
-            let isBound = voter.grantUntil > now && voter.grantedTo == release.ballot.owner
-            countSituation(.lateRelease, isBound && release.ballot < promised)
+            let isBound = voter.grantUntil > time && voter.grantedTo == release.ballot.owner
+            count(.lateRelease, if: isBound && release.ballot < promised)
         case .decided(let decree) where decree.slot > slot:
-            guard let old = voter.newest?.quorum else { return }
-            let node = hosts[host].node
-            let all = Set(old.voters + decree.quorum.voters)
-            countSituation(.jump, decree.slot > slot + 1)
-            countSituation(
-                .disjointMajorities,
-                decree.slot == slot + 1 && old.needed + decree.quorum.needed <= all.count
-            )
-            countSituation(.removedVoter, old.contains(node) && decree.state.member(node) == nil)
+            if let known = voter.newest {
+                countLearnerSituations(hosts[host].node, learning: decree, after: known)
+            }
         default: break
         }
     }
 
-    private func countGuardSituations(
-        _ voter: VoterState,
-        _ ballot: Ballot,
-        at now: Instant
-    ) {
-        countSituation(.releasedBallot, ballot == voter.released)
+    /// The situations of any request that asks a voter to serve a ballot.
+    private func countRequestSituations(_ voter: VoterState, _ ballot: Ballot, at time: Instant) {
+        count(.releasedBallot, if: ballot == voter.released)
         guard ballot.owner != voter.promised.owner, ballot > voter.promised else { return }
-        countSituation(.holdOff, voter.holdoffUntil > now && voter.grantUntil <= now)
-        countSituation(.guarded, voter.grantUntil > now && voter.holdoffUntil <= now)
+        count(.holdOff, if: voter.holdoffUntil > time && voter.grantUntil <= time)
+        count(.guarded, if: voter.grantUntil > time && voter.holdoffUntil <= time)
     }
 
-    func countPowerLoss(_ host: Int) {
-        guard let process = hosts[host].process, let disk = hosts[host].memory else { return }
-        countSituation(
-            .lostPromise,
-            process.inspect { $0.voterState }.promised > disk.record.promised
+    private func countLearnerSituations(_ node: NodeID, learning new: Decree, after old: Decree) {
+        let isNextSlot = new.slot == old.slot + 1
+        let allVoters = Set(old.quorum.voters + new.quorum.voters)
+        count(.jump, if: !isNextSlot)
+        count(
+            .disjointMajorities,
+            if: isNextSlot && old.quorum.needed + new.quorum.needed <= allVoters.count
         )
+        count(.removedVoter, if: old.quorum.contains(node) && new.state.member(node) == nil)
     }
 
-    private func countSituation(_ situation: Situation, _ occurs: Bool) {
+    private func count(_ situation: Situation, if occurs: Bool) {
         if occurs { situations.insert(situation) }
     }
 }

@@ -1,24 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
-import JobRules
 import Paxos
-import RecordFormat
-import Session
 
-extension World {
-    var activities: String {
-        hosts.map { host in
-            let view = host.process?.replica.view(at: host.clock.now(at: now))
-            return "\(host.node): \(host.page.standing) slot=\(host.page.decree?.slot ?? 0), "
-                + (host.isRetired ? "removed" : host.staysDown ? "out" : view?.activity ?? "down")
-        }.joined(separator: "; ")
+/// A property that a world has broken.
+package struct Violation: Equatable, Sendable, CustomStringConvertible {
+    package let property: Property
+    /// What has happened, in a sentence.
+    package let detail: String
+    let moment: Moment
+
+    package var description: String { "\(property.rawValue): \(detail)" }
+}
+
+/// A broken property that a part of a check has found, and that its caller may turn into a `Violation`.
+struct Finding: Equatable {
+    let property: Property
+    let detail: String
+
+    init(_ property: Property, _ detail: String) {
+        self.property = property
+        self.detail = detail
     }
 }
 
-package struct Violation: Hashable, Sendable {
-    package let property: String
-    package let detail: String
-    /// True time in nanoseconds.
-    package let moment: Int64
+extension World {
+    /// Reports a broken property, which ends the run. Only the first one counts, because others may
+    /// merely follow from it.
+    func violate(_ property: Property, _ detail: String) {
+        guard violation == nil, !hasCopies || property.holdsWithCopies else { return }
+        let found = Violation(property: property, detail: detail, moment: now)
+        violation = found
+        log(.violation, topic: .violation, "VIOLATED \(found)")
+    }
+
+    /// What each host shows and does, for the detail of a violation.
+    var hostSummary: String {
+        hosts.map { "\($0.node): \($0.page.standing) slot=\($0.page.slot), \(activity(of: $0))" }
+            .joined(separator: "; ")
+    }
+
+    private func activity(of host: Host) -> String {
+        if host.isRemoved { return "removed" }
+        if host.staysDown { return "out" }
+        return host.process?.replica.view(at: localTime(on: host.index)).activity ?? "down"
+    }
 }

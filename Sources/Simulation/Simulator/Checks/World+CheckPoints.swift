@@ -2,67 +2,116 @@
 
 import Election
 import Paxos
-import RecordFormat
 
-// Each property is a function with its name. It is checked in true time, at the only moments at
+// When the properties of safety are checked. Each one is checked in true time, at the only moments at
 // which it can break.
 
 extension World {
-    /// The disk has new contents, which may make a decree chosen.
-    func checkRecord(_ host: Int) {
+    /// After a step of a replica, before its effects are carried out.
+    func checkStep(of host: Int, _ process: DaemonProcess, _ input: Input, _ effects: Effects) {
+        copiesAreNoticed(by: host, effects)
+        // The transcript also has the messages that wait for the disk, and those of a host to itself.
+        guard let transcript = process.replica.transcript else { return }
+        checkNewProposal(of: host, in: transcript)
+        otherClustersGetNoWord(from: host, transcript)
+        copiesAreNotCounted(by: host, transcript)
+        checkProofClauses(on: host, process, input, transcript)
+    }
+
+    /// After all effects of a step have been carried out.
+    func checkAfterEffects(on host: Int, _ process: DaemonProcess) {
+        if !process.replica.holdsEvents { watchHasNoGap(on: host) }
+        checkToldHostHasWithdrawn(host)
+        currentListsAreFresh(on: host)
+    }
+
+    /// When a lease page has changed, which is the only way for a lease to begin.
+    func checkPage(of host: Int) {
+        leasesNeverOverlap(on: host)
+        oneLeaderPerEpoch(on: host)
+        newestDecreeNamesTheLeader(on: host)
+        observersNeverCount(on: host)
+        checkCopiesGiveNoLease(to: host)
+        publishedNeverExceedsDecided(on: host)
+        epochsNeverGoBack(on: host)
+        epochsNeverGoBackOnAHost(host)
+        tokensAreNeverShared(on: host)
+    }
+
+    /// When a message leaves a host.
+    func checkSent(_ envelope: Envelope, by host: Int) {
+        let message = envelope.message
+        let cluster = clusterIndex(named: message.cluster)
+        failedHostsVoteNoMore(host, sending: message)
+        toldHostsVoteNoMore(host, sending: message)
+        if cluster != Self.firstCluster { histories[cluster].senders.insert(hosts[host].node) }
+        guard let stored = hosts[host].recordBox else {
+            return checkSentWithoutRecord(message, by: host)
+        }
+        durableThenSent(message, by: host, stored: stored, in: cluster)
+        checkSentDecrees(in: message, by: host, in: cluster)
+    }
+
+    /// When a disk has new contents, which may make a decree chosen.
+    func checkRecord(of host: Int) {
         guard let record = hosts[host].record else { return }
         if let proposal = record.accepted {
-            let own = cluster(of: proposal.value)
-            histories[own].record(proposal.value)
-            accepted(
-                record.node,
-                proposal.ballot,
-                proposal.value.slot,
-                proposal.value.id,
-                in: own
+            let decree = proposal.value
+            let cluster = clusterIndex(of: decree)
+            histories[cluster].recordProposal(decree)
+            recordVote(
+                of: record.node,
+                for: decree.id,
+                slot: decree.slot,
+                ballot: proposal.ballot,
+                in: cluster
             )
         }
         if let decided = record.decided {
-            chosenNeverChanges(decided, "recorded", by: host)
-            let own = cluster(of: decided)
-            histories[own].stored.set(decided.slot, of: record.node)
+            chosenNeverChanges(decided, seenAs: .recorded, on: host)
+            histories[clusterIndex(of: decided)].storedSlots[record.node] = decided.slot
         }
-        promisesSurvive(record)
+        promisesSurvive(in: record)
     }
 
-    /// Some events must not occur in a world without copied disks and foreign clusters.
-    func checkEvent(_ host: Int, _ event: Event) {
+    /// When a decree has just become chosen.
+    func checkNewestDecree(in cluster: Int) {
+        votersSpeakTheVersion(in: cluster)
+        guard let new = histories[cluster].newest, let old = histories[cluster].chosen(new.slot - 1)
+        else {
+            return
+        }
+        checkCommand(of: new, after: old)
+        checkMembers(of: new, after: old)
+    }
+
+    /// When a replica emits an event.
+    func checkEvent(_ event: Event, on host: Int) {
+        noFalseAlarm(event, on: host)
         switch event {
-        case .otherCluster where histories.count > 1: break
-        // A founder that has heard nothing since may have been removed, or a recovery left it out.
-        case .foundedBefore where plan.spares > 0 || histories.count > 1: break
-        case .olderImage, .olderImageOf, .copied, .otherCluster, .chosenTwice, .contradiction,
-            .listsDiffer,
-            .foundedBefore:
-            violate("noFalseAlarm", "\(hosts[host].node): \(event)")
-        case .notBlank where !hasLostDisks:
-            violate("noFalseAlarm", "\(hosts[host].node): \(event)")
         case .candidacy(let ballot): ballotsAreNew(ballot)
         case .superseded(let survivor): checkGivingWay(of: host, to: survivor)
-        case .leads: checkLeader(host)
-        case .answered(let id, let outcome): resultsAreTrue(id, outcome, on: host)
+        case .leads: checkLeaderBesideSurvivor(host)
+        case .answered(let id, let outcome): resultsAreTrue(outcome, of: id, on: host)
         case .removed:
-            goesNotTooEarly(host)
-            forgottenHostsStay(host)
+            removedVotersStay(host)
+            checkForgottenHostStays(host)
         default: break
         }
     }
 
-    /// A lease can begin only when a page is written.
-    func checkPage(_ host: Int) {
-        leasesNeverOverlap(host)
-        oneLeaderPerEpoch(host)
-        newestDecreeNamesTheLeader(host)
-        observersNeverCount(host)
-        copiesGiveNoLease(host)
-        publishedNeverExceedsDecided(host)
-        epochsNeverGoBack(host)
-        epochsNeverGoBackOnAHost(host)
-        tokensAreNeverShared(host)
+    /// No host warns of copies, contradictions or foreign clusters in a world that has none.
+    private func noFalseAlarm(_ event: Event, on host: Int) {
+        let isFalseAlarm: Bool =
+            switch event {
+            case .olderImage, .olderImageOf, .copied, .chosenTwice, .contradiction, .listsDiffer:
+                true
+            case .otherCluster: !hasSeveralClusters
+            // A founder that has heard nothing since may have been removed, or left out by a recovery.
+            case .foundedBefore: plan.spareCount == 0 && !hasSeveralClusters
+            case .notBlank: !hasLostDisks
+            default: false
+            }
+        if isFalseAlarm { violate(.noFalseAlarm, "\(hosts[host].node): \(event)") }
     }
 }

@@ -1,79 +1,74 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
-import JobRules
 import Paxos
-import RecordFormat
+
+// A removed host exits neither too early nor never (R22, leaving).
 
 extension World {
-    /// A removed host leaves if a majority of the next voters is up (R22). A host whose disk never
-    /// had a decree with it as a member may ask to join instead.
-    func removedHostsLeave() {
-        waive(.strandedHost, if: hosts.contains { removal(of: $0) != nil && !mustLeave($0) })
-        guard let node = remainingHost else { return }
-        violate("removedHostsLeave", "\(node) was removed and does not exit")
+    /// A removed voter exits only once a majority of the new voters has the decree on disk.
+    func removedVotersStay(_ host: Int) {
+        guard let decree = hosts[host].record?.decided else { return }
+        let history = histories[clusterIndex(of: decree)]
+        guard history.chosen(decree.slot - 1)?.quorum.contains(hosts[host].node) == true else {
+            return
+        }
+        // The history is asked and not the disks, because a voter may have lost its disk since.
+        guard !decree.quorum.isMet(where: { history.storedSlots[$0] ?? 0 >= decree.slot }) else {
+            return
+        }
+        violate(
+            .removedVotersStay,
+            "\(hosts[host].node) exits before the new voters have slot \(decree.slot) on disk"
+        )
     }
 
-    var remainingHost: NodeID? { hosts.first(where: mustLeave)?.node }
+    /// An ephemeral member that the cluster has forgotten does not exit, because it must join again.
+    func checkForgottenHostStays(_ host: Int) {
+        let node = hosts[host].node
+        guard !commands.askedToLeave.contains(node), let removal = history.removal(of: node),
+            removal.state.cause == .removed, removal.state.initiator == .proposer
+        else { return }
+        violate(.hostsGetIn, "\(node) was forgotten in slot \(removal.slot), and exits")
+    }
 
-    /// The decree that has removed a host that still runs. A host that was forgotten asks to join
-    /// again, which `hostsGetIn` checks.
-    func removal(of host: Host) -> Decree? {
-        let node = host.node
-        let history = histories[cluster(of: host.index)]
+    /// By the end of a world, a removed host has left if it can reach a majority of the next voters.
+    func removedHostsLeave() {
+        waive(.strandedHost, if: hosts.contains { pendingRemoval(of: $0) != nil && !mustLeave($0) })
+        guard let node = lingeringHost else { return }
+        violate(.removedHostsLeave, "\(node) was removed and does not exit")
+    }
+
+    /// A removed host that could have left, but still runs.
+    var lingeringHost: NodeID? { hosts.first(where: mustLeave)?.node }
+
+    /// The decree that has removed a host that still runs.
+    ///
+    /// A host that never knew of its membership asks to join instead of leaving. So does a forgotten
+    /// one in the profile `passing`, which `hostsGetIn` checks.
+    private func pendingRemoval(of host: Host) -> Decree? {
         guard host.process != nil, !plan.has(.turnover), let record = host.record,
-            record.promised > .zero || record.decided?.state.member(node) != nil,
-            history.newest?.state.member(node) == nil,
-            let last = history.chosen.last(where: { $0.state.member(node) != nil })
+            record.promised > .zero || record.decided?.state.member(host.node) != nil
         else { return nil }
-        return history.chosen(last.slot + 1)
+        return histories[clusterIndex(of: host.index)].removal(of: host.node)
     }
 
     private func mustLeave(_ host: Host) -> Bool {
-        let own = cluster(of: host.index)
-        guard let removal = removal(of: host), let newest = histories[own].newest,
+        let cluster = clusterIndex(of: host.index)
+        func runs(_ node: NodeID) -> Bool {
+            hosts.contains {
+                $0.node == node && $0.process != nil && clusterIndex(of: $0.index) == cluster
+            }
+        }
+        guard let removal = pendingRemoval(of: host), let newest = histories[cluster].newest,
             // After a recovery, the cluster that was left may have no majority for this.
-            histories.count == 1 || isElectable(own),
-            removal.quorum.isMet(where: { voter in
-                hosts.contains {
-                    $0.node == voter && $0.process != nil && cluster(of: $0.index) == own
-                }
-            })
+            !hasSeveralClusters || canElect(in: cluster), removal.quorum.isMet(where: runs)
         else { return false }
+        guard plan.has(.move) else { return true }
         // The members no longer contact the removed host, so it must find one of them.
-        return !plan.has(.move) || hosts.contains { isFound($0, by: host, in: newest) }
-    }
-
-    private func isFound(_ member: Host, by host: Host, in newest: Decree) -> Bool {
-        member.process != nil && newest.state.member(member.node) != nil
-            && (member.move == 0 || knows(host.index, member.index))
-    }
-
-    /// A host that the cluster has forgotten does not exit.
-    func forgottenHostsStay(_ host: Int) {
-        let node = hosts[host].node
-        guard !commands.leavers.contains(node) else { return }
-        guard let last = history.chosen.last(where: { $0.state.member(node) != nil }),
-            let next = history.chosen(last.slot + 1)?.state, next.cause == .removed,
-            next.initiator == .proposer
-        else { return }
-        violate("hostsGetIn", "\(node) was forgotten in slot \(next.slot), and exits")
-    }
-
-    /// R22, leaving.
-    func goesNotTooEarly(_ host: Int) {
-        guard let decree = hosts[host].record?.decided,
-            let before = histories[cluster(of: decree)].chosen(decree.slot - 1),
-            before.quorum.contains(hosts[host].node)
-        else { return }
-        // A voter may have lost its disk since it reported the decree.
-        let stored = histories[cluster(of: decree)].stored
-        if !decree.quorum.isMet(where: { stored[$0] ?? 0 >= decree.slot }) {
-            violate(
-                "removedVotersStay",
-                "\(hosts[host].node) exits before the new voters have slot \(decree.slot) on disk"
-            )
+        return hosts.contains { member in
+            member.process != nil && newest.state.member(member.node) != nil
+                && (member.hasFirstAddress || hasStoredAddress(of: member.index, on: host.index))
         }
     }
 }

@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Election
-import JobHost
-import JobRules
-import Paxos
-
-/// Each seed selects a random subset, because faults hide each other if all of them happen at once
-/// (swarm testing). Add new kinds at the end, because the number of a kind selects its dice.
-package enum Fault: Int, CaseIterable, Sendable {
+/// A kind of fault. Each seed selects a random subset, because faults hide each other if all of them
+/// happen at once (swarm testing).
+///
+/// Saved plans and `--only` use the names of the cases, and `summary` explains them. Add new kinds at
+/// the end, because the number of a kind selects its dice.
+package enum Fault: Int, CaseIterable, Sendable, BitwiseCopyable {
     case loss
     case duplication
     case delay
@@ -48,22 +46,40 @@ package enum Fault: Int, CaseIterable, Sendable {
     case systemd
     case fullRun
     case check
-    /// A fault within the outage tolerance. Saved plans and `--only` depend on this name.
     case ripple
     case control
 
-    /// All faults except copied disks and older images, which the protocol does not survive (R23,
-    /// copies and old images), and replayed datagrams, which only real sessions reject. Readiness and
-    /// turnover have profiles of their own.
-    static let survivable = allCases.filter {
-        ![.replay, .clone, .rollback, .readiness, .turnover, .upkeep, .ripple].contains($0)
-            && !ofJobs.contains($0)
+    init?(name: some StringProtocol) {
+        guard let fault = Self.allCases.first(where: { "\($0)" == name }) else { return nil }
+        self = fault
     }
 
-    /// Only the profile `jobs` has these, and `ripple`.
+    /// The faults that the general profiles draw from.
+    static let general = allCases.filter { !ofJobs.contains($0) && !ofSpecialProfiles.contains($0) }
+
+    /// The faults that strike the job's processes, units and files.
     static let ofJobs: [Fault] = [
         .helper, .halfAction, .unit, .systemd, .fullRun, .check, .control,
     ]
+
+    /// The protocol does not survive copied disks and older images (R23, copies and old images), and
+    /// only real sessions reject replayed datagrams. The other faults here need checks of their own.
+    private static let ofSpecialProfiles: [Fault] = [
+        .clone, .rollback, .replay, .readiness, .turnover, .upkeep, .ripple,
+    ]
+
+    /// Whether the fault comes at random times. The others strike a packet, a sync or a step.
+    var isTimed: Bool {
+        switch self {
+        case .cut, .crash, .power, .pause, .drift, .blackout, .rot, .wipe, .transfer, .stop,
+            .membership, .clone, .rollback, .move, .recovery, .upgrade, .readiness, .helper, .unit,
+            .systemd, .fullRun, .check, .ripple, .turnover, .upkeep, .control:
+            true
+        case .loss, .duplication, .delay, .damage, .halfStep, .halfPause, .slowSync, .failedSync,
+            .hangingSync, .tornWrite, .lateTimer, .hint, .replay, .overtake, .midRound, .halfAction:
+            false
+        }
+    }
 
     var summary: String {
         switch self {
@@ -109,22 +125,6 @@ package enum Fault: Int, CaseIterable, Sendable {
         case .check: "checks fail"
         case .control: "operators switch the job off, and pause elections for a day"
         case .ripple: "the leader is disturbed for less than the promised silence"
-        }
-    }
-}
-
-extension Fault {
-    /// Whether the fault comes at random times. The others happen to a packet, a sync or a step.
-    var isTimed: Bool {
-        switch self {
-        case .cut, .crash, .power, .pause, .drift, .blackout, .rot, .wipe, .transfer, .stop,
-            .membership, .clone, .rollback, .move, .recovery, .upgrade, .readiness, .helper, .unit,
-            .systemd, .fullRun, .check, .ripple, .turnover,
-            .upkeep, .control:
-            true
-        case .loss, .duplication, .delay, .damage, .halfStep, .halfPause, .slowSync, .failedSync,
-            .hangingSync, .tornWrite, .lateTimer, .hint, .replay, .overtake, .midRound, .halfAction:
-            false
         }
     }
 }

@@ -1,50 +1,49 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Election
-
+/// Numbers the faults of a run, and lets only the selected ones happen.
 struct FaultFilter {
-    private let only: Selection?
+    /// Nil selects all faults.
+    private let selection: FaultSelection?
     private var counts = Array(repeating: 0, count: Fault.allCases.count)
-    private(set) var struck: [InjectedFault] = []
+    /// The faults that have happened, in their order.
+    private(set) var admitted: [InjectedFault] = []
 
-    init(only: Selection?) { self.only = only }
+    init(selection: FaultSelection?) { self.selection = selection }
 
+    /// Gives the next fault of this kind its number.
     mutating func next(_ fault: Fault) -> InjectedFault {
         counts[fault.rawValue] += 1
         return InjectedFault(fault, counts[fault.rawValue])
     }
 
-    mutating func lets(_ injected: InjectedFault) -> Bool {
-        if let only, !only.contains(injected) { return false }
-        struck.append(injected)
+    /// Returns whether the fault may happen, and records it if so.
+    mutating func admit(_ injected: InjectedFault) -> Bool {
+        if let selection, !selection.contains(injected) { return false }
+        admitted.append(injected)
         return true
     }
 }
 
 extension World {
-    /// `what` describes the fault in the trace.
-    mutating func strikes(
-        _ fault: Fault,
-        on host: Int = -1,
-        _ what: @autoclosure () -> String
-    ) -> Bool {
+    /// Whether the world is still in its first phase, in which random faults strike.
+    var injectsFaults: Bool { ending.phase == .faults }
+
+    /// Asks whether a fault that the dice have chosen may happen, and logs it if so. The caller then
+    /// carries it out.
+    mutating func tryInject(_ fault: Fault, on host: Int?, _ text: @autoclosure () -> String)
+        -> Bool
+    {
         let injected = faultFilter.next(fault)
-        return strikes(injected, on: host, what())
+        return tryInject(injected, on: host, text())
     }
 
-    mutating func strikes(
+    mutating func tryInject(
         _ injected: InjectedFault,
-        on host: Int = -1,
-        _ what: @autoclosure () -> String
+        on host: Int?,
+        _ text: @autoclosure () -> String
     ) -> Bool {
-        guard faultFilter.lets(injected) else { return false }
-        trace.record(
-            now,
-            host,
-            .injected(injected.fault),
-            UInt64(injected.number),
-            "\(injected): \(what())"
-        )
+        guard faultFilter.admit(injected) else { return false }
+        log(injected, on: host, text())
         return true
     }
 }

@@ -1,62 +1,57 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Election
+/// The faults that may happen in a run. `--only` takes it as text, for example `cut.1,loss.4-6`.
+package struct FaultSelection: Hashable, Sendable, CustomStringConvertible {
+    /// The text for a selection without any fault.
+    private static let emptyText = "none"
+    /// Keeps a mistyped range from using up all memory.
+    private static let rangeLengthMax = 1_000_000
 
-/// The faults that may happen, for example `cut.1,loss.4-6`.
-package struct Selection: Hashable, Sendable, CustomStringConvertible {
-    private var chosen: [Set<Int>]
+    /// The selected numbers for each kind, indexed by `Fault.rawValue`.
+    private var numbers = Array(repeating: Set<Int>(), count: Fault.allCases.count)
 
     package init(_ faults: some Sequence<InjectedFault>) {
-        chosen = Array(repeating: [], count: Fault.allCases.count)
-        for one in faults { chosen[one.fault.rawValue].insert(one.number) }
+        for injected in faults { numbers[injected.fault.rawValue].insert(injected.number) }
     }
 
-    /// `none` and the empty text select no fault.
+    /// Returns nil if the text is malformed. Both `none` and the empty text select no fault.
     package init?(_ text: String) {
-        self.init([])
-        guard text != "none" else { return }
-        for word in text.split(separator: ",") {
-            let parts = word.split(separator: ".", omittingEmptySubsequences: false)
-            guard parts.count == 2,
-                let fault = Fault.allCases.first(where: { "\($0)" == parts[0] })
+        guard text != Self.emptyText else { return }
+        for item in text.split(separator: ",") {
+            guard let dot = item.firstIndex(of: "."), let fault = Fault(name: item[..<dot]),
+                let range = Self.range(item[dot...].dropFirst())
             else { return nil }
-            let ends = parts[1].split(separator: "-", omittingEmptySubsequences: false)
-            guard ends.count <= 2, let first = ends.first.flatMap({ Int($0) }),
-                let last = ends.last.flatMap({ Int($0) }), 1 <= first, first <= last,
-                last - first < 1_000_000
-            else { return nil }
-            chosen[fault.rawValue].formUnion(first...last)
+            numbers[fault.rawValue].formUnion(range)
         }
     }
 
-    func has(_ fault: Fault) -> Bool { !chosen[fault.rawValue].isEmpty }
-
-    package func contains(_ one: InjectedFault) -> Bool {
-        chosen[one.fault.rawValue].contains(one.number)
+    /// Reads `4` or `4-6`.
+    private static func range(_ text: Substring) -> ClosedRange<Int>? {
+        let ends = text.split(separator: "-", maxSplits: 1, omittingEmptySubsequences: false)
+        guard let first = ends.first.flatMap({ Int($0) }),
+            let last = ends.last.flatMap({ Int($0) }),
+            1 <= first, first <= last, last - first < rangeLengthMax
+        else { return nil }
+        return first...last
     }
 
+    func containsAny(_ fault: Fault) -> Bool { !numbers[fault.rawValue].isEmpty }
+
+    package func contains(_ injected: InjectedFault) -> Bool {
+        numbers[injected.fault.rawValue].contains(injected.number)
+    }
+
+    /// The shortest text for this selection, with consecutive numbers joined into ranges.
     package var description: String {
-        var words: [String] = []
+        var items: [String] = []
         for fault in Fault.allCases {
-            var numbers = chosen[fault.rawValue].sorted()[...]
-            while let first = numbers.popFirst() {
+            var remaining = numbers[fault.rawValue].sorted()[...]
+            while let first = remaining.popFirst() {
                 var last = first
-                while numbers.first == last + 1 { last = numbers.removeFirst() }
-                words.append(first == last ? "\(fault).\(first)" : "\(fault).\(first)-\(last)")
+                while remaining.first == last + 1 { last = remaining.removeFirst() }
+                items.append(first == last ? "\(fault).\(first)" : "\(fault).\(first)-\(last)")
             }
         }
-        return words.isEmpty ? "none" : words.joined(separator: ",")
-    }
-}
-
-extension InjectedFault {
-    package init?(line: String) {
-        let words = line.split(separator: " ", omittingEmptySubsequences: true)
-        guard words.count > 2, words[2].hasSuffix(":") else { return nil }
-        let parts = words[2].dropLast().split(separator: ".")
-        guard parts.count == 2, let number = Int(parts[1]),
-            let fault = Fault.allCases.first(where: { "\($0)" == parts[0] })
-        else { return nil }
-        self.init(fault, number)
+        return items.isEmpty ? Self.emptyText : items.joined(separator: ",")
     }
 }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Election
-
-/// Which faults a seed may have. docs/simulator.adoc lists the profiles.
+/// A family of worlds that concentrates on one kind of trouble. docs/simulator.adoc describes each.
 package enum Profile: String, CaseIterable, Sendable {
     case calm
     case swarm
@@ -18,37 +16,42 @@ package enum Profile: String, CaseIterable, Sendable {
     case jobs
     case sick
 
-    var isSealed: Bool { self == .session || self == .clones || self == .narrow }
+    /// Whether the hosts use the daemon's real sessions, rather than a `SketchedSession`.
+    var usesRealSessions: Bool { self == .session || self == .clones || self == .narrow }
 
-    func faults(_ dice: inout Dice) -> [Fault] {
+    /// Draws the kinds of fault for one world.
+    func drawFaults(_ dice: inout Dice) -> [Fault] {
+        func general(percent: Int, including certain: Fault? = nil) -> [Fault] {
+            Fault.general.filter { dice.chance(percent: percent) || $0 == certain }
+        }
+        func subset(of faults: [Fault], oneIn count: Int) -> [Fault] {
+            faults.filter { _ in dice.one(in: count) }
+        }
         switch self {
-        case .calm: []
-        case .swarm: Fault.survivable.filter { _ in dice.chance(ppm: 350_000) }
-        case .storm: Fault.survivable
-        case .canary: [.crash, .cut]
-        case .session:
-            Fault.survivable.filter { _ in dice.chance(ppm: 250_000) } + [.replay]
-        case .clones:
-            Fault.survivable.filter { _ in dice.chance(ppm: 250_000) } + [.clone, .rollback]
-        case .slewed:
-            Fault.survivable.filter { dice.chance(ppm: 250_000) || $0 == .drift }
-        case .far: Fault.survivable.filter { _ in dice.chance(ppm: 150_000) }
-        case .ready where dice.one(in: 4): [.readiness]
-        case .ready: Fault.survivable.filter { _ in dice.chance(ppm: 250_000) } + [.readiness]
+        case .calm: return []
+        case .swarm: return general(percent: 35)
+        case .storm: return Fault.general
+        case .canary: return [.crash, .cut]
+        case .session: return general(percent: 25) + [.replay]
+        case .clones: return general(percent: 25) + [.clone, .rollback]
+        case .slewed: return general(percent: 25, including: .drift)
+        case .far: return general(percent: 15)
+        case .ready: return dice.one(in: 4) ? [.readiness] : general(percent: 25) + [.readiness]
+        case .narrow:
+            return subset(of: [.loss, .cut, .crash, .power, .pause, .transfer, .stop], oneIn: 4)
         case .passing:
-            [
+            let ordinary: [Fault] = [
                 .loss, .duplication, .delay, .cut, .crash, .power, .pause, .slowSync, .transfer,
                 .stop,
             ]
-            .filter { _ in dice.one(in: 5) }
-                + [.move, .readiness, .upkeep].filter { _ in dice.one(in: 2) } + [.turnover]
-        case .jobs where dice.one(in: 6): [.ripple]
+            return subset(of: ordinary, oneIn: 5)
+                + subset(of: [.move, .readiness, .upkeep], oneIn: 2)
+                + [.turnover]
         case .jobs:
-            [.loss, .cut, .crash, .power, .pause, .halfStep, .drift].filter { _ in dice.one(in: 4) }
-                + ([.transfer, .stop] + Fault.ofJobs).filter { _ in dice.one(in: 2) }
-        case .sick: [.loss, .cut, .crash, .pause, .transfer, .stop].filter { _ in dice.one(in: 3) }
-        case .narrow:
-            [.loss, .cut, .crash, .power, .pause, .transfer, .stop].filter { _ in dice.one(in: 4) }
+            if dice.one(in: 6) { return [.ripple] }
+            return subset(of: [.loss, .cut, .crash, .power, .pause, .halfStep, .drift], oneIn: 4)
+                + subset(of: [.transfer, .stop] + Fault.ofJobs, oneIn: 2)
+        case .sick: return subset(of: [.loss, .cut, .crash, .pause, .transfer, .stop], oneIn: 3)
         }
     }
 }

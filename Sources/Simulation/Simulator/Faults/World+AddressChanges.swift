@@ -1,27 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
 import Paxos
-import Session
-import Wire
+
+// The fault `move` gives a host another address, without telling the other hosts.
 
 extension World {
-    mutating func move(_ host: Int) {
-        let number = faultDice.below(Self.places)
-        guard number != hosts[host].move, host < plan.members else { return }
-        hosts[host].move = number
-        trace.record(now, host, .newAddress, UInt64(number), "MOVES TO \(hosts[host].place.text)")
+    mutating func changeAddress(of host: Int) {
+        let number = faultDice.below(HostAddress.countPerHost)
+        guard number != hosts[host].addressNumber, host < plan.memberCount else { return }
+        hosts[host].addressNumber = number
+        log(.newAddress, on: host, detail: number, "MOVES TO \(hosts[host].address.text)")
     }
 
-    /// After the faults, one of two hosts that cannot find each other returns to its first address.
+    /// Two hosts that move at the same time cannot always find each other, and no property demands
+    /// that they do. So when the faults end, one host of each such pair returns to its first address.
     mutating func restoreLostAddresses() {
-        for one in hosts.indices where hosts[one].move > 0 {
-            for other in hosts.indices where other > one && hosts[other].move > 0 {
-                if willKnow(one, other) || willKnow(other, one) { continue }
-                hosts[other].move = 0
-                trace.record(now, other, .firstAddress, UInt64(one), "RETURNS TO ITS FIRST ADDRESS")
+        for host in hosts.indices where !hosts[host].hasFirstAddress {
+            for peer in hosts.indices where peer > host && !hosts[peer].hasFirstAddress {
+                if keepsAddress(of: peer, on: host) || keepsAddress(of: host, on: peer) { continue }
+                hosts[peer].addressNumber = HostAddress.firstNumber
+                log(.firstAddress, on: peer, detail: host, "RETURNS TO ITS FIRST ADDRESS")
             }
         }
+    }
+
+    /// Whether the host has its peer's present address, and still will after it has caught up.
+    private func keepsAddress(of peer: Int, on host: Int) -> Bool {
+        hasStoredAddress(of: peer, on: host)
+            && isPresentAddress(of: peer, in: histories[clusterIndex(of: host)].newest)
     }
 }

@@ -1,39 +1,52 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
-import JobHost
-import JobRules
 import Paxos
 
+// The fault `drift` changes the rate of a clock, at random or as a time daemon does to correct it.
+
 extension World {
-    mutating func drift(_ host: Int) {
-        let ppm = anyRate()
-        switch faultDice.below(3) {
-        case 0: run(host, ppm)
-        // As systemd-timesyncd corrects a clock: the rate falls exponentially.
-        case 1: slew(host, ppm)
-        // As chrony corrects a clock: one rate until the offset is gone.
-        default:
-            run(host, ppm < 0 ? -83_333 : 83_333)
-            let time = faultDice.pickLog(plan.lease / 10...plan.lease * 10)
-            queue.plan(.slew(host: host, ppm: 0), at: now + time)
+    private enum RateChange: CaseIterable {
+        /// The new rate stays.
+        case lasting
+        /// As under systemd-timesyncd, the error of the rate falls exponentially.
+        case decaying
+        /// As under chrony, the clock runs at one extreme rate until its offset is gone.
+        case temporary
+    }
+
+    /// The default of chrony's `maxslewrate`, which is one twelfth.
+    private static let chronySlewPPM: Int64 = 83_333
+    /// A decaying error stays as it is once it is this small.
+    private static let residualSlewPPM: Int64 = 500
+
+    mutating func changeClockRate(of host: Int) {
+        let ppm = drawClockRate()
+        switch faultDice.pick(from: RateChange.allCases) {
+        case .lasting: setClockRate(of: host, ppm: ppm)
+        case .decaying: slewClock(of: host, ppm: ppm)
+        case .temporary:
+            setClockRate(of: host, ppm: ppm < 0 ? -Self.chronySlewPPM : Self.chronySlewPPM)
+            let duration = faultDice.pickLog(plan.lease / 10...plan.lease * 10)
+            schedule(.slewClock(host: host, ppm: 0), after: duration)
         }
     }
 
-    mutating func slew(_ host: Int, _ ppm: Int64) {
-        run(host, ppm)
-        guard abs(ppm) > 500 else { return }
-        queue.plan(.slew(host: host, ppm: ppm * 3 / 4), at: now + plan.lease)
+    /// Sets an error of the rate that shrinks by a quarter after each lease.
+    mutating func slewClock(of host: Int, ppm: Int64) {
+        setClockRate(of: host, ppm: ppm)
+        guard abs(ppm) > Self.residualSlewPPM else { return }
+        schedule(.slewClock(host: host, ppm: ppm * 3 / 4), after: plan.lease)
     }
 
-    private mutating func run(_ host: Int, _ ppm: Int64) {
-        trace.record(now, host, .slew, UInt64(bitPattern: ppm), "clock runs \(ppm) ppm fast")
-        hosts[host].clock.run(ppm: ppm, from: now)
-        // The timers were computed for the old rate.
-        wakeParts(of: host)
-        if let process = hosts[host].process, process.isStarted, !process.isPaused {
-            hosts[host].process?.timer = nil
-            setTimer(host)
+    private mutating func setClockRate(of host: Int, ppm: Int64) {
+        log(.slew, on: host, detail: ppm, "clock runs \(ppm) ppm fast")
+        hosts[host].clock.setRate(ppm: ppm, at: now)
+        // The host's timers were computed for the old rate.
+        wakeAllProcesses(on: host)
+        if let process = hosts[host].process, process.isResponsive {
+            process.timerAt = nil
+            setReplicaTimer(on: host)
         }
     }
 }

@@ -4,80 +4,97 @@ import ElectTypes
 import Election
 import Paxos
 
-// The fault `control`: an operator switches the job off, or pauses elections for a day. After the
-// last fault the operator gives control back, and the job must run again:
+// The fault `control`: an operator switches the job off, or pauses elections for a day. After the last
+// fault, the operator undoes both, and the job must run again:
 //
 //      paused? ── resume ──▶ a leader, in time      off? ── the job ends ── jobs=on ──▶ `expectJob`
 
+/// What the operator does next to hand the control back to electd.
 enum ControlStep {
-    case poll
-    case awaitLeader(until: Moment)
-    case awaitEnd(until: Moment)
+    /// Reads the decree to see what is left to undo.
+    case inspect
+    case awaitLeader(deadline: Moment)
+    case awaitJobEnd(deadline: Moment)
 }
 
 extension World {
-    mutating func switchOffOrPause() {
-        switch faultDice.below(6) {
-        case 0, 1: order(.settings([.jobs: 0]))
-        case 2: order(.settings([.jobs: 1]))
-        case 3, 4: order(.pause(milliseconds: Settings.longestMilliseconds))
-        default: order(.resume)
+    private enum ControlCommand { case jobsOff, jobsOn, pause, resume }
+
+    /// The operator gives up this long after the faults have ended.
+    private static let controlTimeout = Span.minutes(20)
+
+    private var controlPollInterval: Span { plan.lease / 4 }
+
+    mutating func submitControlCommand() {
+        switch faultDice.pick(weighted: [
+            ControlCommand.jobsOff: 2, .jobsOn: 1, .pause: 2, .resume: 1,
+        ]) {
+        case .jobsOff: submit(.settings([.jobs: SettingValue.off]))
+        case .jobsOn: submit(.settings([.jobs: SettingValue.on]))
+        case .pause: submit(.pause(milliseconds: Settings.longestMilliseconds))
+        case .resume: submit(.resume)
         }
     }
 
-    mutating func giveBackControl(_ step: ControlStep) {
-        let soon = now + plan.lease / 4
+    mutating func restoreControl(_ step: ControlStep) {
         switch step {
-        case .poll: pollControl()
-        case .awaitLeader where leader != nil: queue.plan(.control(.poll), at: now + bound)
-        case .awaitLeader(let end) where now < end: queue.plan(.control(step), at: soon)
-        case .awaitLeader: violate("resumeBringsLeader", "no host leads; " + activities)
-        case .awaitEnd(let end):
+        case .inspect: inspectControl()
+        case .awaitLeader(let deadline):
+            if leader != nil { return schedule(.restoreControl(.inspect), after: electionBound) }
+            if now < deadline { return schedule(.restoreControl(step), after: controlPollInterval) }
+            violate(.resumeBringsLeader, "no host leads; \(hostSummary)")
+        case .awaitJobEnd(let deadline):
             guard let host = hosts.indices.first(where: { runsJob($0) }) else {
-                order(.settings([.jobs: 1]), on: leader)
-                return queue.plan(.control(.poll), at: now + bound)
+                submit(.settings([.jobs: SettingValue.on]), to: leader)
+                return schedule(.restoreControl(.inspect), after: electionBound)
             }
-            if now < end { return queue.plan(.control(step), at: soon) }
-            violate("jobsStayOff", "\(hosts[host].node) still runs the job")
+            if now < deadline { return schedule(.restoreControl(step), after: controlPollInterval) }
+            violate(.jobsStayOff, "\(hosts[host].node) still runs the job")
         }
     }
 
-    private mutating func pollControl() {
-        // A command from the time of the faults can wait behind a hand-over.
-        let isBusy = hosts.contains { $0.process?.inspect { $0.hasOpenCommands } == true }
-        guard let state = history.newest?.state, isElectable,
-            isBusy || isPaused || !state.settings.runsJobs
+    private mutating func inspectControl() {
+        // A command from the time of the faults can still be waiting behind a hand-over.
+        let hasOpenCommands = hosts.contains { $0.process?.inspect { $0.hasOpenCommands } == true }
+        guard let state = history.newest?.state, canElect,
+            hasOpenCommands || state.pause != nil || !state.settings.runsJobs
         else {
-            ending.beginRecovery(at: now)
+            ending.beginConvergence(at: now)
             return expectJob()
         }
-        if now > plan.safety + 1200 * Self.second {
-            return violate(
-                "jobRunsAgain",
-                "the commands of the operator have no effect; " + activities
-            )
+        if now > plan.faultsEndAt + Self.controlTimeout {
+            violate(.jobRunsAgain, "the commands of the operator have no effect; \(hostSummary)")
+        } else if hasOpenCommands {
+            schedule(.restoreControl(.inspect), after: plan.lease)
+        } else if state.pause != nil {
+            resumeElections(pausedIn: state)
+        } else {
+            // A process of the job may still be absent, and a unit may hang as it starts and as it stops.
+            let timeout: Span = Self.longestJobFault + setup.holdLimit + Self.unitTimeout * 2
+            restoreControl(.awaitJobEnd(deadline: now + timeout))
         }
-        if isBusy { return queue.plan(.control(.poll), at: now + plan.lease) }
-        if isPaused { return resume(after: state) }
-        // A part of a host may still be away, and a unit may hang.
-        let time = 20 * Self.second + setup.holdLimit.nanoseconds + Self.unitTimeout * 2
-        giveBackControl(.awaitEnd(until: now + time))
     }
 
-    /// If the others are a majority, the leader dies first.
-    private mutating func resume(after state: ClusterState) {
+    /// If the other hosts are a majority, the leader dies first, so that `resume` must work without one.
+    private mutating func resumeElections(pausedIn state: ClusterState) {
         if let leader {
             hosts[leader].staysDown = true
-            if isElectable { crash(leader, power: true) } else { hosts[leader].staysDown = false }
+            if canElect {
+                crash(leader, losingPower: true)
+            } else {
+                hosts[leader].staysDown = false
+            }
         }
-        let able = hosts.indices.filter {
+        let candidates = hosts.indices.filter {
             hosts[$0].process?.isStarted == true && state.member(hosts[$0].node)?.mayLead == true
         }
-        if able.isEmpty { return queue.plan(.control(.poll), at: now + plan.lease) }
-        order(.resume, on: faultDice.choose(able))
-        // The faults may have made the leader ask for a longer lease.
-        let granted = hosts.compactMap { $0.process?.inspect { $0.longestLease.nanoseconds } }.max()
-        let end = now + bound + max(0, (granted ?? 0) - plan.lease) * 11 / 10
-        queue.plan(.control(.awaitLeader(until: end)), at: now + plan.lease / 4)
+        if candidates.isEmpty { return schedule(.restoreControl(.inspect), after: plan.lease) }
+        submit(.resume, to: faultDice.pick(from: candidates))
+        // The faults may have made the leader ask for a longer lease than the bound assumes.
+        let longestGrant =
+            hosts.compactMap { $0.process?.inspect { $0.longestLease } }.max() ?? .zero
+        let excess = max(.zero, longestGrant - plan.lease)
+        let deadline = now + electionBound + excess.onSlowestClock
+        schedule(.restoreControl(.awaitLeader(deadline: deadline)), after: controlPollInterval)
     }
 }

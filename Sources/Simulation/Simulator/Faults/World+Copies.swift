@@ -1,58 +1,60 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
-import JobHost
-import JobRules
 import Paxos
-import Placement
-import RecordFormat
-import Session
 
-// Copied disks and older images break an assumption of the protocol, and hosts must notice them
-// (R23, copies and old images).
+// The faults `clone` and `rollback`. Copied disks and older images break an assumption of the
+// protocol, and the hosts must notice them (R23, copies and old images).
 
-extension World {
-    mutating func clone(_ host: Int) {
-        guard let copy = hosts.indices.first(where: { isUnusedMachine($0) }),
-            host < plan.members, hosts[host].process?.isStarted ?? false
-        else { return }
-        trace.record(now, copy, .clone, UInt64(host), "IS A COPY OF n\(host + 1)")
-        hosts[copy].copyState(hosts[host])
-        hasCopies = true
-        queue.plan(
-            .boot(host: copy),
-            at: now + faultDice.pickLog(Self.shortestDowntime...plan.lease * 4)
-        )
-    }
-
-    /// Whether this machine may get a copy of a disk.
-    func isUnusedMachine(_ host: Int) -> Bool {
-        host >= plan.members && hosts[host].process == nil && hosts[host].stateOwner == host
-    }
-
-    mutating func rollBack(_ host: Int) {
-        guard host < plan.members else { return }
-        guard let image = hosts[host].image, image.node == hosts[host].node else {
-            trace.record(now, host, .image, 0, "AN IMAGE IS TAKEN")
-            hosts[host].image = DiskImage(drive: hosts[host].drive, node: hosts[host].node)
-            return
-        }
-        crash(host, power: true)
-        hasCopies = true
-        hosts[host].drive = image.drive
-        hosts[host].drive.sync()
-        hosts[host].image = nil
-        hosts[host].stored = RecordID(0)
-        diskChanged(host)
-        trace.record(now, host, .rollback, 0, "AN OLDER IMAGE IS PUT BACK")
-        queue.plan(
-            .boot(host: host),
-            at: now + faultDice.pickLog(Self.shortestDowntime...plan.lease * 4)
-        )
-    }
+/// A snapshot of a host's disk, with the identity that it holds.
+struct DiskImage {
+    let disk: SimulatedDisk
+    let node: NodeID
 }
 
-struct DiskImage {
-    let drive: Drive
-    let node: NodeID
+extension World {
+    /// Whether this is one of the extra hosts that run only once they have got a copy of a disk.
+    func isReservedForCopy(_ host: Int) -> Bool {
+        host >= plan.memberCount && hosts[host].process == nil && hosts[host].stateOwner == host
+    }
+
+    /// Starts another host from a copy of this one's disk, while the original keeps running.
+    mutating func cloneDisk(of original: Int) {
+        guard let copy = hosts.indices.first(where: { isReservedForCopy($0) }),
+            original < plan.memberCount, hosts[original].process?.isStarted == true
+        else { return }
+        log(.clone, on: copy, detail: original, "IS A COPY OF \(hostLabel(original))")
+        let source = hosts[original]
+        hosts[copy].node = source.node
+        hosts[copy].incarnation = source.incarnation
+        hosts[copy].stateOwner = source.stateOwner
+        hosts[copy].member = source.member
+        hosts[copy].record = source.record
+        installCopy(of: source.disk, on: copy)
+        scheduleStart(of: copy, within: plan.lease * 4)
+    }
+
+    /// Takes an image of the host's disk, or restores the image that an earlier call has taken.
+    mutating func saveOrRestoreImage(of host: Int) {
+        guard host < plan.memberCount else { return }
+        guard let image = hosts[host].diskImage, image.node == hosts[host].node else {
+            log(.image, on: host, "AN IMAGE IS TAKEN")
+            hosts[host].diskImage = DiskImage(disk: hosts[host].disk, node: hosts[host].node)
+            return
+        }
+        crash(host, losingPower: true)
+        hosts[host].diskImage = nil
+        installCopy(of: image.disk, on: host)
+        diskDidChange(on: host)
+        log(.rollback, on: host, "AN OLDER IMAGE IS PUT BACK")
+        scheduleStart(of: host, within: plan.lease * 4)
+    }
+
+    private mutating func installCopy(of disk: SimulatedDisk, on host: Int) {
+        hasCopies = true
+        hosts[host].disk = disk
+        hosts[host].disk.sync()
+        // The checks can no longer expect any particular write on this disk.
+        hosts[host].syncedRecordID = RecordID(0)
+    }
 }

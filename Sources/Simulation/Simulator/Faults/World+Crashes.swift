@@ -1,19 +1,41 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
-import JobHost
-import JobRules
 import Paxos
+
+// Daemons are killed or lose power, and start again a while later.
 
 extension World {
     /// The least time for which a fault keeps a daemon down.
-    static let shortestDowntime = Moment.milliseconds(5)
+    static let shortestDowntime = Span.milliseconds(5)
 
-    /// Kills a process and restarts it later.
-    mutating func fall(_ host: Int, power: Bool) {
+    /// Lets the host's daemon start after a random time.
+    mutating func scheduleStart(of host: Int, within longestDowntime: Span) {
+        let downtime = faultDice.pickLog(Self.shortestDowntime...longestDowntime)
+        schedule(.startDaemon(host: host), after: downtime)
+    }
+
+    mutating func crashAndRestart(_ host: Int, losingPower: Bool) {
         guard hosts[host].process != nil else { return }
-        crash(host, power: power)
-        let away = faultDice.pickLog(Self.shortestDowntime...plan.lease * 4)
-        queue.plan(.boot(host: host), at: now + away)
+        crash(host, losingPower: losingPower)
+        scheduleStart(of: host, within: plan.lease * 4)
+    }
+
+    mutating func crashAndRestartAllHosts() {
+        let losesPower = plan.has(.power) && faultDice.one(in: 2)
+        for host in hosts.indices { crashAndRestart(host, losingPower: losesPower) }
+    }
+
+    /// Carries out a crash that an earlier fault has scheduled, unless the faults have ended since.
+    mutating func killDaemon(on host: Int, for downtime: Span) {
+        guard injectsFaults, hosts[host].process?.isStarted == true else { return }
+        crash(host, losingPower: false)
+        schedule(.startDaemon(host: host), after: downtime)
+    }
+
+    /// Cuts the power of a host, which then does not return by itself.
+    mutating func powerOff(_ host: Int) {
+        crash(host, losingPower: true)
+        hosts[host].staysDown = true
     }
 }

@@ -4,44 +4,65 @@ import ElectTypes
 import Election
 import Paxos
 
+// The fault `upkeep`: a careful operator drains and removes members, pauses elections, and fills the
+// decree with labels. No command is forced, so none may cost the cluster its majority.
+
 extension World {
-    /// Gives the leader a command without force.
-    mutating func maintain() {
-        guard let leader, let state = history.newest?.state,
-            let member = faultDice.choose(state.members)
-        else { return }
-        // A careful operator takes no further host out before the cluster knows of the last one.
-        let isKnown = state.members.allSatisfy { member in
+    private enum Maintenance { case drain, undrain, remove, pause, fillDecree }
+
+    /// The bytes that a label needs in a decree beside its key and its value.
+    private static let labelOverhead = 4
+    /// A decree is filled only if so much room is left: enough for a label, but not for very many.
+    private static let fillableRoom = 8..<2000
+
+    mutating func submitMaintenanceCommand() {
+        guard let leader, let state = history.newest?.state else { return }
+        let member = faultDice.pick(from: state.members)
+        let name = member.id.name
+        // The operator takes no further host out before the cluster has noticed the last one.
+        let areLossesNoticed = state.members.allSatisfy { member in
             !member.isUp || hosts.contains { $0.node == member.id && !$0.staysDown }
         }
-        let name = member.id.name
-        switch faultDice.below(8) {
-        case 0, 1: if isKnown { order(.drain(name: name), on: leader) }
-        case 2: order(.undrain(name: name), on: leader)
-        case 3:
-            // Half of the members are removed by `electctl leave` on their own host.
-            let own = steps.isMultiple(of: 2) ? hosts.firstIndex { $0.node == member.id } : nil
-            if isKnown { order(.remove(name: name), on: own ?? leader) }
-        case 4: order(.pause(milliseconds: UInt64(plan.lease * 2 / 1_000_000)), on: leader)
-        default: fill(state, by: member, on: leader)
+        let maintenance: Maintenance = faultDice.pick(weighted: [
+            .drain: 2, .undrain: 1, .remove: 1, .pause: 1, .fillDecree: 3,
+        ])
+        switch maintenance {
+        case .drain: if areLossesNoticed { submit(.drain(name: name), to: leader) }
+        case .undrain: submit(.undrain(name: name), to: leader)
+        case .remove:
+            // About half of the members are removed by `electctl leave` on their own host.
+            let ownHost =
+                stepCount.isMultiple(of: 2) ? hosts.firstIndex { $0.node == member.id } : nil
+            if areLossesNoticed { submit(.remove(name: name), to: ownHost ?? leader) }
+        case .pause:
+            let duration = plan.lease * 2
+            submit(.pause(milliseconds: UInt64(duration.wholeMilliseconds)), to: leader)
+        case .fillDecree: fillDecree(state, withLabelsOf: member, leader: leader)
         }
     }
 
-    /// Gives a member as many labels as the decree has room for.
-    private mutating func fill(_ state: ClusterState, by member: MemberEntry, on leader: Int) {
+    /// Gives a member so many labels that the decree is full, or lacks only a few bytes.
+    private mutating func fillDecree(
+        _ state: ClusterState,
+        withLabelsOf member: MemberEntry,
+        leader: Int
+    ) {
+        // The next decree also names the command and its sender.
         var next = state
         next.initiator = .member(hosts[leader].node.name)
         next.lastRequest = RequestID(0)
-        var left = plan.limits.decreeSizeBudget - next.encoded.count - faultDice.below(4)
+        let slack: Int = faultDice.pick(0...3)
+        var room = plan.limits.decreeSizeBudget - next.encoded.count - slack
         var labels: [Label] = []
-        while left >= 8, left < 2000 {
-            let key = "k\(member.labels.count + labels.count)"
-            let value = String(repeating: "v", count: min(240, left - key.count - 4))
-            labels.append(Label(key: key, value: value))
-            left -= key.count + value.count + 4
+        while Self.fillableRoom.contains(room) {
+            let number = member.labels.count + labels.count
+            room -= Label.fillerKey(number: number).count + Self.labelOverhead
+            let length = min(Label.longValueLength, room)
+            labels.append(.filler(number: number, length: length))
+            room -= length
         }
-        if labels.isEmpty { return }
+        guard !labels.isEmpty else { return }
         let change = MemberChange(labels: labels, labelKeys: labels.map(\.key))
-        order(.set(name: member.id.name, change), on: leader)
+        submit(.set(name: member.id.name, change), to: leader)
     }
 }

@@ -5,96 +5,141 @@ import Election
 import Paxos
 import RecordFormat
 
+// The fault `membership`: a careless operator submits random commands. Most of them are mistakes, and
+// the replica must refuse those that are unsafe.
+
 extension World {
-    /// Gives a host a random command, or any list of members. Most of these are mistakes, and the
-    /// replica must refuse what is unsafe.
-    mutating func operate() {
-        if faultDice.one(in: 2) { return changeMembers() }
-        order(anyCommand(), force: faultDice.one(in: 2))
+    private enum CommandKind {
+        case remove, setRole, setPriority, replace, admit, drain, undrain, pause, resume
+        case setLabels, setAddresses, changeSettings
     }
 
-    private mutating func anyCommand() -> Command {
-        switch faultDice.below(19) {
-        case 0, 1: .remove(name: anyName())
-        case 2, 3: .set(name: anyName(), MemberChange(role: faultDice.choose(VotingRole.allCases)))
-        case 4: .set(name: anyName(), MemberChange(priority: faultDice.one(in: 3) ? 0 : 150))
-        case 5: .replace(name: anyName(), by: anyName())
-        case 6: .admit(name: anyName(), role: faultDice.one(in: 2) ? .voter : .witness)
-        case 7, 8: .drain(name: anyName())
-        case 9, 10: .undrain(name: anyName())
-        case 11: .pause(milliseconds: UInt64(faultDice.pick(1...plan.lease * 2 / 1_000_000)))
-        case 12: .resume
-        case 13: relabel()
-        case 14, 15: readdress()
-        default: .settings(anySettings())
+    private enum MemberEdit { case remove, togglePriority, makeWitness, toggleVote }
+
+    mutating func submitRandomRequest() {
+        if faultDice.one(in: 2) { return submitRandomMemberList() }
+        submit(drawCommand(), force: faultDice.one(in: 2))
+    }
+
+    /// Returns the name of any host, which need not be a member.
+    mutating func drawName() -> String { hosts[faultDice.below(plan.hostCount)].node.name }
+
+    private mutating func drawCommand() -> Command {
+        let kind: CommandKind = faultDice.pick(weighted: [
+            .remove: 2, .setRole: 2, .setPriority: 1, .replace: 1, .admit: 1, .drain: 2,
+            .undrain: 2,
+            .pause: 1, .resume: 1, .setLabels: 1, .setAddresses: 2, .changeSettings: 3,
+        ])
+        switch kind {
+        case .remove: return .remove(name: drawName())
+        case .setRole:
+            return .set(
+                name: drawName(),
+                MemberChange(role: faultDice.pick(from: VotingRole.allCases))
+            )
+        case .setPriority:
+            let raised = MemberEntry.defaultPriority * 3 / 2
+            return .set(name: drawName(), MemberChange(priority: faultDice.one(in: 3) ? 0 : raised))
+        case .replace: return .replace(name: drawName(), by: drawName())
+        case .admit: return .admit(name: drawName(), role: faultDice.one(in: 2) ? .voter : .witness)
+        case .drain: return .drain(name: drawName())
+        case .undrain: return .undrain(name: drawName())
+        case .pause:
+            let longest = (plan.lease * 2).wholeMilliseconds
+            return .pause(milliseconds: UInt64(faultDice.pick(1...longest)))
+        case .resume: return .resume
+        case .setLabels: return drawLabelChange()
+        case .setAddresses: return drawAddressChange()
+        case .changeSettings: return .settings(drawSettingsChange())
         }
     }
 
-    private mutating func relabel() -> Command {
-        // The length of a decree matters only for real sessions.
-        let (count, length) = plan.isSealed ? (12, 240) : (3, 20)
-        let labels = (0..<faultDice.below(count + 1)).map {
-            Label(key: "k\($0)", value: String(repeating: "w", count: faultDice.below(length)))
+    private mutating func drawLabelChange() -> Command {
+        // Long decrees matter only to real sessions, which send them in fragments.
+        let countMax = plan.usesRealSessions ? Label.manyCount : 3
+        let lengthLimit = plan.usesRealSessions ? Label.longValueLength : 20
+        let count = faultDice.pick(0...countMax)
+        let labels = (0..<count).map { number in
+            Label.filler(number: number, length: faultDice.below(lengthLimit), character: "w")
         }
-        return .set(name: anyName(), MemberChange(labels: labels))
+        return .set(name: drawName(), MemberChange(labels: labels))
     }
 
-    /// The first address is always there, because a host that moved may return to it.
-    private mutating func readdress() -> Command {
-        let host = faultDice.below(plan.hosts)
-        let stateOwner = hosts[host].stateOwner
-        var addresses = [Place(stateOwner).text]
-        let other = Place(stateOwner, faultDice.below(Self.places)).text
-        if !addresses.contains(other) { addresses.insert(other, at: faultDice.below(2)) }
-        return .set(name: hosts[host].node.name, MemberChange(addresses: addresses))
+    /// The first address always stays in the list, because a host that has moved may return to it.
+    private mutating func drawAddressChange() -> Command {
+        let host = faultDice.below(plan.hostCount)
+        let owner = hosts[host].stateOwner
+        let first = HostAddress(host: owner)
+        let second = HostAddress(host: owner, number: faultDice.below(HostAddress.countPerHost))
+        var addresses = [first]
+        if second != first {
+            addresses = faultDice.one(in: 2) ? [second, first] : [first, second]
+        }
+        return .set(name: hosts[host].node.name, MemberChange(addresses: addresses.map(\.text)))
     }
 
-    private mutating func anySettings() -> SettingsChange {
+    private mutating func drawSettingsChange() -> SettingsChange {
         var change: SettingsChange = [:]
-        // Not longer than planned, because the time that an election may take depends on it.
-        let lease = max(20, plan.settings.leaseMilliseconds * UInt32(faultDice.pick(2...4)) / 4)
+        // The lease is never longer than planned, because `electionBound` depends on it.
+        let quarters: UInt32 = faultDice.pick(2...4)
+        let lease = max(
+            Settings.leaseLimits.lowerBound,
+            plan.settings.leaseMilliseconds * quarters / 4
+        )
         change[.lease] = lease
-        change[.heartbeat] = lease / UInt32(faultDice.pick(3...8))
-        // Not less than the real error of the clocks.
+        change[.heartbeat] = lease / faultDice.pick(3...8)
         if faultDice.one(in: 3) {
-            let bound = Int64(plan.settings.driftPPM)...100_000
-            change[.drift] = UInt32(faultDice.pickLog(bound))
+            // The setting is never lower than planned, because the clocks do not get any better.
+            change[.drift] = UInt32(
+                faultDice.pickLog(Int64(plan.settings.driftPPM)...Plan.clockPPMMax)
+            )
         }
-        change[.autoPromote] = faultDice.one(in: 4) ? 0 : 1
-        change[.autoReplace] = faultDice.one(in: 4) ? 0 : 1
+        change[.autoPromote] = SettingValue.flag(!faultDice.one(in: 4))
+        change[.autoReplace] = SettingValue.flag(!faultDice.one(in: 4))
         change[.admission] = (faultDice.one(in: 4) ? Admission.approve : .open).number
-        change[.maxVoters] = UInt32(faultDice.pick(1...7))
-        change[.downAfter] = lease * UInt32(faultDice.pick(1...4))
-        if plan.has(.upgrade) { change[.protocolVersion] = UInt32(faultDice.pick(1...4)) }
-        change[.preemptAfter] = faultDice.one(in: 4) ? lease * 2 : 0
+        change[.maxVoters] = faultDice.pick(1...7) as UInt32
+        change[.downAfter] = lease * faultDice.pick(1...4)
+        if plan.has(.upgrade) {
+            change[.protocolVersion] = UInt32(faultDice.pick(1...Self.newestProtocolVersion))
+        }
+        change[.preemptAfter] = faultDice.one(in: 4) ? lease * 2 : SettingValue.off
         return change
     }
 
-    mutating func anyName() -> String { hosts[faultDice.below(plan.hosts)].node.name }
-
-    private mutating func changeMembers() {
-        let from = faultDice.below(plan.hosts)
-        guard let decree = hosts[from].page.decree else { return }
-        var members = decree.state.members
-        let host = faultDice.below(plan.hosts)
-        let node = hosts[host].node
-        if let index = members.firstIndex(where: { $0.id == node }) {
-            switch faultDice.below(6) {
-            case 0, 1: members.remove(at: index)
-            case 2: members[index].priority = members[index].priority == 0 ? 100 : 0
-            case 3: members[index].role = .witness
-            default: members[index].role = members[index].role == .voter ? .observer : .voter
-            }
-        } else if let index = members.firstIndex(where: { $0.id.name == node.name }) {
-            members[index].id = node
+    /// Takes the members from any host's page, which may be outdated, and requests an edited list.
+    private mutating func submitRandomMemberList() {
+        guard var members = hosts[faultDice.below(plan.hostCount)].page.decree?.state.members else {
+            return
+        }
+        let host = hosts[faultDice.below(plan.hostCount)]
+        if let index = members.firstIndex(where: { $0.id == host.node }) {
+            editMember(at: index, of: &members)
+        } else if let index = members.firstIndex(where: { $0.id.name == host.node.name }) {
+            members[index].id = host.node
         } else {
-            var member = MemberEntry(id: node, role: faultDice.one(in: 2) ? .voter : .observer)
-            member.addresses = hosts[host].member.addresses
+            var member = MemberEntry(id: host.node, role: faultDice.one(in: 2) ? .voter : .observer)
+            member.addresses = host.member.addresses
             members.append(member)
         }
         if faultDice.one(in: 4), members.count > 2 {
             members.remove(at: faultDice.below(members.count))
         }
-        give(.members(members, id: requestID()), to: victim())
+        // A list has no command of its own, so the checks record it as a forced one without an effect.
+        let ask = Ask(id: RequestID(faultDice.next()), command: .resume, force: true)
+        submit(ask, members: members, to: drawVictim())
+    }
+
+    private mutating func editMember(at index: Int, of members: inout [MemberEntry]) {
+        let member = members[index]
+        let edit: MemberEdit = faultDice.pick(weighted: [
+            .remove: 2, .togglePriority: 1, .makeWitness: 1, .toggleVote: 2,
+        ])
+        switch edit {
+        case .remove: members.remove(at: index)
+        case .togglePriority:
+            members[index].priority = member.priority == 0 ? MemberEntry.defaultPriority : 0
+        case .makeWitness: members[index].role = .witness
+        case .toggleVote: members[index].role = member.role == .voter ? .observer : .voter
+        }
     }
 }

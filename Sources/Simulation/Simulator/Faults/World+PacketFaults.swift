@@ -1,97 +1,89 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
 import Paxos
-import Session
-import Wire
+
+// The faults that strike a single packet: it is lost, duplicated, delayed, damaged or replayed.
 
 extension World {
-    mutating func transmit(_ packet: Packet, to place: Int) {
-        var packet = packet
-        packet.source = hosts[packet.from].move
-        packet.target = place
-        netDice = netLanes.next(packet.from * plan.hosts + packet.to)
-        if cuts[packet.from][packet.to] > 0 { return lost(packet) }
-        if sickness?.drops(packet) == true { return lost(packet) }
-        guard injectsFaults else {
-            return carry(packet, for: netDice.pick(plan.delay) + (sickness?.delay(of: packet) ?? 0))
+    /// How many datagrams the attacker of the fault `replay` keeps.
+    private static let captureCapacity = 64
+
+    mutating func transmitWithFaults(_ packet: Packet) {
+        if networkDice.chance(ppm: plan.lossPPM), tryInject(.loss, into: packet) { return }
+        var copyCount = 1
+        if networkDice.chance(ppm: plan.duplicationPPM), tryInject(.duplication, into: packet) {
+            copyCount = networkDice.pick(2...3)
         }
-        if netDice.chance(ppm: plan.lossPPM), strikes(.loss, on: packet.from, packet.text) {
-            return
-        }
-        var copies = 1
-        if netDice.chance(ppm: plan.duplicationPPM),
-            strikes(.duplication, on: packet.from, packet.text)
-        {
-            copies += 1 + netDice.below(2)
-        }
-        for _ in 0..<copies {
-            var delay = netDice.pick(plan.delay)
-            if plan.has(.delay), netDice.one(in: 50),
-                strikes(.delay, on: packet.from, packet.text)
-            {
-                delay += netDice.pickLog(plan.lease / 50...plan.lease * 5)
+        for _ in 0..<copyCount {
+            var delay = networkDice.pick(plan.packetDelay)
+            if plan.has(.delay), networkDice.one(in: 50), tryInject(.delay, into: packet) {
+                delay += networkDice.pickLog(plan.lease / 50...plan.lease * 5)
             }
-            if plan.has(.damage), netDice.one(in: 40),
-                strikes(.damage, on: packet.from, packet.text)
-            {
-                var damaged = packet
-                damage(&damaged)
-                carry(damaged, for: delay)
+            if plan.has(.damage), networkDice.one(in: 40), tryInject(.damage, into: packet) {
+                propagate(damaged(packet), delay: delay)
             } else {
-                carry(packet, for: delay)
+                propagate(packet, delay: delay)
             }
         }
     }
 
-    mutating func damage(_ packet: inout Packet) {
+    private mutating func tryInject(_ fault: Fault, into packet: Packet) -> Bool {
+        tryInject(fault, on: packet.from, packet.description)
+    }
+
+    /// A sketched handshake has no bytes, so it stays as it is.
+    private mutating func damaged(_ packet: Packet) -> Packet {
+        var packet = packet
         switch packet.content {
-        case .first, .second: return
-        case .letter(var letter, let session):
-            packet.damage = spoil(&letter.bytes)
-            packet.content = .letter(letter, session: session)
-        case .sealed(var datagram):
-            packet.damage = spoil(&datagram.bytes)
-            packet.content = .sealed(datagram)
+        case .initiation, .response: break
+        case .sketched(var message, let session):
+            packet.damage = damage(&message.bytes)
+            packet.content = .sketched(message, session: session)
+        case .encrypted(var datagram):
+            packet.damage = damage(&datagram.bytes)
+            packet.content = .encrypted(datagram)
         }
+        return packet
     }
 
-    private mutating func spoil(_ bytes: inout [UInt8]) -> Packet.Damage {
-        if netDice.one(in: 2) {
-            bytes.removeLast(netDice.below(bytes.count) + 1)
-            return .cut
+    private mutating func damage(_ bytes: inout [UInt8]) -> Packet.Damage {
+        if networkDice.one(in: 2) {
+            bytes.removeLast(networkDice.pick(1...bytes.count))
+            return .truncated
         }
-        for _ in 0...netDice.below(3) {
-            bytes[netDice.below(bytes.count)] ^= 1 << UInt8(netDice.below(8))
+        let flipCount: Int = networkDice.pick(1...3)
+        for _ in 0..<flipCount {
+            bytes[networkDice.below(bytes.count)] ^= 1 << UInt8(networkDice.below(UInt8.bitWidth))
         }
-        return .flipped
+        return .flippedBits
     }
 
-    /// An attacker records datagrams and sends them again, from any address.
-    mutating func record(_ packet: Packet) {
-        if recorded.count < 64 {
-            recorded.append(packet)
+    /// An attacker records a datagram, and sometimes sends a recorded one again, from any address.
+    mutating func captureAndReplay(_ packet: Packet) {
+        if capturedPackets.count < Self.captureCapacity {
+            capturedPackets.append(packet)
         } else {
-            recorded[netDice.below(64)] = packet
+            capturedPackets[networkDice.below(Self.captureCapacity)] = packet
         }
-        guard netDice.one(in: 20),
-            strikes(.replay, on: packet.from, "a recorded datagram is sent again")
-        else {
-            return
-        }
-        var again = recorded[netDice.below(recorded.count)]
-        if netDice.one(in: 4) {
-            again = Packet(
-                from: netDice.below(plan.hosts),
-                to: again.to,
-                content: again.content,
-                sent: again.sent
+        guard networkDice.one(in: 20),
+            tryInject(.replay, on: packet.from, "a recorded datagram is sent again")
+        else { return }
+        var replayed = networkDice.pick(from: capturedPackets)
+        if networkDice.one(in: 4) {
+            replayed = Packet(
+                from: networkDice.below(plan.hostCount),
+                to: replayed.to,
+                content: replayed.content,
+                sentAt: replayed.sentAt
             )
         }
-        again.source = hosts[again.from].move
-        again.target = hosts[again.to].move
-        trace.record(now, again.from, .replay, UInt64(again.to), "REPLAYED: \(again.text)")
-        carry(again, for: netDice.pickLog(plan.delay.lowerBound...plan.lease * 4))
+        replayed.sourceAddressNumber = hosts[replayed.from].addressNumber
+        replayed.targetAddressNumber = hosts[replayed.to].addressNumber
+        log(.replay, on: replayed.from, detail: replayed.to, "REPLAYED: \(replayed)")
+        propagate(
+            replayed,
+            delay: networkDice.pickLog(plan.packetDelay.lowerBound...plan.lease * 4)
+        )
     }
 }

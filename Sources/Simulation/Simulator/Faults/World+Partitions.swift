@@ -1,69 +1,55 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
-import JobHost
-import JobRules
 import Paxos
 
+// The fault `cut` breaks network paths for a while, in one direction or in both.
+
 extension World {
-    /// Cuts one direction, one link, one host, or divides the cluster.
-    mutating func cut() {
-        let all = Array(hosts.indices)
-        var pairs: [Int] = []
-        func add(_ from: Int, _ to: Int) { if from != to { pairs.append(from * 256 + to) } }
-        let one = victim()
-        let other = faultDice.below(all.count)
-        switch faultDice.below(6) {
-        case 0: add(one, other)
-        case 1:
-            add(one, other)
-            add(other, one)
-        case 2: for host in all { add(one, host) }
-        case 3: for host in all { add(host, one) }
-        case 4:
-            for host in all {
-                add(one, host)
-                add(host, one)
-            }
-        default:
-            let side = all.map { _ in faultDice.one(in: 2) }
-            for a in all {
-                for b in all where side[a] != side[b] { add(a, b) }
+    private enum CutShape: CaseIterable {
+        case oneDirection, bothDirections, allFromHost, allToHost, isolatedHost, twoSides
+    }
+
+    mutating func cutRandomPaths() {
+        let paths = drawPaths().filter { $0.from != $0.to }
+        guard !paths.isEmpty else { return }
+        cut(paths, for: faultDice.pickLog(plan.lease / 10...plan.lease * 8))
+    }
+
+    private mutating func drawPaths() -> [NetworkPath] {
+        let host = drawVictim()
+        let peer = faultDice.below(plan.hostCount)
+        let allHosts = hosts.indices
+        switch faultDice.pick(from: CutShape.allCases) {
+        case .oneDirection: return [NetworkPath(from: host, to: peer)]
+        case .bothDirections: return NetworkPath.between(host, and: [peer])
+        case .allFromHost: return allHosts.map { NetworkPath(from: host, to: $0) }
+        case .allToHost: return allHosts.map { NetworkPath(from: $0, to: host) }
+        case .isolatedHost: return NetworkPath.between(host, and: allHosts)
+        case .twoSides:
+            let sides = allHosts.map { _ in faultDice.one(in: 2) }
+            return allHosts.flatMap { from in
+                allHosts.filter { sides[$0] != sides[from] }.map { NetworkPath(from: from, to: $0) }
             }
         }
-        guard !pairs.isEmpty else { return }
-        cut(pairs, for: faultDice.pickLog(plan.lease / 10...plan.lease * 8))
     }
 
-    mutating func cut(_ pairs: [Int], for time: Int64) {
+    /// Cuts the paths for the given time, or until the faults end.
+    mutating func cut(_ paths: [NetworkPath], for duration: Span) {
         guard injectsFaults else { return }
-        for pair in pairs { cuts[pair / 256][pair % 256] += 1 }
-        trace.record(
-            now,
-            -1,
-            .cut,
-            UInt64(pairs.count),
-            "CUT " + pairs.map { "n\($0 / 256 + 1)>n\($0 % 256 + 1)" }.joined(separator: " ")
-        )
-        mendings.append(pairs)
-        queue.plan(.mend(mendings.count - 1), at: now + time)
+        for path in paths { cuts.add(path) }
+        log(.cut, detail: paths.count, "CUT \(Self.describe(paths))")
+        schedule(.mend(paths), after: duration)
     }
 
-    mutating func mend(_ pairs: [Int]) {
+    /// Undoes one cut. The end of the faults has already undone them all.
+    mutating func mend(_ paths: [NetworkPath]) {
         guard injectsFaults else { return }
-        for pair in pairs { cuts[pair / 256][pair % 256] -= 1 }
-        trace.record(
-            now,
-            -1,
-            .mend,
-            UInt64(pairs.count),
-            "MENDED " + pairs.map { "n\($0 / 256 + 1)>n\($0 % 256 + 1)" }.joined(separator: " ")
-        )
+        for path in paths { cuts.remove(path) }
+        log(.mend, detail: paths.count, "MENDED \(Self.describe(paths))")
     }
 
-    mutating func mendAllPaths() {
-        for from in cuts.indices {
-            for to in cuts.indices { cuts[from][to] = 0 }
-        }
+    private static func describe(_ paths: [NetworkPath]) -> String {
+        paths.map(\.description).joined(separator: " ")
     }
 }

@@ -3,46 +3,51 @@
 import Election
 import Paxos
 
+// A daemon stands still, as under SIGSTOP or in a stalled virtual machine. Its clock keeps running,
+// and its inputs wait in its inbox.
+
 extension World {
-    mutating func pause(_ host: Int) {
+    /// Pauses the daemon for a random time.
+    mutating func pauseDaemon(on host: Int) {
         guard let process = hosts[host].process, !process.isPaused else { return }
-        trace.record(now, host, .freeze, 0, "IS PAUSED")
-        hosts[host].process?.isPaused = true
-        let time = faultDice.pickLog(plan.lease / 50...plan.lease * 4)
-        queue.plan(.wake(host: host, run: process.run), at: now + time)
+        log(.paused, on: host, "IS PAUSED")
+        process.isPaused = true
+        let duration = faultDice.pickLog(plan.lease / 50...plan.lease * 4)
+        schedule(.resumeDaemon(host: host, run: process.run), after: duration)
     }
 
-    mutating func wake(_ host: Int, _ run: UInt64) {
+    /// Lets the daemon finish its interrupted step, and then handle the inputs that have waited.
+    mutating func resumeDaemon(on host: Int, run: UInt64) {
         guard let process = hosts[host].process, process.run == run, process.isPaused else {
             return
         }
-        trace.record(now, host, .thaw, 0, "CONTINUES")
-        let rest = process.rest
+        log(.resumed, on: host, "CONTINUES")
         let inbox = process.inbox
-        process.isPaused = false
-        process.rest = nil
         process.inbox = []
-        if let rest { perform(host, rest) }
-        schedule(.daemon, on: host)
-        var isTimerFirst = stepDice.one(in: 2)
-        for waiting in inbox {
-            guard hosts[host].process?.run == run, violation == nil else { return }
-            if isTimerFirst, let deadline = hosts[host].process?.deadline,
-                deadline <= local(host)
-            {
+        process.isPaused = false
+        if let effects = process.pendingEffects.take() { perform(effects, on: host) }
+        wake(.daemon, on: host)
+        // A real daemon may notice its expired timer before or after the waiting packets.
+        var handlesTimerFirst = stepDice.one(in: 2)
+        for input in inbox {
+            guard hosts[host].process === process, violation == nil else { return }
+            if handlesTimerFirst, let deadline = process.deadline, deadline <= localTime(on: host) {
                 step(host, .deadline)
-                isTimerFirst = false
+                handlesTimerFirst = false
             }
-            guard !(hosts[host].process?.isPaused ?? true) else {
-                hosts[host].process?.inbox.append(waiting)
-                continue
-            }
-            switch waiting {
-            case .packet(let packet): receive(packet)
-            case .stored(let id, let failed): hear(host, stored: id, failed: failed)
-            case .timer: break
-            }
+            deliverOrRequeue(input, to: host)
         }
-        if hosts[host].process?.run == run { setTimer(host) }
+        if hosts[host].process === process { setReplicaTimer(on: host) }
+    }
+
+    /// The previous input may have paused the daemon again, in which case this one keeps waiting.
+    private mutating func deliverOrRequeue(_ input: DaemonProcess.PendingInput, to host: Int) {
+        guard let process = hosts[host].process else { return }
+        guard !process.isPaused else { return process.inbox.append(input) }
+        switch input {
+        case .packet(let packet): receive(packet)
+        case .syncResult(let id, let failed): deliverSyncResult(of: id, failed: failed, to: host)
+        case .timer: break
+        }
     }
 }

@@ -5,30 +5,34 @@ import JobHost
 import JobRules
 import Paxos
 
-// Readiness changes at random while there are faults, without the delays that the daemon adds.
-// Afterwards each host stays as it is.
+// The fault `readiness`: hosts become unready and ready again, without the delays that the daemon adds.
+// After the faults, each host stays as it is.
 
 extension World {
-    mutating func toggleReadiness(_ host: Int) {
+    mutating func toggleReadiness(of host: Int) {
         hosts[host].isReady.toggle()
-        let isReady = hosts[host].isReady
-        trace.record(now, host, .readiness, isReady ? 1 : 0, isReady ? "IS READY" : "IS NOT READY")
-        passReadiness(host)
+        if hosts[host].isReady {
+            log(.ready, on: host, "IS READY")
+        } else {
+            log(.unready, on: host, "IS NOT READY")
+        }
+        reportReadinessChange(on: host)
     }
 
-    /// A process that was paused or has just started gets the change after its next step.
-    mutating func passReadiness(_ host: Int) {
+    /// Tells the replica if its host's readiness has changed. A daemon that is paused or still starting
+    /// learns of it after its next step.
+    mutating func reportReadinessChange(on host: Int) {
         guard let process = hosts[host].process, process.isReady != hosts[host].isReady,
-            process.isStarted, !process.isPaused
+            process.isResponsive
         else { return }
-        process.isReady.toggle()
-        pass(process.job.control.local, to: host)
+        process.isReady = hosts[host].isReady
+        report(process.job.control.local, to: host)
     }
 
-    /// Passes the job to the replica, with the fault `readiness` applied.
-    mutating func pass(_ local: LocalJob, to host: Int) {
-        var local = local
-        if hosts[host].process?.isReady == false { local.unreadyReason = .other("") }
-        step(host, .asked(.report(local)))
+    /// Gives the state of the job to the replica. This fault overrides what the job's rules say.
+    mutating func report(_ localJob: LocalJob, to host: Int) {
+        var localJob = localJob
+        if hosts[host].process?.isReady == false { localJob.unreadyReason = .other("") }
+        step(host, .asked(.report(localJob)))
     }
 }

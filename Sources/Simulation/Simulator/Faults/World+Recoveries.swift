@@ -5,92 +5,116 @@ import Election
 import Paxos
 import RecordFormat
 
+// The fault `recovery`: a majority is lost, or seems to be, and an operator runs `electctl recover` on a
+// survivor. That begins a new cluster. The old one may still run, and another survivor may be
+// recovered as well:
+//
+//     first cluster   slot 7 ── 8 ── 9 ── …        its majority may still be there
+//                          ├── 8′                  n1 is recovered, with its own epochs
+//                          └─────── 9″             n3 is recovered too
+
 extension World {
-    mutating func recover(_ host: Int) {
-        guard histories.count < Self.clusters, history.newest != nil, host < plan.members,
-            hosts[host].process?.isStarted ?? true, !hosts[host].staysDown, !hosts[host].isRetired,
-            !savesRecoveryForTrial
+    private static let clusterCountMax = 4
+    /// What a correct wall clock shows when the world begins: a day in November 2004.
+    private static let wallClockStart = Span.milliseconds(1 << 40)
+    /// A wrong wall clock is off by a multiple of about 35 minutes, and by up to two years.
+    private static let wallClockErrorUnit = Span.milliseconds(1 << 21)
+    private static let wallClockErrorUnitsMax = 1 << 15
+
+    mutating func recoverSurvivor(_ host: Int) {
+        guard histories.count < Self.clusterCountMax, history.newest != nil,
+            host < plan.memberCount,
+            !hosts[host].isStarting, !hosts[host].staysDown, !hosts[host].isRemoved,
+            !plan.leavesRecoveryToTrial
         else { return }
-        if faultDice.one(in: 2) { loseMajority(but: host) }
+        if faultDice.one(in: 2) { loseMajority(sparing: host) }
         beginCluster(on: host)
     }
 
+    private mutating func loseMajority(sparing survivor: Int) {
+        guard let quorum = hosts[survivor].record?.decided?.quorum else { return }
+        var voterCount = quorum.voters.count
+        for host in otherHosts(than: survivor) where quorum.contains(hosts[host].node) {
+            guard voterCount >= quorum.needed else { return }
+            powerOff(host)
+            voterCount -= 1
+            log(.hostLost, on: host, "IS LOST")
+        }
+    }
+
+    /// Does what `electctl recover` does: it stops the daemon, and writes a root decree into its record.
     mutating func beginCluster(on host: Int) {
-        crash(host, power: false)
-        queue.plan(
-            .boot(host: host),
-            at: now + faultDice.pickLog(Self.shortestDowntime...plan.lease * 2)
-        )
-        guard case .recovered(let record, var slots) = hosts[host].drive.recover(hosts[host].node),
+        crash(host, losingPower: false)
+        scheduleStart(of: host, within: plan.lease * 2)
+        guard case .recovered(let record, var slots) = hosts[host].disk.read(as: hosts[host].node),
             let decided = record.decided
         else { return }
-        let kept = decided.state.members.filter { $0.id != record.node && faultDice.one(in: 2) }
+        let keptNames = decided.state.members
+            .filter { $0.id != record.node && faultDice.one(in: 2) }
             .map(\.id.name)
-        // In half of the cases the wall clock is wrong, by up to two years.
-        let error = faultDice.one(in: 2) ? 0 : (faultDice.pick(1...1 << 16) - 1 << 15) << 21
-        let wallClock = UInt64(1 << 40 + now / 1_000_000 + error)
-        let state: ClusterState
+        let wallClock = drawWallClock()
+        let root: Decree
         do throws(RecoveryDecreeError) {
-            state = try record.root(
-                keeping: kept,
+            let state = try record.root(
+                keeping: keptNames,
                 after: decided,
-                wallClock: wallClock,
-                speaking: hosts[host].versions
+                wallClock: UInt64(wallClock.wholeMilliseconds),
+                speaking: hosts[host].protocolVersions
             )
+            root = Decree(state, digest: MixDigest.self)
         } catch {
-            return trace.record(now, host, .recoveryRefused, 0, "is not recovered: \(error)")
+            return log(.recoveryRefused, on: host, "is not recovered: \(error)")
         }
-        let root = Decree(state, digest: MixDigest.self)
         let (renewed, writes) = slots.renew(record.recovered(by: root))
         for write in writes {
-            hosts[host].drive.write(write)
-            hosts[host].drive.sync()
+            hosts[host].disk.write(write)
+            hosts[host].disk.sync()
         }
-        hosts[host].stored = renewed.id
-        traceWriter?.object("a recovery")
-        trace.record(
-            now,
-            host,
+        hosts[host].syncedRecordID = renewed.id
+        log(
             .recovery,
-            root.epoch,
+            on: host,
+            detail: root.epoch,
             "BEGINS A CLUSTER OF ITS OWN: slot=\(root.slot) epoch=\(root.epoch), "
-                + "keeps \(kept.joined(separator: ", "))"
+                + "keeps \(keptNames.joined(separator: ", "))"
         )
-        let parent = cluster(of: decided)
-        recoveriesAreApart(root, from: parent)
+        addCluster(root: root, parent: clusterIndex(of: decided))
+        diskDidChange(on: host)
+        scheduleJoins(of: keptNames)
+    }
+
+    /// The time since 1970 as the survivor's wall clock shows it, which is wrong in half of the cases.
+    private mutating func drawWallClock() -> Span {
+        let correct = Self.wallClockStart + now.elapsed
+        if faultDice.one(in: 2) { return correct }
+        let limit = Self.wallClockErrorUnitsMax
+        let units: Int = faultDice.pick((1 - limit)...limit)
+        return correct + Self.wallClockErrorUnit * units
+    }
+
+    private mutating func addCluster(root: Decree, parent: Int) {
+        tlaWriter?.endTrace(because: "a recovery")
+        recoveriesAreApart(root: root, parent: parent)
         histories.append(GlobalHistory(root: root, parent: parent))
         registers.append(FencedRegister())
-        diskChanged(host)
-        for other in hosts.indices where kept.contains(hosts[other].node.name) {
-            guard !faultDice.one(in: 4) else { continue }
-            queue.plan(
-                .follow(host: other),
-                at: now + faultDice.pickLog(Self.shortestDowntime...plan.lease * 8)
-            )
+    }
+
+    /// The operator sets up most of the kept hosts again, and forgets the others.
+    private mutating func scheduleJoins(of names: [String]) {
+        for host in hosts.indices
+        where names.contains(hosts[host].node.name) && !faultDice.one(in: 4) {
+            let delay = faultDice.pickLog(Self.shortestDowntime...plan.lease * 8)
+            schedule(.joinSurvivor(host: host), after: delay)
         }
     }
 
-    private mutating func loseMajority(but survivor: Int) {
-        guard let decree = hosts[survivor].record?.decided else { return }
-        var left = decree.quorum.voters.count
-        for host in hosts.indices where host != survivor && left >= decree.quorum.needed {
-            guard decree.quorum.contains(hosts[host].node) else { continue }
-            crash(host, power: true)
-            hosts[host].staysDown = true
-            left -= 1
-            trace.record(now, host, .hostLost, 0, "IS LOST")
-        }
-    }
-
-    mutating func follow(_ host: Int) {
-        guard injectsFaults, hosts[host].process?.isStarted ?? true else { return }
-        crash(host, power: false)
+    /// Empties the state directory of a host, so that it joins the recovered cluster as a new node.
+    mutating func joinSurvivor(_ host: Int) {
+        guard injectsFaults, !hosts[host].isStarting else { return }
+        crash(host, losingPower: false)
         hosts[host].staysDown = false
-        _ = createIdentity(host)
-        trace.record(now, host, .followsRecovery, hosts[host].incarnation, "FOLLOWS, as a new host")
-        queue.plan(
-            .boot(host: host),
-            at: now + faultDice.pickLog(Self.shortestDowntime...plan.lease * 2)
-        )
+        createIdentity(on: host)
+        log(.joinsSurvivor, on: host, detail: hosts[host].incarnation, "FOLLOWS, as a new host")
+        scheduleStart(of: host, within: plan.lease * 2)
     }
 }

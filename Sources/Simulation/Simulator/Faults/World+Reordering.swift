@@ -3,15 +3,11 @@
 import Election
 import Paxos
 
-extension World {
-    func host(of node: NodeID) -> Int? { hosts.indices.first { hosts[$0].node == node } }
-}
-
 // Nearly all messages are heartbeats and acks, so random delays and crashes seldom hit the few
-// messages of an election. These two faults begin with such a message.
+// messages of an election. These two faults are therefore triggered by such a message:
 //
 //     overtake    n1 ── decided ──────────────────╮
-//                 n1 ── release ──▶ n2            ╰──▶ n2     any kinds, on any links
+//                 n1 ── release ──▶ n2            ╰──▶ n2     any kinds, on any paths
 //
 //     midRound    n1 ── accept ───▶ n2,  then n1 dies or is cut off
 
@@ -32,87 +28,99 @@ enum MessageKind: CaseIterable {
         default: return nil
         }
     }
+
+    /// Whether such messages flow all the time, even when nothing changes.
+    var isPeriodic: Bool { self == .heartbeat || self == .ack }
 }
 
-/// Messages of one kind wait in front of a host until messages of other kinds have passed them.
-struct Holdup {
+/// Holds back the messages of one kind in front of a host, until others have overtaken them.
+struct ReorderBuffer {
     let kind: MessageKind
     let senders: [Int]
-    /// How many messages must still pass.
-    var passes: Int64
-    /// The messages continue then, even if too few have passed.
-    let until: Moment
+    /// How many messages of other kinds must still overtake.
+    var overtakesLeft: Int64
+    /// When the packets are released even if too few have overtaken them.
+    let deadline: Moment
     var packets: [Packet] = []
 }
 
 extension World {
-    /// Called for each message that leaves a host.
-    mutating func disturb(_ envelope: Envelope, of host: Int) {
-        guard injectsFaults, envelope.attempt == 0,
-            let kind = MessageKind(envelope.message.body), kind != .heartbeat, kind != .ack
+    /// Gives both faults their chance. Must be called for each message that leaves a host.
+    mutating func disturbRound(after envelope: Envelope, from host: Int) {
+        guard injectsFaults, envelope.attempt == 0, let kind = MessageKind(envelope.message.body),
+            !kind.isPeriodic
         else { return }
         // A new ballot begins with a Prepare, and a change of the voters with an Accept.
         if plan.has(.overtake), kind == .prepare || kind == .accept {
             let receiver = hosts.indices.first { hosts[$0].node == envelope.to } ?? host
-            for end in [receiver, receiver, host] { holdUp(at: end) }
+            // The receiver gets two buffers, so that two kinds can wait there at once.
+            for end in [receiver, receiver, host] { tryAddReorderBuffer(at: end) }
         }
-        if plan.has(.midRound) { interrupt(host, after: kind) }
+        if plan.has(.midRound) { tryInterruptRound(of: host, after: kind) }
     }
 
-    private mutating func holdUp(at host: Int) {
+    private mutating func tryAddReorderBuffer(at host: Int) {
         let injected = faultFilter.next(.overtake)
-        var dice = Dice(injected, of: plan.seed)
-        guard let kind = dice.choose(MessageKind.allCases), !dice.one(in: 3),
-            strikes(injected, on: host, "other messages pass each \(kind)")
-        else { return }
-        let holdup = Holdup(
+        var dice = Dice(seed: plan.seed, for: injected)
+        let kind = dice.pick(from: MessageKind.allCases)
+        guard !dice.one(in: 3), tryInject(injected, on: host, "other messages pass each \(kind)")
+        else {
+            return
+        }
+        let buffer = ReorderBuffer(
             kind: kind,
             senders: hosts.indices.filter { _ in !dice.one(in: 4) },
-            passes: dice.one(in: 2) ? 1 : dice.pickLog(1...32),
-            until: now + dice.pickLog(plan.lease / 4...plan.lease * 4)
+            overtakesLeft: dice.one(in: 2) ? 1 : dice.pickLog(1...32),
+            deadline: now + dice.pickLog(plan.lease / 4...plan.lease * 4)
         )
-        hosts[host].holdups.append(holdup)
-        queue.plan(.endHoldups(host: host), at: holdup.until)
+        hosts[host].reorderBuffers.append(buffer)
+        queue.schedule(.releaseHeldPackets(host: host), at: buffer.deadline)
     }
 
-    /// Returns true if the packet must wait. Otherwise it passes those that wait.
-    mutating func holdsBack(_ packet: Packet) -> Bool {
+    /// Returns true if a buffer takes the packet. Otherwise the packet overtakes those that wait.
+    mutating func holdBack(_ packet: Packet) -> Bool {
         let host = packet.to
-        guard injectsFaults, !hosts[host].holdups.isEmpty, let kind = packet.kind else {
-            return false
-        }
-        let holder = hosts[host].holdups.firstIndex {
+        guard injectsFaults, !hosts[host].reorderBuffers.isEmpty, let message = packet.message,
+            let kind = MessageKind(message.body)
+        else { return false }
+        let buffers = hosts[host].reorderBuffers
+        if let index = buffers.firstIndex(where: {
             $0.kind == kind && $0.senders.contains(packet.from)
-        }
-        if let holder {
-            hosts[host].holdups[holder].packets.append(packet)
+        }) {
+            hosts[host].reorderBuffers[index].packets.append(packet)
             return true
         }
-        for (index, holdup) in hosts[host].holdups.enumerated()
-        where holdup.kind != kind && !holdup.packets.isEmpty {
-            hosts[host].holdups[index].passes -= 1
+        for (index, buffer) in buffers.enumerated()
+        where buffer.kind != kind && !buffer.packets.isEmpty {
+            hosts[host].reorderBuffers[index].overtakesLeft -= 1
         }
-        endHoldups(host)
+        releaseHeldPackets(at: host)
         return false
     }
 
-    mutating func endHoldups(_ host: Int) {
-        for (index, holdup) in hosts[host].holdups.enumerated().reversed()
-        where holdup.passes == 0 || holdup.until <= now {
-            hosts[host].holdups.remove(at: index)
-            for packet in holdup.packets { carry(packet, for: 1) }
+    /// Empties and removes the buffers that have done their work.
+    mutating func releaseHeldPackets(at host: Int) {
+        for (index, buffer) in hosts[host].reorderBuffers.enumerated().reversed()
+        where buffer.overtakesLeft == 0 || buffer.deadline <= now {
+            hosts[host].reorderBuffers.remove(at: index)
+            for packet in buffer.packets { propagate(packet, delay: .nanosecond) }
         }
     }
 
-    private mutating func interrupt(_ host: Int, after kind: MessageKind) {
+    private mutating func tryInterruptRound(of host: Int, after kind: MessageKind) {
         let injected = faultFilter.next(.midRound)
-        var dice = Dice(injected, of: plan.seed)
-        guard dice.one(in: plan.hosts * 4), strikes(injected, on: host, "after its \(kind)") else {
+        var dice = Dice(seed: plan.seed, for: injected)
+        // A larger cluster sends more messages, so each one gets a smaller chance.
+        guard dice.one(in: plan.hostCount * 4), tryInject(injected, on: host, "after its \(kind)")
+        else {
             return
         }
-        let time = dice.pickLog(plan.lease / 4...plan.lease * 4)
-        if dice.one(in: 2) { return queue.plan(.turn(host: host, away: time), at: now) }
-        let others = hosts.indices.filter { $0 != host && !dice.one(in: 4) }
-        cut(others.flatMap { [host * 256 + $0, $0 * 256 + host] }, for: time)
+        let duration = dice.pickLog(plan.lease / 4...plan.lease * 4)
+        if dice.one(in: 2) {
+            schedule(.killDaemon(host: host, downtime: duration), after: .zero)
+        } else {
+            let peers = otherHosts(than: host).filter { _ in !dice.one(in: 4) }
+            cut(NetworkPath.between(host, and: peers), for: duration)
+        }
     }
 }

@@ -1,64 +1,73 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
 import JobHost
 import JobRules
 import Paxos
-import RecordFormat
+
+// The fault `stop`: an operator stops or restarts one daemon, or restarts them all.
 
 extension World {
-    mutating func stop(_ host: Int) {
-        guard let process = hosts[host].process, process.isStarted, !process.isPaused,
-            !process.isStopping
-        else { return }
-        hosts[host].process?.isStopping = true
-        trace.record(now, host, .signal, 0, "is asked to stop")
+    private enum StopKind { case stop, restart, rollingRestart }
+
+    mutating func stopOrRestartDaemon(on host: Int) {
+        switch faultDice.pick(weighted: [StopKind.stop: 3, .restart: 3, .rollingRestart: 2]) {
+        case .stop: stopDaemon(on: host)
+        case .restart: restartDaemon(on: host)
+        case .rollingRestart: restartAllDaemons()
+        }
+    }
+
+    /// Sends SIGTERM, upon which a leader ends its job and hands over.
+    mutating func stopDaemon(on host: Int) {
+        guard let process = hosts[host].process, process.isResponsive, !process.isStopping else {
+            return
+        }
+        process.isStopping = true
+        log(.stopSignal, on: host, "is asked to stop")
         guard plan.hasJobs else { return step(host, .asked(.stop)) }
         process.job.control.stop()
-        stepJobControl(host)
+        stepJobControl(on: host)
     }
 
-    /// A restart as for an upgrade: the leader asks for a longer lease first.
-    mutating func restart(_ host: Int) {
-        guard let process = hosts[host].process, process.isStarted, !process.isPaused,
-            !process.isStopping, !process.isRestarting
+    /// Restarts the daemon as for an upgrade. A leader first asks for a longer lease, and keeps leading.
+    private mutating func restartDaemon(on host: Int) {
+        guard let process = hosts[host].process, process.isResponsive, !process.isStopping,
+            !process.isRestarting
         else { return }
-        hosts[host].process?.isRestarting = true
-        trace.record(now, host, .signal, 1, "is asked to restart")
-        step(host, .asked(.restart(grace: Span(nanoseconds: plan.grace))))
+        process.isRestarting = true
+        log(.restartSignal, on: host, "is asked to restart")
+        step(host, .asked(.restart(grace: plan.restartGrace)))
     }
 
-    mutating func endForRestart(_ host: Int) {
+    mutating func exitIfReadyToRestart(_ host: Int) {
         guard let process = hosts[host].process, process.isRestarting,
-            process.replica.mayRestart(at: hosts[host].clock.now(at: now))
+            process.replica.mayRestart(at: localTime(on: host))
         else { return }
-        fall(host, power: false)
+        crashAndRestart(host, losingPower: false)
     }
-}
 
-// A rollout restarts all hosts within a short time, the leader with a longer lease. Then, when
-// every host has forgotten something, the leader is cut off:
-//
-//     leader   asks for the grace ──✕ start ── leads by its page ──── cut off ─────────▶
-//     others   ── grant it ──────✕ start ── the usual lease ──── elect? not yet ───────▶
-//
-// Random faults almost never give this sequence.
-
-extension World {
-    mutating func rollOut() {
-        guard let leader = hosts.indices.first(where: { leads($0) }) else { return }
-        restart(leader)
-        for host in hosts.indices where host != leader {
-            let moment = now + faultDice.pick(0...plan.grace / 2)
-            let away = faultDice.pickLog(Self.shortestDowntime...plan.grace / 2)
-            queue.plan(.turn(host: host, away: away), at: moment)
+    /// Restarts all daemons within a short time, and then cuts the leader off. The others must still
+    /// honour its longer lease, although they have all restarted since they granted it. Random faults
+    /// almost never give this sequence:
+    ///
+    ///     leader   asks for the grace ──✕ start ── leads by its page ──── cut off ─────────▶
+    ///     others   ── grant it ──────✕ start ── the usual lease ──── elect? not yet ───────▶
+    private mutating func restartAllDaemons() {
+        guard let leader else { return }
+        let grace = plan.restartGrace
+        let followers = otherHosts(than: leader)
+        restartDaemon(on: leader)
+        for host in followers {
+            let delay = faultDice.pick(.zero...grace / 2)
+            let downtime = faultDice.pickLog(Self.shortestDowntime...grace / 2)
+            schedule(.killDaemon(host: host, downtime: downtime), after: delay)
         }
-        let pairs = hosts.indices.filter { $0 != leader }.flatMap { other in
-            [leader * 256 + other, other * 256 + leader]
-        }
-        let time = faultDice.pickLog(plan.lease...plan.grace * 2)
-        let moment = now + faultDice.pick(plan.grace / 8...plan.grace * 3 / 4)
-        queue.plan(.part(pairs, time: time), at: moment)
+        let duration = faultDice.pickLog(plan.lease...grace * 2)
+        let delay = faultDice.pick(grace / 8...grace * 3 / 4)
+        schedule(
+            .cut(NetworkPath.between(leader, and: followers), duration: duration),
+            after: delay
+        )
     }
 }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
-import JobHost
-import JobRules
 import Paxos
 
+// The faults that come at random times. Each one schedules the next of its kind.
+
 extension World {
-    mutating func planFault(_ fault: Fault) {
-        let often: ClosedRange<Int64> =
+    mutating func scheduleNext(_ fault: Fault) {
+        let interval: ClosedRange<Span> =
             switch fault {
             case .readiness: plan.lease / 20...plan.lease * 4
             case .turnover, .upkeep: plan.lease / 4...plan.lease * 6
@@ -16,54 +16,58 @@ extension World {
             case .wipe, .recovery: plan.lease * 6...plan.lease * 40
             default: plan.lease / 2...plan.lease * 12
             }
-        queue.plan(.fault(fault), at: now + faultDice.pickLog(often))
+        schedule(.fault(fault), after: faultDice.pickLog(interval))
     }
 
-    mutating func strike(_ fault: Fault) {
+    /// Lets a fault strike with dice of its own, so that it is the same even if others are left out.
+    mutating func injectTimed(_ fault: Fault) {
         let injected = faultFilter.next(fault)
-        faultDice = Dice(injected, of: plan.seed)
-        planFault(fault)
-        guard strikes(injected, fault.summary) else { return }
-        let host = victim()
+        faultDice = Dice(seed: plan.seed, for: injected)
+        scheduleNext(fault)
+        guard tryInject(injected, on: nil, fault.summary) else { return }
+        let host = drawVictim()
         switch fault {
-        case .cut: cut()
-        case .crash: fall(host, power: false)
-        case .power: fall(host, power: true)
-        case .pause: if hosts[host].process?.isStarted ?? false { pause(host) }
-        case .drift: drift(host)
-        case .blackout:
-            let power = plan.has(.power) && faultDice.one(in: 2)
-            for host in hosts.indices { fall(host, power: power) }
-        case .rot: rot(host)
-        case .wipe: wipe(host)
-        case .clone: clone(host)
-        case .rollback: rollBack(host)
-        case .move: move(host)
-        case .recovery: recover(host)
+        case .cut: cutRandomPaths()
+        case .crash: crashAndRestart(host, losingPower: false)
+        case .power: crashAndRestart(host, losingPower: true)
+        case .blackout: crashAndRestartAllHosts()
+        case .pause: if hosts[host].process?.isStarted == true { pauseDaemon(on: host) }
+        case .drift: changeClockRate(of: host)
+        case .rot: rotRecord(on: host)
+        case .wipe: wipeDisk(of: host)
+        case .clone: cloneDisk(of: host)
+        case .rollback: saveOrRestoreImage(of: host)
+        case .move: changeAddress(of: host)
+        case .recovery: recoverSurvivor(host)
         case .upgrade: upgrade(host)
-        case .readiness: toggleReadiness(host)
-        case .transfer:
-            order(.transfer(to: faultDice.one(in: 2) ? anyName() : nil))
-        case .stop:
-            switch faultDice.below(8) {
-            case 0, 1, 2: stop(host)
-            case 3, 4, 5: restart(host)
-            default: rollOut()
-            }
-        case .membership: operate()
-        case .turnover: turnOver(host)
-        case .upkeep: maintain()
-        case .helper, .unit, .systemd, .fullRun, .check: strikeJob(fault, on: host)
+        case .readiness: toggleReadiness(of: host)
+        case .transfer: submit(.transfer(to: faultDice.one(in: 2) ? drawName() : nil))
+        case .stop: stopOrRestartDaemon(on: host)
+        case .membership: submitRandomRequest()
+        case .turnover: takeHostAway(host)
+        case .upkeep: submitMaintenanceCommand()
+        case .helper, .unit, .systemd, .fullRun, .check: injectJobFault(fault, on: host)
         case .ripple: injectTolerableFault()
-        case .control: switchOffOrPause()
-        default: break
+        case .control: submitControlCommand()
+        default: broken("\(fault) is not a timed fault")
         }
     }
 
-    /// Any host, but in half of the cases the leader, because its faults matter most.
-    mutating func victim() -> Int {
-        let any = faultDice.below(plan.hosts)
-        let isAimed = faultDice.one(in: 2)
-        return isAimed ? hosts.indices.first { leads($0) } ?? any : any
+    private mutating func injectJobFault(_ fault: Fault, on host: Int) {
+        let duration = faultDice.pickLog(Self.shortestJobFault...Self.longestJobFault)
+        switch fault {
+        case .helper: disturbJobProcess(on: host, for: duration)
+        case .systemd: silenceSystemd(on: host, for: duration)
+        case .fullRun: fillRunDirectory(on: host, for: duration)
+        case .unit: disturbUnits(on: host)
+        case .check: toggleCheck(on: host)
+        default: broken("\(fault) is not a fault of the job")
+        }
+    }
+
+    /// Returns any host, but in half of the cases the leader, because its faults matter most.
+    mutating func drawVictim() -> Int {
+        let anyHost = faultDice.below(plan.hostCount)
+        return faultDice.one(in: 2) ? leader ?? anyHost : anyHost
     }
 }

@@ -3,100 +3,87 @@
 import ElectTypes
 import Election
 import Paxos
-import RecordFormat
 
-extension World {
-    mutating func turn(_ host: Int, away: Int64) {
-        guard injectsFaults, let process = hosts[host].process, process.isStarted else { return }
-        crash(host, power: false)
-        queue.plan(.boot(host: host), at: now + away)
-    }
-}
-
-// The profile `passing`: hosts leave for good, and others come under new names.
+// The fault `turnover` of the profile `passing`: hosts leave for good, and others come in their place.
 //
-//     n3 ── stops or dies ──✕                  only when a host may fail
+//     n3 ── stops or dies ──✕                  only if the cluster can spare it
 //                              n3-2 ── joins   ephemeral or permanent, with any role
 //
-// In other worlds every host returns, and a lost majority excuses the cluster. Here the cluster
-// must keep its majority by itself. In half of the worlds its limits are small.
-
-extension Limits {
-    init(hosts: Int, lease: Span, _ dice: inout Dice) {
-        self.init()
-        nameReservationTime = lease * (2 + dice.below(8))
-        guard dice.one(in: 2) else { return }
-        decreeSizeBudget = 300 + hosts * (70 + dice.below(60))
-        pendingJoinsMax = 1 + dice.below(2)
-        nonMemberPeersMax = 1 + dice.below(3)
-    }
-}
+// In other worlds every host returns, and a lost majority excuses the cluster. Here the cluster must
+// keep its majority by itself.
 
 extension World {
-    /// A founder keeps the role of its plan.
-    mutating func drawEntry(of host: Int) {
-        let isFounder = host < plan.founders && hosts[host].incarnation == 0
-        let share = plan.seed % 3
+    /// Chooses the role of a new host, and whether it is ephemeral. A founder keeps its planned role.
+    mutating func drawMemberEntry(of host: Int) {
+        let isFounder = host < plan.founderCount && hosts[host].incarnation == 0
         if !isFounder {
-            let roles: [VotingRole] = [.voter, .voter, .voter, .voter, .observer, .witness]
-            hosts[host].member.role = faultDice.choose(roles) ?? .voter
-            hosts[host].member.priority = 100
+            hosts[host].member.role = faultDice.pick(weighted: [
+                .voter: 4, .observer: 1, .witness: 1,
+            ])
+            hosts[host].member.priority = MemberEntry.defaultPriority
         }
         hosts[host].member.labels = []
-        guard faultDice.below(3) <= share else { return }
-        let time = plan.settings.lease * (1 + faultDice.below(8))
-        hosts[host].member.labels = [Label(key: ForgetAfter.label, value: time.timeSpan)]
+        // Depending on the seed, one third, two thirds or all of the hosts are ephemeral.
+        let ephemeralThirds = Int(plan.seed % 3) + 1
+        guard faultDice.below(3) < ephemeralThirds else { return }
+        let leases: Int = faultDice.pick(1...8)
+        let forgetAfter = plan.lease * leases
+        hosts[host].member.labels = [Label(key: ForgetAfter.label, value: forgetAfter.timeSpan)]
     }
 
-    mutating func turnOver(_ host: Int) {
-        if hosts[host].isRetired { return replace(host, isRebuilt: false) }
+    /// Takes a host away, for a while or for good. One that was already removed is replaced at once.
+    mutating func takeHostAway(_ host: Int) {
+        if hosts[host].isRemoved { return replaceHost(host, keepsName: false) }
         guard let process = hosts[host].process, process.isStarted, !hosts[host].staysDown else {
             return
         }
-        let isForGood = !faultDice.one(in: 4) && mayLose(host)
-        let isClean = faultDice.one(in: 2) && !process.isPaused
-        hosts[host].staysDown = isForGood
-        trace.record(
-            now,
-            host,
-            .absence,
-            isForGood ? 1 : 0,
-            isForGood ? "LEAVES FOR GOOD" : "GOES AWAY"
-        )
-        if isForGood, isClean { stop(host) } else { crash(host, power: true) }
-        let later = now + faultDice.pickLog(plan.lease / 4...plan.lease * 16)
-        if !isForGood { return queue.plan(.boot(host: host), at: later) }
-        let isRebuilt = faultDice.one(in: hosts[host].member.isEphemeral ? 4 : 2)
-        queue.plan(.replacement(host: host, isRebuilt: isRebuilt), at: later)
+        let isForGood = !faultDice.one(in: 4) && canSpare(host)
+        let stopsCleanly = faultDice.one(in: 2) && !process.isPaused && isForGood
+        if isForGood {
+            hosts[host].staysDown = true
+            log(.leavesForGood, on: host, "LEAVES FOR GOOD")
+        } else {
+            log(.absence, on: host, "GOES AWAY")
+        }
+        if stopsCleanly { stopDaemon(on: host) } else { crash(host, losingPower: true) }
+        let absence = faultDice.pickLog(plan.lease / 4...plan.lease * 16)
+        guard isForGood else { return schedule(.startDaemon(host: host), after: absence) }
+        let keepsName = faultDice.one(in: hosts[host].member.isEphemeral ? 4 : 2)
+        schedule(.replaceHost(host: host, keepsName: keepsName), after: absence)
     }
 
-    /// Whether a host may fail by the leader's status, and by the truth. No change may be under
-    /// way, because an operator would wait for it.
-    private func mayLose(_ host: Int) -> Bool {
+    /// Whether the cluster can do without the host, both according to the leader's status and in
+    /// truth. No change may be under way, because an operator would wait for it to finish.
+    private func canSpare(_ host: Int) -> Bool {
         guard let leader, let process = hosts[leader].process, let newest = history.newest,
             hosts[leader].page.decree == newest, history.votes(in: newest.slot + 1).isEmpty,
-            history.chosen.contains(where: { $0.id == process.made ?? newest.id })
+            history.chosen.contains(where: { $0.id == process.lastProposal ?? newest.id })
         else { return false }
-        let view = process.replica.view(at: local(leader))
-        var without = self
-        without.hosts[host].staysDown = true
-        return view.reachable > view.needed && without.isElectable
+        let view = process.replica.view(at: localTime(on: leader))
+        var afterLoss = self
+        afterLoss.hosts[host].staysDown = true
+        return view.reachable > view.needed && afterLoss.canElect
     }
 
-    mutating func replace(_ host: Int, isRebuilt: Bool) {
+    /// Puts a new host with an empty disk in the place of one that has left.
+    mutating func replaceHost(_ host: Int, keepsName: Bool) {
         guard injectsFaults else { return }
-        crash(host, power: true)
-        if !isRebuilt {
-            // A longer name makes a decree longer if that host leads, or gives a command.
-            let tail = String(repeating: "x", count: faultDice.below(3) * 8)
-            let name = "n\(host + 1)-\(hosts[host].incarnation + 2)\(tail)"
-            hosts[host].node = NodeID(name: name, key: .none)
+        crash(host, losingPower: true)
+        if !keepsName {
+            // A longer name makes a decree longer if that host leads, or submits a command.
+            let padding = String(repeating: "x", count: faultDice.pick(from: [0, 8, 16]))
+            // The first host in a place has the incarnation 0, and its successor is called n1-2.
+            let generation = hosts[host].incarnation + 2
+            hosts[host].node = NodeID(
+                name: "\(hostLabel(host))-\(generation)\(padding)",
+                key: .none
+            )
         }
-        _ = createIdentity(host)
-        drawEntry(of: host)
+        createIdentity(on: host)
+        drawMemberEntry(of: host)
         hosts[host].staysDown = false
-        hosts[host].move = 0
-        trace.record(now, host, .newHost, hosts[host].incarnation, "IS NEW: \(hosts[host].node)")
-        queue.plan(.boot(host: host), at: now + 1)
+        hosts[host].addressNumber = HostAddress.firstNumber
+        log(.newHost, on: host, detail: hosts[host].incarnation, "IS NEW: \(hosts[host].node)")
+        schedule(.startDaemon(host: host), after: .nanosecond)
     }
 }

@@ -1,39 +1,45 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
 import Paxos
-import RecordFormat
+
+// The fault `upgrade`: hosts run different releases, and are upgraded one at a time. Each new release
+// supports one more protocol version, and one version is common to all of them.
 
 extension World {
-    mutating func install() {
-        let common = UInt8(faultDice.pick(1...3))
+    /// No host supports this version before its first upgrade.
+    static let newestProtocolVersion: UInt8 = 4
+
+    mutating func installMixedReleases() {
+        let newestInstalled = Self.newestProtocolVersion - 1
+        let common = faultDice.pick(1...newestInstalled)
         for host in hosts.indices {
-            let oldest = UInt8(faultDice.pick(1...Int64(common)))
-            hosts[host].versions = oldest...UInt8(faultDice.pick(Int64(common)...3))
+            let oldest = faultDice.pick(1...common)
+            let newest = faultDice.pick(common...newestInstalled)
+            hosts[host].protocolVersions = oldest...newest
         }
     }
 
     mutating func upgrade(_ host: Int) {
-        let was = hosts[host].versions
-        guard was.upperBound < Self.newestVersion, hosts[host].process != nil else { return }
-        let oldest = was.lowerBound
-        let newest = was.upperBound + 1
-        hosts[host].versions = oldest...newest
-        trace.record(
-            now,
-            host,
+        let oldest = hosts[host].protocolVersions.lowerBound
+        let newest = hosts[host].protocolVersions.upperBound + 1
+        guard newest <= Self.newestProtocolVersion, hosts[host].process != nil else { return }
+        hosts[host].protocolVersions = oldest...newest
+        log(
             .upgrade,
-            UInt64(newest),
+            on: host,
+            detail: newest,
             "GETS A RELEASE that speaks versions \(oldest) to \(newest)"
         )
-        fall(host, power: false)
+        crashAndRestart(host, losingPower: false)
     }
 
-    /// In a world with upgrades, every third process is of a release without abilities, so restarts
-    /// both upgrade and downgrade hosts.
-    func abilities(of host: Int) -> Abilities {
-        let isOlder = plan.has(.upgrade) && hosts[host].process?.run.isMultiple(of: 3) == true
-        return isOlder || hosts[host].countsByDrift ? [] : .all
+    /// Whether the host's daemon is of a release without `Abilities`. In a world with upgrades, every
+    /// third process is, so that restarts both upgrade and downgrade hosts.
+    func runsOlderRelease(_ host: Int) -> Bool {
+        hosts[host].runsFirstRelease
+            || (plan.has(.upgrade) && hosts[host].process?.run.isMultiple(of: 3) == true)
     }
+
+    func abilities(of host: Int) -> Abilities { runsOlderRelease(host) ? [] : .all }
 }

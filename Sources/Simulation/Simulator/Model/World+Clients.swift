@@ -3,64 +3,66 @@
 import Election
 import Paxos
 
-// Applications read the lease page on their host at any moment, and act at once or much later:
+// Applications read the lease page on their host at any moment, and act on it at once or much later.
+// The epoch is their fencing token:
 //
-//     page ── read: leader, epoch 7 ──▶ a pause, a slow network ──▶ register: 7 or later? then yes
+//     page ── read: leader, epoch 7 ──▶ a pause, a slow network ──▶ the register compares the epoch
 
 /// A resource that rejects writes with an older epoch, so that a former leader does no harm.
 struct FencedRegister {
-    private(set) var highest: UInt64 = 0
-    /// Whether the register rejects older epochs. False only in a test, which shows that the
-    /// checker notices it.
-    var fences = true
+    private var highestEpoch: UInt64 = 0
+    /// False only in a test, which shows that the checks notice a register without fencing.
+    var rejectsOlderEpochs = true
 
+    /// Returns whether the register accepts the write.
     mutating func write(epoch: UInt64) -> Bool {
-        if fences, epoch < highest { return false }
-        highest = max(highest, epoch)
+        if rejectsOlderEpochs, epoch < highestEpoch { return false }
+        highestEpoch = max(highestEpoch, epoch)
         return true
     }
 }
 
-/// A write by an application that has read a lease.
-struct ClientRequest: Hashable {
+/// A write by an application that has read a lease on its host.
+struct FencedWrite: Hashable {
     let host: Int
     let incarnation: UInt64
     let epoch: UInt64
-    var cluster = 0
+    var cluster = World.firstCluster
 }
 
 extension World {
-    /// The applications on all hosts read their pages at the same moment.
-    mutating func poll() {
+    /// Lets the applications on all hosts read their pages at the same moment. One that finds a lease
+    /// may send a write.
+    mutating func readLeasePages() {
         readersNeverBothHold()
         for host in hosts.indices where leads(host) {
             guard let decree = hosts[host].page.decree, clientDice.one(in: 2) else { continue }
-            let request = ClientRequest(
+            let write = FencedWrite(
                 host: host,
                 incarnation: hosts[host].incarnation,
                 epoch: decree.epoch,
-                cluster: cluster(of: decree)
+                cluster: clusterIndex(of: decree)
             )
-            let quickest = plan.delay.lowerBound
-            let way = clientDice.pickLog(quickest...max(quickest, plan.lease * 4))
-            queue.plan(.request(request), at: now + way)
+            let shortestDelay = plan.packetDelay.lowerBound
+            let longestDelay = max(shortestDelay, plan.lease * 4)
+            schedule(.fencedWrite(write), after: clientDice.pickLog(shortestDelay...longestDelay))
         }
-        queue.plan(.poll, at: now + clientDice.pick(plan.lease / 4...plan.lease))
+        schedule(.readLeasePages, after: clientDice.pick(plan.lease / 4...plan.lease))
     }
 
-    mutating func arrive(_ request: ClientRequest) {
-        let isTaken = registers[request.cluster].write(epoch: request.epoch)
-        trace.record(
-            now,
-            request.host,
+    /// The write arrives at the register of its cluster.
+    mutating func perform(_ write: FencedWrite) {
+        let isAccepted = registers[write.cluster].write(epoch: write.epoch)
+        log(
             .fencedWrite,
-            request.epoch,
-            "writes under epoch \(request.epoch): \(isTaken ? "taken" : "refused")"
+            on: write.host,
+            detail: write.epoch,
+            "writes under epoch \(write.epoch): \(isAccepted ? "taken" : "refused")"
         )
-        if isTaken {
-            fencedResourceTakesNoStaleWrite(request)
+        if isAccepted {
+            fencedResourceTakesNoStaleWrite(write)
         } else {
-            leadersAreNotRefused(request)
+            leadersAreNotRefused(write)
         }
     }
 }

@@ -1,27 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
 import Paxos
-import RecordFormat
+
+// Which cluster a host or a decree belongs to. A world begins with one cluster, and each recovery adds
+// another. A cluster is identified by its index in `histories`.
 
 extension World {
-    /// The cluster that was founded first.
+    /// The cluster that the founders bootstrap.
+    static let firstCluster = 0
+
+    /// The history of the first cluster.
     var history: GlobalHistory {
-        get { histories[0] }
-        nonmutating _modify { yield &histories[0] }
+        get { histories[Self.firstCluster] }
+        nonmutating _modify { yield &histories[Self.firstCluster] }
     }
 
-    /// 0 is the first cluster; the others began with a recovery.
-    func cluster(of decree: Decree?) -> Int {
-        guard histories.count > 1, let decree else { return 0 }
-        return cluster(named: decree.cluster)
+    /// Whether a recovery has begun a further cluster.
+    var hasSeveralClusters: Bool { histories.count > 1 }
+
+    /// Whatever belongs to no recovered cluster counts as part of the first one.
+    func clusterIndex(named id: ClusterID?) -> Int {
+        guard hasSeveralClusters, let id else { return Self.firstCluster }
+        return histories.firstIndex { $0.root?.id == id } ?? Self.firstCluster
     }
 
-    func cluster(named id: ClusterID?) -> Int {
-        guard histories.count > 1, let id else { return 0 }
-        return histories.firstIndex { $0.root?.id == id } ?? 0
+    func clusterIndex(of decree: Decree?) -> Int {
+        hasSeveralClusters ? clusterIndex(named: decree?.cluster) : Self.firstCluster
     }
 
-    func cluster(of host: Int) -> Int { cluster(of: hosts[host].record?.decided) }
+    /// The cluster of the newest decree on the host's disk.
+    func clusterIndex(of host: Int) -> Int { clusterIndex(of: hosts[host].record?.decided) }
 }

@@ -1,70 +1,124 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
-import RecordFormat
 
-/// Independent dice for each link, disk or host.
-struct Lanes {
-    private let seed: UInt64
-    private let part: UInt64
-    private var counts: [UInt64]
-
-    init(seed: UInt64, _ part: UInt64, lanes: Int) {
-        self.seed = seed
-        self.part = part
-        counts = Array(repeating: 0, count: lanes)
-    }
-
-    mutating func next(_ lane: Int) -> Dice {
-        counts[lane] += 1
-        return Dice(seed: seed, part << 56 | UInt64(lane) << 32 | counts[lane])
-    }
-}
-
-extension Dice {
-    /// The dice of one fault decide its host, its duration, and when the next of its kind comes.
-    init(_ injected: InjectedFault, of seed: UInt64) {
-        let kind = UInt64(injected.fault.rawValue)
-        self.init(seed: seed, 3 << 56 | kind << 32 | UInt64(injected.number))
-    }
-}
-
-/// Each part of the world has its own dice, so that leaving out one fault does not change the
-/// others.
+/// A seeded source of random choices.
+///
+/// Each part of a world has dice of its own, so that leaving out one fault does not change the others.
+/// Any change in the order of the throws gives every seed another meaning.
 struct Dice: RandomNumberGenerator {
-    private var source: SplitMix64
-
-    init(seed: UInt64, _ part: UInt64) {
-        source = SplitMix64(seed: MixDigest.stir(seed) ^ MixDigest.stir(part &+ 0x51))
+    /// What the dice are for. Two streams of the same seed are independent.
+    enum Stream: UInt64 {
+        case plan = 1
+        case founders = 2
+        case faults = 3
+        case network = 4
+        case disks = 5
+        case steps = 6
+        case keys = 7
+        case clients = 8
+        /// The parts of a plan that only some profiles have.
+        case profileDetails = 9
+        case jobSetup = 10
+        case job = 11
+        case caller = 12
+        case installation = 21
+        case jobComposition = 22
+        case jobCircumstances = 23
+        case sickness = 24
+        case trial = 25
     }
 
-    mutating func next() -> UInt64 { source.next() }
+    /// Keeps the number of a stream from cancelling out an equal seed.
+    private static let streamOffset: UInt64 = 0x51
 
-    mutating func below(_ bound: Int) -> Int {
-        bound <= 0 ? 0 : Int(source.next() % UInt64(bound))
+    private var generator: SplitMix64
+
+    private init(seed: UInt64, key: UInt64) {
+        generator = SplitMix64(seed: MixDigest.mix(seed) ^ MixDigest.mix(key &+ Self.streamOffset))
     }
 
-    mutating func pick(_ range: ClosedRange<Int64>) -> Int64 {
-        range.lowerBound
-            + Int64(source.next() % UInt64(range.upperBound - range.lowerBound + 1))
+    init(seed: UInt64, stream: Stream) { self.init(seed: seed, key: stream.rawValue) }
+
+    /// Dice for one occasion of one user of a stream, such as the fifth sync of the second host.
+    init(seed: UInt64, stream: Stream, user: Int, occasion: Int) {
+        // The key has one byte for the stream, three for the user, and four for the occasion.
+        self.init(seed: seed, key: stream.rawValue << 56 | UInt64(user) << 32 | UInt64(occasion))
     }
 
-    /// Each order of magnitude is equally likely.
-    mutating func pickLog(_ range: ClosedRange<Int64>) -> Int64 {
-        let low = max(range.lowerBound, 1)
-        var doublings: Int64 = 0
-        while low << (doublings + 1) <= range.upperBound { doublings += 1 }
-        let from = low << pick(0...doublings)
-        return pick(from...max(from, min(from * 2, range.upperBound)))
+    /// The dice of one fault decide its host, its duration, and when the next of its kind comes.
+    init(seed: UInt64, for injected: InjectedFault) {
+        self.init(
+            seed: seed,
+            stream: .faults,
+            user: injected.fault.rawValue,
+            occasion: injected.number
+        )
     }
 
-    mutating func chance(ppm: Int) -> Bool {
-        ppm > 0 && Int(source.next() % 1_000_000) < ppm
-    }
+    mutating func next() -> UInt64 { generator.next() }
+
+    /// Returns a number from 0 to `bound - 1`.
+    mutating func below(_ bound: Int) -> Int { Int(next() % UInt64(bound)) }
+
+    // Yes or no.
 
     mutating func one(in count: Int) -> Bool { below(count) == 0 }
 
-    mutating func choose<Element>(_ elements: [Element]) -> Element? {
-        elements.isEmpty ? nil : elements[below(elements.count)]
+    /// A chance of zero throws no dice.
+    mutating func chance(ppm: Int) -> Bool { ppm > 0 && below(1_000_000) < ppm }
+
+    mutating func chance(percent: Int) -> Bool { chance(ppm: percent * 10_000) }
+
+    // One of several. There must be at least one choice.
+
+    mutating func pick<Choice>(from choices: [Choice]) -> Choice { choices[below(choices.count)] }
+
+    /// Picks each choice in proportion to its weight.
+    mutating func pick<Choice>(weighted choices: KeyValuePairs<Choice, Int>) -> Choice {
+        pick(from: choices.flatMap { choice, weight in repeatElement(choice, count: weight) })
+    }
+
+    // A value in a range.
+
+    mutating func pick<Number: FixedWidthInteger>(_ range: ClosedRange<Number>) -> Number {
+        let count = UInt64(range.upperBound - range.lowerBound) + 1
+        return range.lowerBound + Number(next() % count)
+    }
+
+    mutating func pick(_ range: ClosedRange<Span>) -> Span {
+        Span(nanoseconds: pick(range.lowerBound.nanoseconds...range.upperBound.nanoseconds))
+    }
+
+    /// Picks a positive number so that each order of magnitude is equally likely.
+    mutating func pickLog(_ range: ClosedRange<Int64>) -> Int64 {
+        let lowest = max(range.lowerBound, 1)
+        var doublingsMax: Int64 = 0
+        while lowest << (doublingsMax + 1) <= range.upperBound { doublingsMax += 1 }
+        let start = lowest << pick(0...doublingsMax)
+        return pick(start...max(start, min(start * 2, range.upperBound)))
+    }
+
+    mutating func pickLog(_ range: ClosedRange<Span>) -> Span {
+        Span(nanoseconds: pickLog(range.lowerBound.nanoseconds...range.upperBound.nanoseconds))
+    }
+}
+
+/// Hands out fresh dice to each of several users, such as the network paths or the disks. What happens
+/// to one user then does not depend on how often the others have thrown theirs.
+struct DiceSupply {
+    private let seed: UInt64
+    private let stream: Dice.Stream
+    private var occasions: [Int]
+
+    init(seed: UInt64, stream: Dice.Stream, users: Int) {
+        self.seed = seed
+        self.stream = stream
+        occasions = Array(repeating: 0, count: users)
+    }
+
+    mutating func next(for user: Int) -> Dice {
+        occasions[user] += 1
+        return Dice(seed: seed, stream: stream, user: user, occasion: occasions[user])
     }
 }

@@ -1,51 +1,56 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Election
 import Paxos
 
 /// How far a world has come towards its end, and what the checks of progress must remember.
 ///
-///     faults ──▶ recovery ── all hosts agree ──▶ settling ──▶ observation
+///     faults ──▶ convergence ── all hosts agree ──▶ settling ──▶ observation
 struct Ending {
     enum Phase {
         /// Random faults strike, so only safety is checked.
         case faults
-        /// The hosts must agree on a leader within `World.bound`. The profile `jobs` stays in this
-        /// phase, and waits for the job instead; see `JobProgress`.
-        case recovery
+        /// The hosts must agree on a leader within `World.electionBound`. The profile `jobs` stays in
+        /// this phase, and waits for the job instead; see `JobProgress`.
+        case convergence
         /// The hosts finish the commands and changes of members that the faults have left over.
         case settling
         /// The leader must stay, and an idle cluster must send few messages.
         case observation
     }
 
+    /// An endless series of decrees must be reported, so the observation is extended only this often.
+    private static let extensionsMax = 8
+
     private(set) var phase = Phase.faults
 
-    // Set from the recovery on.
-    private(set) var faultsEndedAt: Moment = 0
-    /// Whether the recovery had a moment without a leader, and so counts as a failover.
+    // Set when the convergence begins.
+    private(set) var faultsEndedAt = Moment.zero
+    /// Whether there was a moment without a leader since then, so that the world counts as a failover.
     var wasLeaderless = false
 
     // Set when the settling begins.
-    private(set) var agreedAt: Moment = 0
+    private(set) var agreedAt = Moment.zero
     /// The members that were ready, and to which the leader could hand over.
     private(set) var readyHosts: [NodeID] = []
 
     // Set when the observation begins.
-    private(set) var settledAt: Moment = 0
+    private(set) var settledAt = Moment.zero
     /// The newest slot of each cluster.
-    private(set) var settledSlots: [Slot] = [0]
-    /// Whether messages are counted.
+    private(set) var settledSlots: [Slot] = []
+    /// Whether the cluster had nothing to do, so that its messages count as idle traffic.
     private(set) var isIdle = false
-    private var slotSum: Slot = 0
-    private var extensionsLeft = 8
+    /// The newest slot of each cluster when the observation began, or was last extended.
+    private var observedSlots: [Slot] = []
+    private var extensionCount = 0
 
-    /// From the end of the faults until all hosts agreed; nil if they have not.
-    var electionTime: Moment? {
+    /// The time from the end of the faults until all hosts agreed; nil if they have not.
+    var electionTime: Span? {
         phase == .settling || phase == .observation ? agreedAt - faultsEndedAt : nil
     }
 
-    mutating func beginRecovery(at now: Moment) {
-        phase = .recovery
+    mutating func beginConvergence(at now: Moment) {
+        phase = .convergence
         faultsEndedAt = now
     }
 
@@ -59,17 +64,15 @@ struct Ending {
         phase = .observation
         settledAt = now
         settledSlots = slots
-        slotSum = slots.reduce(0, +)
+        observedSlots = slots
         self.isIdle = isIdle
     }
 
-    /// Returns whether these slots show a new decree, for which the hosts get more time. That happens
-    /// only a few times, so that an endless series of decrees is reported.
+    /// Returns whether these slots show a new decree for which the hosts get more time.
     mutating func extendObservation(for slots: [Slot]) -> Bool {
-        let sum = slots.reduce(0, +)
-        guard sum > slotSum, extensionsLeft > 0 else { return false }
-        slotSum = sum
-        extensionsLeft -= 1
+        guard slots != observedSlots, extensionCount < Self.extensionsMax else { return false }
+        observedSlots = slots
+        extensionCount += 1
         return true
     }
 }

@@ -1,55 +1,66 @@
 // SPDX-License-Identifier: Apache-2.0
 
+package import Election
+
+/// The result of running one world from its beginning to its end.
 package struct Run: Sendable {
     package let plan: Plan
+    /// The first property that was violated; nil if the world has passed.
     package let violation: Violation?
-    /// A hash over all events: the same in each run of a seed.
+    /// A hash of the whole trace, which is the same in each run of a plan.
     package let hash: UInt64
-    package let events: Int
-    package let steps: Int
-    package let decrees: Int
+    package let faults: [InjectedFault]
+
+    package let eventCount: Int
+    /// How many inputs the replicas have handled.
+    package let stepCount: Int
+    package let decreeCount: Int
     /// How often a job was ended although its host stayed the leader.
     package let jobsEnded: Int
-    /// From the last fault until all hosts agreed, in nanoseconds; nil if they need not agree.
-    package let election: Int64?
-    package let faults: [InjectedFault]
+
+    /// The time from the last fault until all hosts agreed; nil if they did not have to.
+    package let electionTime: Span?
+    package let electionBound: Span
+    /// The longest outage of the job after the faults.
+    package let longestOutage: Span
+    /// The time of the election, or of the job's longest outage in the profile `jobs`. Nil if the world
+    /// is excused, or if the leader or the job has outlasted the faults.
+    package let failoverTime: Span?
+
     package let situations: Set<Situation>
     /// Why the job was allowed to stay down after the faults.
     package let excuses: Set<Excuse>
     package let waivers: Set<Waiver>
-    /// The longest outage of the job after the faults, in nanoseconds.
-    package let longestOutage: Int64
-    /// The time of the election, or of the job's longest outage in the profile `jobs`, in hundredths
-    /// of a lease. Nil if the world is excused, or if the leader or the job has outlasted the faults.
-    package let failover: Int?
-    /// The limit for `election`, in nanoseconds.
-    package let bound: Int64
 
-    /// `trace` receives a line for each event.
-    package init(_ plan: Plan, trace: ((String) -> Void)? = nil, traceWriter: TLATraceWriter? = nil)
-    {
+    /// Runs the world. `trace` receives each line of the trace as soon as it happens.
+    package init(
+        _ plan: Plan,
+        tlaWriter: TLATraceWriter? = nil,
+        trace: ((TraceLine) -> Void)? = nil
+    ) {
         var world = World(plan)
-        world.traceWriter = traceWriter
-        world.trace.sink = trace
+        world.tlaWriter = tlaWriter
+        world.trace.receiver = trace
         world.run()
+
         self.plan = plan
         violation = world.violation
-        situations = world.situations
-        let progress = world.jobWatch.progress
-        excuses = progress.excuses
-        waivers = world.waivers
-        longestOutage = progress.longestOutage
         hash = world.trace.hash
-        events = world.events
-        steps = world.steps
+        faults = world.faultFilter.admitted
+        eventCount = world.eventCount
+        stepCount = world.stepCount
+        decreeCount = world.histories.reduce(0) { $0 + $1.chosen.count }
         jobsEnded = world.jobsEnded
-        decrees = world.histories.reduce(0) { $0 + $1.chosen.count }
-        election = world.ending.electionTime
-        bound = world.bound
-        faults = world.faultFilter.struck
-        let outage = excuses.isEmpty && longestOutage > 0 ? longestOutage : nil
-        failover = (world.ending.wasLeaderless ? election : outage).map {
-            Int($0 * 100 / plan.lease)
+        electionTime = world.ending.electionTime
+        electionBound = world.electionBound
+        longestOutage = world.jobWatch.progress.longestOutage
+        situations = world.situations
+        excuses = world.jobWatch.progress.excuses
+        waivers = world.waivers
+        if world.ending.wasLeaderless {
+            failoverTime = electionTime
+        } else {
+            failoverTime = excuses.isEmpty && longestOutage > .zero ? longestOutage : nil
         }
     }
 
@@ -58,8 +69,6 @@ package struct Run: Sendable {
         !excuses.isEmpty || !waivers.isDisjoint(with: [.copies, .lostFounder, .lostMajority])
     }
 
-    package var hashText: String {
-        let digits = String(hash, radix: 16)
-        return String(repeating: "0", count: 16 - digits.count) + digits
-    }
+    /// The hash with all of its sixteen hexadecimal digits.
+    package var hashText: String { String(hash, radix: 16).rightAligned(width: 16, filler: "0") }
 }

@@ -1,38 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 package import Election
 import Paxos
 
-/// Simulates an operator's cluster before it is installed: how long a failover takes, and which
-/// lease suits it.
-///
-///     founded ── a minute ── leader ✕ ──── no leader ──── the next one leads ── ✕ back ── and again
-///                                     └─── failover ───┘
+/// The network and the disks of an operator's cluster. `electsim shape` simulates such a cluster before
+/// it is installed, to find out how long a failover takes and which lease suits it.
 package struct Shape: Sendable {
-    package var members: Int
+    package var memberCount: Int
     package var roundTrip: Span
-    package var sync: Span
+    package var syncTime: Span
     package var lossPPM: Int
     package var lease: Span
     package var heartbeat: Span
-    /// While the job is watched: how long the leader's link is silent, and how many followers are
-    /// down.
-    package var silence = Span.zero
-    package var down = 0
+    /// While the job is watched: how long each network outage of the leader lasts, and how many
+    /// followers are down.
+    package var outage = Span.zero
+    package var downCount = 0
 
-    package init(members: Int, roundTrip: Span, sync: Span, lossPPM: Int, lease: Span) {
-        self.members = members
-        self.roundTrip = roundTrip
-        self.sync = sync
-        self.lossPPM = lossPPM
-        self.lease = lease
-        heartbeat = .milliseconds(lease.millisecondsUp / 5)
-    }
-
-    package struct Outcome: Sendable {
-        /// The shortest first; nil if it never ended.
-        package var failovers: [Span?] = []
+    package struct FailoverOutcome: Sendable {
+        /// The time of each failover, the shortest first; nil for one that never ended.
+        package var times: [Span?] = []
         /// The longest failover by the formula of `electctl timing`, for the lease in force.
         package var bound = Span.zero
         /// The share of the time without a leader while all hosts ran.
@@ -40,102 +27,140 @@ package struct Shape: Sendable {
         /// The lease in force at the end.
         package var lease = Span.zero
 
-        package var median: Span? { failovers.isEmpty ? nil : failovers[failovers.count / 2] }
-        package var worst: Span? { failovers.last ?? nil }
-    }
-
-    /// Ten minutes. A longer failover counts as endless.
-    static let timeout: Moment = 600_000_000_000
-    /// An ordinary virtual machine can stand still this long, under load or when it is moved.
-    private static let ordinaryPause = Span.milliseconds(500)
-    private static let second: Moment = 1_000_000_000
-
-    package func play(failures: Int) -> Outcome {
-        var world = World(Plan(seed: 1, shape: self))
-        var outcome = Outcome()
-        guard world.waitForLeader(Self.timeout) != nil else {
-            return Outcome(failovers: [nil])
-        }
-        // In this time the lease adapts to the network and the disks.
-        _ = world.pass(60 * Self.second)
-        for _ in 0..<failures {
-            outcome.leaderlessPPM += Int(world.pass(20 * Self.second) / (20_000 * Int64(failures)))
-            guard let leader = world.leader else { continue }
-            world.crash(leader, power: true)
-            let failover = world.waitForLeader(Self.timeout)
-            outcome.failovers.append(failover.map { Span(nanoseconds: $0) })
-            world.queue.plan(.boot(host: leader), at: world.now + 1)
-            _ = world.pass(10 * Self.second + world.faultDice.pick(0...Self.second))
-        }
-        outcome.failovers.sort { ($0 ?? .longest) < ($1 ?? .longest) }
-        let settings = world.history.newest?.state.settings ?? Settings()
-        outcome.lease = settings.lease
-        outcome.bound =
-            Succession.longestFailover(
-                lease: settings.lease,
-                roundTrip: roundTrip,
-                sync: sync,
-                candidates: members
-            ).time
-        return outcome
+        package var median: Span? { times.isEmpty ? nil : times[times.count / 2] }
+        package var worst: Span? { times.last ?? nil }
     }
 
     package struct JobOutcome: Equatable, Sendable {
         /// How often the job was ended although its host stayed the leader.
-        package var ended = 0
+        package var jobsEnded = 0
         package var leaderChanges = 0
-        package var silences = 0
+        package var outageCount = 0
         /// The lease in force at the end.
         package var lease: Span
     }
 
-    /// Watches the job while no host fails. Returns nil if there never is a leader.
-    ///
-    /// The link is good for about 30 seconds between two silences.
-    package func watchJob(for time: Span) -> JobOutcome? {
-        var world = World(Plan(seed: 1, shape: self))
-        guard world.waitForLeader(Self.timeout) != nil else { return nil }
-        _ = world.pass(60 * Self.second)
-        for host in world.hosts.indices.filter({ !world.leads($0) }).suffix(down) {
-            world.crash(host, power: true)
-        }
-        let end = world.now + time.nanoseconds
-        let epoch = world.history.newest?.epoch ?? 0
-        var outcome = JobOutcome(lease: lease)
-        world.jobsEnded = 0
-        while world.now < end {
-            if silence > .zero, let leader = world.leader {
-                let links = world.hosts.indices.flatMap { [leader * 256 + $0, $0 * 256 + leader] }
-                world.cut(links, for: silence.nanoseconds)
-                outcome.silences += 1
-            }
-            let good = 29 * Self.second + world.faultDice.pick(0...2 * Self.second)
-            _ = world.pass(silence.nanoseconds + good)
-        }
-        guard let newest = world.history.newest else { return nil }
-        outcome.ended = world.jobsEnded
-        outcome.lease = newest.state.settings.lease
-        outcome.leaderChanges = Int(newest.epoch - epoch)
-        return outcome
-    }
+    /// A longer failover counts as endless.
+    private static let failoverTimeout = Span.minutes(10)
+    /// In this time the lease adapts to the network and the disks.
+    private static let warmUpTime = Span.minutes(1)
+    /// How long all hosts run before each failure, and how long a failed one gets to rejoin.
+    private static let healthyTime = Span.seconds(20)
+    private static let rejoinTime = Span.seconds(10)...Span.seconds(11)
+    private static let timeBetweenOutages = Span.seconds(29)...Span.seconds(31)
+    /// An ordinary virtual machine can stand still this long, under load or when it is migrated.
+    private static let ordinaryPause = Span.milliseconds(500)
+    /// How long the job must run undisturbed under a lease before that lease is advised.
+    private static let adviceTestTime = Span.minutes(10)
+    /// The error of an ordinary quartz clock.
+    private static let clockPPM: Int64 = 100
 
-    /// This cluster with the shortest round lease under which the job survives the silence, at
-    /// least an ordinary pause, and runs for ten minutes; nil if there is none.
-    package func advised() -> Shape? {
-        var shape = self
-        shape.silence = max(silence, Self.ordinaryPause)
-        for lease in JobMargin.roundLeases {
-            shape.lease = lease
-            shape.heartbeat = lease / 10
-            guard shape.margin.silence >= shape.silence,
-                let job = shape.watchJob(for: Span(nanoseconds: Self.timeout))
-            else { continue }
-            if job.ended == 0, job.leaderChanges == 0, job.lease == lease { return shape }
-        }
-        return nil
+    package init(memberCount: Int, roundTrip: Span, syncTime: Span, lossPPM: Int, lease: Span) {
+        self.memberCount = memberCount
+        self.roundTrip = roundTrip
+        self.syncTime = syncTime
+        self.lossPPM = lossPPM
+        self.lease = lease
+        heartbeat = .milliseconds(lease.millisecondsUp / 5)
     }
 
     package var margin: JobMargin {
         JobMargin(lease: lease, heartbeat: heartbeat, roundTrip: roundTrip)
+    }
+
+    /// A world with a job, no faults but lost packets, and no end of its own.
+    var plan: Plan {
+        func upToATenthBelow(_ span: Span) -> ClosedRange<Span> {
+            let longest = max(span, .microseconds(1))
+            return longest * 9 / 10...longest
+        }
+        var plan = Plan(seed: 1, profile: .calm, faults: lossPPM > 0 ? [.loss] : [])
+        plan.founderEntries = Array(repeating: MemberEntry(id: .nobody), count: memberCount)
+        plan.settings = Settings(
+            leaseMilliseconds: SettingValue.duration(lease),
+            heartbeatMilliseconds: SettingValue.duration(heartbeat)
+        )
+        plan.packetDelay = upToATenthBelow(roundTrip / 2)
+        plan.syncTime = upToATenthBelow(syncTime)
+        plan.lossPPM = lossPPM
+        plan.clockPPM = Self.clockPPM
+        plan.faultDuration = .forever
+        return plan
+    }
+
+    /// Returns a world that has had a leader for a while; nil if it never elects one.
+    private func warmedUpWorld() -> World? {
+        var world = World(plan)
+        guard world.waitForLeader(timeout: Self.failoverTimeout) != nil else { return nil }
+        world.advance(by: Self.warmUpTime)
+        return world
+    }
+
+    /// Cuts the power of the leader this many times, and boots it again after each failover.
+    package func measureFailovers(count: Int) -> FailoverOutcome {
+        guard var world = warmedUpWorld() else { return FailoverOutcome(times: [nil]) }
+        var outcome = FailoverOutcome()
+        let onePPM = Self.healthyTime * count / 1_000_000
+        for _ in 0..<count {
+            let leaderlessTime = world.advance(by: Self.healthyTime)
+            outcome.leaderlessPPM += Int(leaderlessTime.nanoseconds / onePPM.nanoseconds)
+            guard let leader = world.leader else { continue }
+            world.crash(leader, losingPower: true)
+            outcome.times.append(world.waitForLeader(timeout: Self.failoverTimeout))
+            world.schedule(.startDaemon(host: leader), after: .nanosecond)
+            world.advance(by: world.faultDice.pick(Self.rejoinTime))
+        }
+        outcome.times.sort { ($0 ?? .forever) < ($1 ?? .forever) }
+        outcome.lease = (world.history.newest?.state.settings ?? Settings()).lease
+        let longest = Succession.longestFailover(
+            lease: outcome.lease,
+            roundTrip: roundTrip,
+            sync: syncTime,
+            candidates: memberCount
+        )
+        outcome.bound = longest.time
+        return outcome
+    }
+
+    /// Watches the job through the leader's network outages. Returns nil if there never is a leader.
+    package func watchJob(for duration: Span) -> JobOutcome? {
+        guard var world = warmedUpWorld() else { return nil }
+        for host in world.hosts.indices.filter({ !world.leads($0) }).suffix(downCount) {
+            world.crash(host, losingPower: true)
+        }
+        let end = world.now + duration
+        let firstEpoch = world.history.epoch
+        var outageCount = 0
+        world.jobsEnded = 0
+        while world.now < end {
+            if outage > .zero, let leader = world.leader {
+                world.cut(NetworkPath.between(leader, and: world.hosts.indices), for: outage)
+                outageCount += 1
+            }
+            world.advance(by: outage + world.faultDice.pick(Self.timeBetweenOutages))
+        }
+        guard let newest = world.history.newest else { return nil }
+        return JobOutcome(
+            jobsEnded: world.jobsEnded,
+            leaderChanges: Int(newest.epoch - firstEpoch),
+            outageCount: outageCount,
+            lease: newest.state.settings.lease
+        )
+    }
+
+    /// Returns this cluster with the shortest of the usual leases under which the job survives both the
+    /// outages and an ordinary pause; nil if there is none.
+    package func advised() -> Shape? {
+        var shape = self
+        shape.outage = max(outage, Self.ordinaryPause)
+        for lease in JobMargin.roundLeases {
+            shape.lease = lease
+            shape.heartbeat = lease / 10
+            guard shape.margin.silence >= shape.outage,
+                let job = shape.watchJob(for: Self.adviceTestTime)
+            else { continue }
+            if job.jobsEnded == 0, job.leaderChanges == 0, job.lease == lease { return shape }
+        }
+        return nil
     }
 }

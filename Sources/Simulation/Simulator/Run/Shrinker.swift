@@ -1,110 +1,129 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Election
+
 /// Finds the few faults that make a world fail, by delta debugging (Zeller and Hildebrandt 2002).
-/// It also tries fewer hosts and less time. A smaller world is kept only if it breaks the same
-/// property.
+/// It also tries fewer hosts and less time. A smaller world is kept only if it fails in the same way.
 package struct Shrinker {
     package struct Failure: Hashable, Sendable {
-        package var property: String
-        package var faults: [InjectedFault]
-        /// Whether the property broke after the last fault.
-        package var isLate: Bool
+        package enum Cause: Hashable, Sendable, CustomStringConvertible {
+            case violation(Property)
+            /// An assertion has failed, and has ended the process.
+            case trap
 
-        package init(property: String, faults: [InjectedFault], isLate: Bool) {
-            self.property = property
-            self.faults = faults
-            self.isLate = isLate
+            package var description: String {
+                switch self {
+                case .violation(let property): property.rawValue
+                case .trap: "trap"
+                }
+            }
         }
-    }
 
-    package private(set) var tries = 0
-    private let limit: Int
-    private let play: (Plan) -> Failure?
-    private var best = Plan(seed: 0)
-    private var failure = Failure(property: "", faults: [], isLate: false)
+        package let cause: Cause
+        package let faults: [InjectedFault]
+        /// Whether the world has failed only after the end of the faults.
+        package let isAfterFaults: Bool
 
-    package init(limit: Int = 2000, play: @escaping (Plan) -> Failure? = Shrinker.run) {
-        self.limit = limit
-        self.play = play
-    }
+        package init(cause: Cause, faults: [InjectedFault], isAfterFaults: Bool) {
+            self.cause = cause
+            self.faults = faults
+            self.isAfterFaults = isAfterFaults
+        }
 
-    package static func run(_ plan: Plan) -> Failure? {
-        let run = Run(plan)
-        return run.violation.map {
-            Failure(
-                property: $0.property,
+        /// Runs the plan in this process. Returns nil if it passes.
+        package init?(running plan: Plan) {
+            let run = Run(plan)
+            guard let violation = run.violation else { return nil }
+            self.init(
+                cause: .violation(violation.property),
                 faults: run.faults,
-                isLate: $0.moment >= run.plan.safety
+                isAfterFaults: violation.moment >= plan.faultsEndAt
             )
         }
     }
 
-    /// Returns nil if the first world passes.
-    package mutating func shrink(_ first: Plan) -> (plan: Plan, failure: Failure)? {
-        tries = 1
-        guard let seen = play(first) else { return nil }
-        best = first.reduced(only: Selection(seen.faults))
-        failure = seen
-        var before: String
-        repeat {
-            before = best.command
-            leaveOutKinds()
-            leaveOutHosts()
-            leaveOutSome()
-            shorten()
-        } while best.command != before && tries < limit
-        return (best, failure)
+    package static let defaultTriesMax = 2000
+
+    /// The smallest failing plan so far, and how it fails.
+    package private(set) var plan: Plan
+    package private(set) var failure: Failure
+    /// How many worlds have been run, including the original one.
+    package private(set) var tries = 1
+    private let triesMax: Int
+    private let attempt: (Plan) -> Failure?
+
+    /// Runs the original plan, and returns nil if it passes. `attempt` runs one world.
+    package init?(
+        _ original: Plan,
+        triesMax: Int = defaultTriesMax,
+        attempt: @escaping (Plan) -> Failure? = { Failure(running: $0) }
+    ) {
+        guard let failure = attempt(original) else { return nil }
+        plan = original.reduced(only: FaultSelection(failure.faults))
+        self.failure = failure
+        self.triesMax = triesMax
+        self.attempt = attempt
     }
 
-    private mutating func keepIfFailing(_ plan: Plan) -> Bool {
-        guard tries < limit else { return false }
+    /// Repeats all reductions until none of them succeeds, or no tries are left.
+    package mutating func shrink() {
+        var previous: Plan.Overrides
+        repeat {
+            previous = plan.overrides
+            leaveOutKindsOfFault()
+            leaveOutHosts()
+            leaveOutSingleFaults()
+            shortenFaultPhase()
+        } while plan.overrides != previous && tries < triesMax
+    }
+
+    /// Returns whether the candidate still fails in the same way, and keeps it if so.
+    @discardableResult
+    private mutating func keepIfFailing(_ candidate: Plan) -> Bool {
+        guard tries < triesMax else { return false }
         tries += 1
-        guard let seen = play(plan), seen.property == failure.property else { return false }
-        // Faults that did not happen are not needed.
-        best = plan.reduced(only: Selection(seen.faults))
-        failure = seen
+        guard let result = attempt(candidate), result.cause == failure.cause else { return false }
+        // A selected fault that did not happen is not needed.
+        plan = candidate.reduced(only: FaultSelection(result.faults))
+        failure = result
         return true
     }
 
-    private mutating func leaveOutKinds() {
-        for fault in Fault.allCases {
-            let rest = failure.faults.filter { $0.fault != fault }
-            if rest.count < failure.faults.count {
-                _ = keepIfFailing(best.reduced(only: Selection(rest)))
-            }
+    private mutating func leaveOutKindsOfFault() {
+        for kind in Fault.allCases where failure.faults.contains(where: { $0.fault == kind }) {
+            keepIfFailing(
+                plan.reduced(only: FaultSelection(failure.faults.filter { $0.fault != kind }))
+            )
         }
     }
 
     private mutating func leaveOutHosts() {
-        for nodes in 1..<max(best.founders, 2) where nodes < best.founders {
-            if keepIfFailing(best.reduced(nodes: nodes)) { return }
+        for count in 1..<plan.founderCount {
+            if keepIfFailing(plan.reduced(founderCount: count)) { return }
         }
     }
 
-    /// The last faults are tried first, because they matter least.
-    private mutating func leaveOutSome() {
-        var part = max(failure.faults.count / 2, 1)
-        while !failure.faults.isEmpty {
+    /// Removes ever shorter chunks of faults. The last ones are tried first, because they matter least.
+    private mutating func leaveOutSingleFaults() {
+        var chunkLength = max(failure.faults.count / 2, 1)
+        while chunkLength > 0 {
             var end = failure.faults.count
             while end > 0 {
-                let start = max(end - part, 0)
-                var rest = failure.faults
-                rest.removeSubrange(start..<end)
-                // The list is shorter after a success.
-                let isTaken = keepIfFailing(best.reduced(only: Selection(rest)))
-                end = isTaken ? min(start, failure.faults.count) : start
+                let start = max(end - chunkLength, 0)
+                var remaining = failure.faults
+                remaining.removeSubrange(start..<end)
+                keepIfFailing(plan.reduced(only: FaultSelection(remaining)))
+                // A success may have shortened the list by more than this chunk.
+                end = min(start, failure.faults.count)
             }
-            if part == 1 { return }
-            part = max(part / 2, 1)
+            chunkLength /= 2
         }
     }
 
-    private mutating func shorten() {
-        while failure.isLate {
-            let milliseconds = Int(best.safety / 1_000_000)
-            guard milliseconds > 1, keepIfFailing(best.reduced(safety: milliseconds / 2)) else {
-                return
-            }
+    private mutating func shortenFaultPhase() {
+        while failure.isAfterFaults {
+            let half = Span.milliseconds(plan.faultDuration.wholeMilliseconds / 2)
+            guard half > .zero, keepIfFailing(plan.reduced(faultDuration: half)) else { return }
         }
     }
 }

@@ -4,145 +4,156 @@ import Election
 import JobRules
 import Paxos
 
-extension World {
-    /// How long the last checks wait for work that is under way. An election and a few decrees must fit.
-    var settleTimeout: Int64 { max(.seconds(30), plan.sync.upperBound * 40) }
-
-    /// A connected majority has a leader in time.
-    func boundedElection() {
-        violate(
-            "boundedElection",
-            "no agreement \(Span(nanoseconds: bound)) after the last fault; " + activities
-        )
-    }
-
-    var reasonToWait: Waiver? {
-        // New addresses are written after some seconds, and a removed host asks ever less often.
-        if !addressesAreWritten { return .newAddress }
-        if remainingHost != nil { return .removal }
-        guard !agree else { return nil }
-        // A leader that sometimes loses its lease makes it longer after a while.
-        if plan.profile == .far { return .longerLease }
-        // Hosts that meet a survivor without a leader give way only after a second (R25).
-        return histories.count > 1 && now < ending.settledAt + .seconds(1) ? .givingWay : nil
-    }
-}
-
 // The events that take a world through the phases of its `Ending`.
 
 extension World {
+    /// How long the hosts may need to write a new address into the decree.
+    private static let newAddressTimeout = Span.seconds(30)
+    /// Real sessions are suspected only once a second, so a dead one lingers after a restart.
+    private static let sessionSettlingTime = Span.seconds(3)
+    /// A host that meets a survivor while it has no leader gives way only after this time (R25).
+    private static let givingWayDelay = Span.seconds(1)
+
+    private var observationTime: Span { plan.lease * 4 }
+
+    /// How long the last checks wait for work that is under way. An election and a few decrees must fit.
+    private var settlingTimeout: Span { max(.seconds(30), plan.syncTime.upperBound * 40) }
+
+    // Convergence.
+
     mutating func endFaults() {
-        ending.beginRecovery(at: now)
-        trace.record(now, -1, .calm, 0, "THE FAULTS ARE OVER")
-        mendAllPaths()
+        ending.beginConvergence(at: now)
+        log(.faultsEnd, "THE FAULTS ARE OVER")
+        cuts.removeAll()
         if plan.profile != .sick { keepMinorityDown() }
         restoreLostAddresses()
-        for host in hosts.indices {
-            if host >= plan.members, hosts[host].stateOwner == host { continue }
-            guard let process = hosts[host].process else {
-                queue.plan(.boot(host: host), at: now + 1)
-                continue
+        for host in hosts.indices where !isReservedForCopy(host) {
+            if let process = hosts[host].process {
+                resumeDaemon(on: host, run: process.run)
+                endHangingSync(on: host)
+            } else {
+                schedule(.startDaemon(host: host), after: .nanosecond)
             }
-            if process.isPaused { wake(host, process.run) }
-            freeDisk(of: host)
         }
-        if plan.has(.control) { return queue.plan(.control(.poll), at: now + bound) }
-        if plan.profile == .jobs { return expectJob() }
-        queue.plan(.agreementDue, at: now + bound)
-        detectAgreement()
+        if plan.has(.control) {
+            schedule(.restoreControl(.inspect), after: electionBound)
+        } else if plan.profile == .jobs {
+            expectJob()
+        } else {
+            schedule(.agreementDeadline, after: electionBound)
+            detectAgreement()
+        }
     }
 
-    /// In half of the worlds a minority of the voters stays down: a majority must be enough.
+    /// In half of the worlds a minority of the voters stays down, because a majority must be enough.
     private mutating func keepMinorityDown() {
-        guard plan.spares == 0, !hasLostDisks, !plan.has(.recovery), faultDice.one(in: 2),
-            let decree = history.newest
+        guard plan.spareCount == 0, !hasLostDisks, !plan.has(.recovery), faultDice.one(in: 2),
+            let quorum = history.newest?.quorum
         else { return }
-        let voters = decree.quorum.voters.count
-        for host in hosts.indices.shuffled(using: &faultDice).prefix((voters - 1) / 2) {
-            crash(host, power: true)
-            hosts[host].staysDown = true
-            trace.record(now, host, .staysDown, 0, "stays down")
+        let minorityCount = quorum.voters.count - quorum.needed
+        for host in hosts.indices.shuffled(using: &faultDice).prefix(minorityCount) {
+            powerOff(host)
+            log(.staysDown, on: host, "stays down")
         }
     }
 
+    /// Begins the settling once all hosts agree. Must be called whenever a page has changed.
     mutating func detectAgreement() {
-        guard ending.phase == .recovery, !hasCopies, plan.profile != .jobs else { return }
+        guard ending.phase == .convergence, !hasCopies, plan.profile != .jobs else { return }
         if leader == nil { ending.wasLeaderless = true }
-        guard agree else { return }
+        guard hostsAgree else { return }
         ending.beginSettling(at: now, readyHosts: readyCandidates)
-        trace.record(
-            now,
-            -1,
+        let electionTime = now - ending.faultsEndedAt
+        log(
             .agreement,
-            UInt64(now - ending.faultsEndedAt),
-            "all agree, \(Span(nanoseconds: now - ending.faultsEndedAt)) after the last fault"
+            detail: electionTime.nanoseconds,
+            "all agree, \(electionTime) after the last fault"
         )
-        // For a while hosts still forward older commands and repeat releases, and they suspect a
-        // session that a restart has ended only once a second.
-        let rest = max(plan.lease * 6, plan.isSealed ? .seconds(3) : 0)
-        let handOver = expectReadyLeader()
-        queue.plan(.beginObservation, at: now + handOver + rest + plan.transferTime)
+        // For a while, hosts still forward older commands and repeat their releases.
+        var settlingTime = max(
+            plan.lease * 6,
+            plan.usesRealSessions ? Self.sessionSettlingTime : .zero
+        )
+        if plan.has(.readiness) {
+            schedule(.readyLeaderDeadline, after: readyLeaderBound)
+            settlingTime += readyLeaderBound
+        }
+        schedule(.beginObservation, after: settlingTime + plan.decreeTransferTime)
     }
 
-    mutating func beginObservation() {
-        // A leader that restarts before a new address is written does not find that member, and may
-        // lose its lease.
-        let addressDeadline = ending.faultsEndedAt + .seconds(30)
-        if !agree, !addressesAreWritten, isElectable, now < addressDeadline {
-            waive(.newAddress)
-            return queue.plan(.beginObservation, at: now + plan.lease)
-        }
-        if waitsForMembers() { return queue.plan(.beginObservation, at: now + plan.lease) }
-        if beginDecreeTrial() {
-            return queue.plan(.beginObservation, at: now + plan.lease * 4 + plan.transferTime * 2)
-        }
-        decreesPassNarrowLinks()
-        // The cluster is not idle while a new decree is under way.
-        ending.beginObservation(at: now, slots: histories.map(\.highest), isIdle: agree)
-        queue.plan(.endObservation, at: now + plan.lease * 4)
-    }
-
-    mutating func handleMissedDeadline() {
+    /// Ends a world whose hosts have not agreed in time, which is a violation unless they could not.
+    mutating func handleAgreementDeadline() {
         if waive(.copies, if: hasCopies) {
             isOver = true
             return livingCopiesAreFound()
         }
-        guard ending.phase == .recovery else { return }
-        guard isElectable || plan.has(.turnover) else {
+        guard ending.phase == .convergence else { return }
+        if !canElect, !plan.has(.turnover) {
             waive(history.newest == nil ? .lostFounder : .lostMajority)
             isOver = true
-            return
+        } else if waive(.givingWay, if: isAnyHostAboutToGiveWay) {
+            schedule(.agreementDeadline, after: electionBound)
+        } else {
+            violate(
+                .boundedElection,
+                "no agreement \(electionBound) after the last fault; \(hostSummary)"
+            )
         }
-        if waive(.givingWay, if: isGivingWay) { return queue.plan(.agreementDue, at: now + bound) }
-        boundedElection()
     }
 
-    /// Checks four leases later that all hosts still agree. They disagree while a new decree is
-    /// under way, so after a new one the check is repeated a lease later.
-    mutating func endObservation() {
-        if isElectable, !agree, ending.extendObservation(for: histories.map(\.highest)) {
-            waive(.newDecree)
-            queue.plan(.endObservation, at: now + plan.lease)
-            return
+    // Observation.
+
+    /// Begins the observation, or puts it off while the hosts still have work to do.
+    mutating func beginObservation() {
+        // A leader that restarts before a new address is written does not find that member, and may
+        // lose its lease.
+        let addressDeadline = ending.faultsEndedAt + Self.newAddressTimeout
+        if !hostsAgree, !areAddressesInDecree, canElect, now < addressDeadline {
+            waive(.newAddress)
+            return schedule(.beginObservation, after: plan.lease)
         }
-        if isElectable, now < ending.settledAt + settleTimeout, let reason = reasonToWait {
-            waive(reason)
-            queue.plan(.endObservation, at: now + plan.lease)
-            return
+        if awaitsMemberChanges() { return schedule(.beginObservation, after: plan.lease) }
+        if beginDecreeTrial() {
+            // Both the Accept and the decree must cross the narrow links.
+            return schedule(.beginObservation, after: observationTime + plan.decreeTransferTime * 2)
+        }
+        decreesPassNarrowLinks()
+        // The hosts disagree while a new decree is under way, and the cluster is not idle then.
+        ending.beginObservation(at: now, slots: histories.map(\.highestSlot), isIdle: hostsAgree)
+        schedule(.endObservation, after: observationTime)
+    }
+
+    /// Makes the last checks, or puts them off while the hosts have a good reason to need more time.
+    mutating func endObservation() {
+        if canElect, let waiver = reasonToExtendObservation() {
+            waive(waiver)
+            return schedule(.endObservation, after: plan.lease)
         }
         isOver = true
-        if waive(.lateLoss, if: !isElectable) { return }
-        waive(.lostCluster, if: !histories.indices.allSatisfy { isElectable($0) })
-        waive(.unwrittenAddress, if: !hasRoom(for: 16) && hosts.contains { $0.move != 0 })
+        if waive(.lateLoss, if: !canElect) { return }
+        waive(.lostCluster, if: !histories.indices.allSatisfy { canElect(in: $0) })
         movedHostsAreWrittenDown()
         leadershipIsStable()
-        if !agree { violate("leadershipIsStable", "all hosts agreed, and no longer do") }
+        if !hostsAgree { violate(.leadershipIsStable, "all hosts agreed, and no longer do") }
         removedHostsLeave()
-        if histories.count == 1, history.highest == ending.settledSlots[0], plan.profile != .far {
+        let wasIdle = !hasSeveralClusters && ending.settledSlots == [history.highestSlot]
+        if !waive(.notIdle, if: !wasIdle || plan.profile == .far) {
             idleIsCheap(for: now - ending.settledAt)
-        } else {
-            waive(.notIdle)
         }
-        beginReturnTrial()
+        beginRecoveryTrial()
+    }
+
+    private mutating func reasonToExtendObservation() -> Waiver? {
+        if !hostsAgree, ending.extendObservation(for: histories.map(\.highestSlot)) {
+            return .newDecree
+        }
+        guard now < ending.settledAt + settlingTimeout else { return nil }
+        // New addresses are written after some seconds, and a removed host asks ever less often.
+        if !areAddressesInDecree { return .newAddress }
+        if lingeringHost != nil { return .removal }
+        guard !hostsAgree else { return nil }
+        // A leader that sometimes loses its lease makes the lease longer after a while.
+        if plan.profile == .far { return .longerLease }
+        return hasSeveralClusters && now < ending.settledAt + Self.givingWayDelay ? .givingWay : nil
     }
 }

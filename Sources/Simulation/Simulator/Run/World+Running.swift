@@ -1,35 +1,50 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
 import Paxos
 
+// The ways to let time pass: to the end of the world, until a host leads, or for a given time.
+
 extension World {
-    /// Returns how long it took; nil if longer than `limit`.
-    mutating func waitForLeader(_ limit: Moment) -> Moment? {
+    /// Runs the world until it is over or a property is violated. The scripted trials of its profile
+    /// come last, because they need a cluster that has recovered from the random faults.
+    mutating func run() {
+        while violation == nil, !isOver, let next = queue.next() { handle(next.event, at: next.at) }
+        awaitNormality()
+        if plan.profile == .sick { playSicknessTrial() }
+        if setup.has(.livenessProbe), setup.has(.program) {
+            playLivenessProbeTrial()
+        } else if plan.profile == .jobs {
+            playBrokenPathTrial()
+        }
+    }
+
+    /// Runs the world until a host leads. Returns how long that took, or nil after the timeout.
+    mutating func waitForLeader(timeout: Span) -> Span? {
         let start = now
         while leader == nil {
-            guard now - start < limit, let next = queue.next() else { return nil }
-            happen(next.event, at: next.at)
+            guard now - start < timeout, let next = queue.next() else { return nil }
+            handle(next.event, at: next.at)
         }
         return now - start
     }
 
-    /// Lets time pass. Returns for how much of it no host led.
-    mutating func pass(_ time: Moment) -> Moment {
-        let end = now + time
-        var without: Moment = 0
+    /// Runs the world for the given time. Returns for how much of that time no host led.
+    @discardableResult
+    mutating func advance(by duration: Span) -> Span {
+        let end = now + duration
+        var leaderlessTime = Span.zero
         while now < end {
-            // No event comes when a lease ends.
-            let led = leader.map { hosts[$0].clock.moment(of: hosts[$0].page.validUntil) } ?? now
-            let soonest = min(queue.soonest ?? end, end)
-            without += max(0, soonest - max(led, now))
-            if soonest < end, let next = queue.next() {
-                happen(next.event, at: next.at)
+            // The end of a lease is not an event, so it may fall between two events.
+            let leaseEnd = leader.map { hosts[$0].clock.moment(of: hosts[$0].page.validUntil) }
+            let nextMoment = min(queue.nextMoment ?? end, end)
+            leaderlessTime += max(.zero, nextMoment - max(leaseEnd ?? now, now))
+            if nextMoment < end, let next = queue.next() {
+                handle(next.event, at: next.at)
             } else {
                 now = end
             }
         }
-        return without
+        return leaderlessTime
     }
 }

@@ -3,49 +3,50 @@
 import ElectTypes
 import Election
 import Paxos
-import RecordFormat
-import Session
-import Wire
 
-extension World {
-    /// The Accept and the decree have reached every host, and have crowded out no heartbeat.
-    func decreesPassNarrowLinks() {
-        guard let trial = decreeTrial, let newest = history.newest else { return }
-        if newest.slot == trial.decree.slot || !agree {
-            violate("decreesPassNarrowLinks", "a decree has not reached all hosts; " + activities)
-        } else if newest.epoch != trial.decree.epoch || jobsEnded != trial.jobsEnded {
-            violate("decreesPassNarrowLinks", "a decree has ended the job")
-        }
-    }
-
-    mutating func requestID() -> RequestID { RequestID(faultDice.next()) }
-}
-
-extension Plan {
-    /// The time in which a decree must get through the narrow links: its fragments three times at
-    /// the slowest pace. Zero without such links.
-    var transferTime: Int64 {
-        guard !links.isEmpty else { return 0 }
-        let labels = ordinary.flatMap(\.labels).reduce(0) { $0 + $1.value.utf8.count }
-        return Int64(labels / 1000 + 3) * 3 * 64_000_000
-    }
-}
-
-/// The decree in force and the number of ended jobs, before a new decree was requested.
+/// The trial of the profile `narrow`: once all is calm, the leader is asked for one more decree, which
+/// must get through the narrow links. This is the state from before that request.
 struct DecreeTrial {
     let decree: Decree
     let jobsEnded: Int
 }
 
+extension Plan {
+    /// The time in which a decree must get through the narrow links; zero without such links. It allows
+    /// for sending all fragments three times at the slowest pace.
+    var decreeTransferTime: Span {
+        guard !narrowLinks.isEmpty else { return .zero }
+        let bytesPerFragment = 1000
+        let fragmentsWithoutLabels = 3
+        let attempts = 3
+        let slowestPace = Span.milliseconds(64)
+        let labelBytes = founderEntries.flatMap(\.labels).reduce(0) { $0 + $1.value.utf8.count }
+        let fragmentCount = labelBytes / bytesPerFragment + fragmentsWithoutLabels
+        return slowestPace * (fragmentCount * attempts)
+    }
+}
+
 extension World {
-    /// Asks the leader for a decree when all is calm. Returns whether it did.
+    /// Requests the decree, and returns whether it did. That happens at most once in a world.
     mutating func beginDecreeTrial() -> Bool {
-        guard !links.isEmpty, decreeTrial == nil, agree, let leader, let decree = history.newest
+        guard !narrowLinks.isEmpty, decreeTrial == nil, hostsAgree, let leader,
+            let decree = history.newest
         else { return false }
         decreeTrial = DecreeTrial(decree: decree, jobsEnded: jobsEnded)
-        let ask = Ask(id: RequestID(faultDice.next()), command: .settings([.autoReplace: 0]))
-        trace.record(now, leader, .command, 0, "is asked: \(ask)")
-        give(.command(ask), to: leader)
+        let command = Command.settings([.autoReplace: SettingValue.off])
+        let ask = Ask(id: RequestID(faultDice.next()), command: command)
+        log(.command, on: leader, "is asked: \(ask)")
+        submit(ask, to: leader)
         return true
+    }
+
+    /// The Accept and the decree have reached every host, and have crowded out no heartbeat.
+    func decreesPassNarrowLinks() {
+        guard let trial = decreeTrial, let newest = history.newest else { return }
+        if newest.slot == trial.decree.slot || !hostsAgree {
+            violate(.decreesPassNarrowLinks, "a decree has not reached all hosts; \(hostSummary)")
+        } else if newest.epoch != trial.decree.epoch || jobsEnded != trial.jobsEnded {
+            violate(.decreesPassNarrowLinks, "a decree has ended the job")
+        }
     }
 }

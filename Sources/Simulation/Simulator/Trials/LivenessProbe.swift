@@ -11,80 +11,90 @@ struct LivenessProbe {
 
     let brokenHosts: [Int]
     /// How long the program runs on a broken host.
-    let delay: Moment
+    let delay: Span
     let remedy: Remedy
 }
 
+// The trial at the end of a world with `JobFeature.livenessProbe`.
 extension World {
-    /// The end of a world with `JobFeature.livenessProbe`.
-    mutating func playLivenessProbe() {
+    /// With more broken hosts, a round of slow probes can outlast `Rotation.memory`, and never end.
+    private static let brokenHostsMax = 2
+    /// Each broken host has two planned stops, a turn as a proven host, and one in the rotation.
+    private static let stopsPerBrokenHost = 4
+    /// A little more than the longest time for which a repaired host still counts as unready.
+    private static let timeToRegainReadiness = Span.seconds(70)
+
+    mutating func playLivenessProbeTrial() {
         guard violation == nil else { return }
         jobWatch.progress.isWatched = false
-        jobWatch.protected = nil
+        jobWatch.protectedHost = nil
         repairAllHosts()
-        var dice = Dice(seed: plan.seed, 25)
+        var dice = Dice(seed: plan.seed, stream: .trial)
         let candidates = possibleLeaders.map(\.index).shuffled(using: &dice)
-        if waive(.noProbe, if: !isElectable || candidates.count < 2) { return }
-        // With more than two broken hosts, a round can outlast `Rotation.memory`, and never end.
+        if waive(.noProbe, if: !canElect || candidates.count < 2) { return }
         let probe = LivenessProbe(
-            brokenHosts: Array(candidates.dropFirst().prefix(2)),
-            delay: dice.pick(Moment.seconds(1)...Moment.seconds(300)),
-            remedy: dice.choose(LivenessProbe.Remedy.allCases) ?? .nothing
+            brokenHosts: Array(candidates.dropFirst().prefix(Self.brokenHostsMax)),
+            delay: dice.pick(Span.seconds(1)...Span.minutes(5)),
+            remedy: dice.pick(from: LivenessProbe.Remedy.allCases)
         )
-        if dice.one(in: 3) { order(.settings([.preemptAfter: 10_000]), on: leader) }
+        if dice.one(in: 3) {
+            submit(.settings([.preemptAfter: SettingValue.duration(.seconds(10))]), to: leader)
+        }
         moveJob(toPreferred: probe.brokenHosts)
         jobEscapesProbe(probe)
     }
 
     private mutating func repairAllHosts() {
-        mendAllPaths()
+        cuts.removeAll()
         for host in hosts.indices {
             hosts[host].staysDown = false
             hosts[host].machine.defect = nil
             endJobFaults(on: host)
-            boot(host)
+            startDaemon(on: host)
         }
-        // The longest recovery delay is a minute.
-        _ = pass(bound + .seconds(70))
+        advance(by: electionBound + Self.timeToRegainReadiness)
     }
 
-    /// Sets up the worst case, in which the priorities never lead to a healthy host.
-    mutating func moveJob(toPreferred broken: [Int]) {
-        for host in possibleLeaders where !broken.contains(host.index) {
-            order(.set(name: host.node.name, MemberChange(priority: 1)), on: leader)
+    /// Sets up the worst case: the job is on a broken host, and all healthy ones have a lower priority.
+    mutating func moveJob(toPreferred brokenHosts: [Int]) {
+        for host in possibleLeaders where !brokenHosts.contains(host.index) {
+            submit(.set(name: host.node.name, MemberChange(priority: 1)), to: leader)
         }
-        order(.transfer(to: hosts[broken[0]].node.name), on: leader)
-        _ = pass(plan.lease + setup.holdLimit.nanoseconds)
+        submit(.transfer(to: brokenHosts.first.map { hosts[$0].node.name }), to: leader)
+        advance(by: plan.lease + setup.holdLimit)
     }
 
-    mutating func fire(_ probe: LivenessProbe, on host: Int) {
-        terminateProgram(on: host)
-        _ = pass(.seconds(1))
-        guard probe.remedy != .nothing, !leads(host) else { return }
-        crash(host, power: probe.remedy == .reboot)
-        queue.plan(.boot(host: host), at: now + .seconds(1))
-    }
-
-    /// A job that a probe keeps stopping reaches a healthy host. Returns after how many stops.
+    /// A job that a probe keeps stopping reaches a healthy host.
+    /// Returns how many stops that took.
     @discardableResult
     mutating func jobEscapesProbe(_ probe: LivenessProbe) -> Int {
-        let text = "IS PROBED after \(Span(nanoseconds: probe.delay)); remedy: \(probe.remedy)"
-        for host in probe.brokenHosts { trace.record(now, host, .defect, 0, text) }
-        let healthy = hosts.indices.filter { !probe.brokenHosts.contains($0) }
-        // Each broken host has two planned stops, a turn as a proven host, and one in the rotation.
-        let allowedStops = probe.brokenHosts.count * 4
-        let deadline = now + (probe.delay + .minutes(1)) * Moment(allowedStops + 1)
+        for host in probe.brokenHosts {
+            log(.defect, on: host, "IS PROBED after \(probe.delay); remedy: \(probe.remedy)")
+        }
+        let healthyHosts = hosts.indices.filter { !probe.brokenHosts.contains($0) }
+        let allowedStops = probe.brokenHosts.count * Self.stopsPerBrokenHost
+        let longestTurn: Span = probe.delay + .minutes(1)
+        let deadline = now + longestTurn * (allowedStops + 1)
         var stops = 0
         while stops <= allowedStops, now < deadline {
-            if violation != nil || healthy.contains(where: isJobUp) { return stops }
-            if let start = startedJobs.last, isJobUp(start.host), now >= start.time + probe.delay {
+            if violation != nil || healthyHosts.contains(where: isJobUp) { return stops }
+            if let start = startedJobs.last, isJobUp(start.host), now >= start.moment + probe.delay
+            {
                 fire(probe, on: start.host)
                 stops += 1
             } else {
-                _ = pass(.milliseconds(100))
+                advance(by: Self.jobPollInterval)
             }
         }
-        violate("jobEscapesProbe", "the job has reached no healthy host after \(stops) stops")
+        violate(.jobEscapesProbe, "the job has reached no healthy host after \(stops) stops")
         return stops
+    }
+
+    private mutating func fire(_ probe: LivenessProbe, on host: Int) {
+        terminateProgram(on: host)
+        advance(by: .seconds(1))
+        guard probe.remedy != .nothing, !leads(host) else { return }
+        crash(host, losingPower: probe.remedy == .reboot)
+        schedule(.startDaemon(host: host), after: .seconds(1))
     }
 }

@@ -3,135 +3,158 @@
 import Election
 import Paxos
 
-// A world with the fault `recovery` that still has one cluster at its end plays one of three trials
-// (R25, recovery). A round lasts long enough for an election, and for a host to give way.
-//
-//     round       0                        1, 2, …                         last
-//     needed      n2, n3 fail; recover n1  n2 and n3 return together       both have stopped
-//     mistaken    recover n1               n2, then n3 loses power         neither has stopped
-//     frozen      n2, n3 freeze            recover n1; n2 and n3 continue  both have stopped
-//
-// A frozen process reads nothing, so its datagrams queue up. Its clock may stand still as well.
-
-struct ReturnTrial {
-    struct Freeze {
-        let survivor: Int
-        let since: Moment
-        let stopsClocks: Bool
+/// The trial of what happens when the other members meet a recovered survivor (R25, recovery). A world
+/// with the fault `recovery` plays it if it still has only one cluster at its end.
+struct RecoveryTrial {
+    enum Kind: Equatable {
+        /// The others have lost power. They return together after the recovery, and must give way.
+        case lostMajority
+        /// The others were running all along. They restart one after another, and must not give way.
+        case mistaken
+        /// The others have been paused since that moment, and their packets queue up. They continue
+        /// after the recovery, and must give way.
+        case pausedMajority(survivor: Int, since: Moment, stopsClocks: Bool)
     }
 
-    let isMistaken: Bool
+    let kind: Kind
     /// The members other than the survivor.
     let others: [Int]
+    /// The newest decree before the recovery.
     let newest: Decree
+    /// How many rounds have been played. Each is long enough for an election, and for a host to give way.
     var round = 0
-    /// A host that gives way before this time has not waited for a new leader.
-    var waitsUntil: Moment = 0
-    var freeze: Freeze?
+    /// A host that gives way before this moment has not waited for a new leader.
+    var waitsUntil = Moment.zero
 
-    /// Hosts whose clocks stood still cannot know of the outage before they reach the survivor.
-    var mayElect: Bool { isMistaken || freeze?.stopsClocks ?? false }
+    /// Whether the others may elect a leader. Hosts whose clocks stood still cannot know of the outage
+    /// before they reach the survivor.
+    var mayElect: Bool {
+        switch kind {
+        case .lostMajority: false
+        case .mistaken: true
+        case .pausedMajority(_, _, let stopsClocks): stopsClocks
+        }
+    }
 }
 
 extension World {
-    mutating func beginReturnTrial() {
-        // A host that has moved may not find the survivor, which R25 does not promise.
-        guard plan.has(.recovery), histories.count == 1, !plan.has(.move), !hasCopies, agree,
+    private static let mistakenRestartsMax = 3
+
+    /// The time without a leader after which a host no longer waits for an election (R25).
+    var longOutage: Span { max(plan.lease * 5, .seconds(10)) }
+
+    /// A time that is a long outage even on the slowest clock.
+    private var certainLongOutage: Span { longOutage * 5 / 4 }
+
+    private var roundDuration: Span { electionBound + plan.lease * 3 }
+
+    mutating func beginRecoveryTrial() {
+        // A host that has moved may not find the survivor, and R25 does not promise that it does.
+        guard plan.has(.recovery), !hasSeveralClusters, !plan.has(.move), !hasCopies, hostsAgree,
             let newest = history.newest, newest.state.pause == nil, !newest.state.expectsPromotion
         else { return }
         let members = hosts.indices.filter { host in
             hosts[host].process != nil && newest.state.member(hosts[host].node) != nil
         }
         let voters = members.filter { newest.quorum.contains(hosts[$0].node) }
-        guard voters.count >= 3, let survivor = voters.randomElement(using: &faultDice) else {
-            return
-        }
-        let others = members.filter { $0 != survivor }
-        let isMistaken = faultDice.one(in: 2)
-        // The seed decides this without dice, so that the other worlds stay as they were.
-        if plan.seed % 5 == 1, let leader {
+        guard voters.count >= Quorum.smallestFaultTolerantSize,
+            let survivor = voters.randomElement(using: &faultDice)
+        else { return }
+        let kind: RecoveryTrial.Kind = faultDice.one(in: 2) ? .mistaken : .lostMajority
+        if plan.pausesMajorityInTrial, let leader {
             // Only a survivor that has led leaves heartbeats in the sockets of the others.
-            return freeze(
-                members.filter { $0 != leader },
-                beside: leader,
-                newest,
-                stopsClocks: false
-            )
+            pause(members, except: leader, stopsClocks: false, newest: newest)
+        } else if plan.stopsClocksInTrial {
+            pause(members, except: survivor, stopsClocks: true, newest: newest)
+        } else {
+            let others = members.filter { $0 != survivor }
+            recover(survivor, for: RecoveryTrial(kind: kind, others: others, newest: newest))
         }
-        if plan.seed % 5 == 2 { return freeze(others, beside: survivor, newest, stopsClocks: true) }
-        for host in others where !isMistaken {
-            crash(host, power: true)
-            hosts[host].staysDown = true
+    }
+
+    private mutating func recover(_ survivor: Int, for trial: RecoveryTrial) {
+        if trial.kind == .lostMajority {
+            for host in trial.others { powerOff(host) }
         }
         beginCluster(on: survivor)
-        guard histories.count > 1, !isMistaken || isElectable(0) else { return }
-        returnTrial = ReturnTrial(isMistaken: isMistaken, others: others, newest: newest)
-        // A clock may gain a tenth.
-        let waitsUntil = now + longOutage * 9 / 10
-        returnTrial?.waitsUntil = waitsUntil
-        isOver = false
-        queue.plan(.returnRound, at: now + bound + plan.lease * 3)
+        guard hasSeveralClusters, trial.kind == .lostMajority || canElect(in: Self.firstCluster)
+        else {
+            return
+        }
+        var trial = trial
+        trial.waitsUntil = now + longOutage.onFastestClock
+        begin(trial, firstRoundAfter: roundDuration)
     }
 
-    /// The time after which a host no longer waits for an election (R25).
-    var longOutage: Int64 { max(plan.lease * 5, .seconds(10)) }
-
-    private mutating func freeze(
-        _ others: [Int],
-        beside survivor: Int,
-        _ newest: Decree,
-        stopsClocks: Bool
+    private mutating func pause(
+        _ members: [Int],
+        except survivor: Int,
+        stopsClocks: Bool,
+        newest: Decree
     ) {
+        let others = members.filter { $0 != survivor }
         for host in others {
-            trace.record(now, host, .freeze, 1, stopsClocks ? "FREEZES, with its clock" : "FREEZES")
+            log(.pausedForTrial, on: host, stopsClocks ? "FREEZES, with its clock" : "FREEZES")
             hosts[host].process?.isPaused = true
         }
-        returnTrial = ReturnTrial(isMistaken: false, others: others, newest: newest)
-        returnTrial?.freeze = .init(survivor: survivor, since: now, stopsClocks: stopsClocks)
-        isOver = false
-        queue.plan(.returnRound, at: now + longOutage * 5 / 4 + plan.lease)
+        let trial = RecoveryTrial(
+            kind: .pausedMajority(survivor: survivor, since: now, stopsClocks: stopsClocks),
+            others: others,
+            newest: newest
+        )
+        begin(trial, firstRoundAfter: certainLongOutage + plan.lease)
     }
 
-    private mutating func playFrozenRound(_ trial: ReturnTrial, _ freeze: ReturnTrial.Freeze) {
-        switch trial.round {
-        case 0:
-            beginCluster(on: freeze.survivor)
-            isOver = histories.count == 1
-            boot(freeze.survivor)
-            // A survivor that has run for long reveals the freeze. Hosts whose clocks ran must notice it
-            // without that help, so they continue at once.
-            let wait = freeze.stopsClocks ? bound + plan.lease * 3 : plan.lease / 2
-            queue.plan(.returnRound, at: now + wait)
-        case 1:
-            for host in trial.others where freeze.stopsClocks {
-                hosts[host].clock.stoodStill(from: freeze.since, until: now)
+    private mutating func begin(_ trial: RecoveryTrial, firstRoundAfter delay: Span) {
+        recoveryTrial = trial
+        isOver = false
+        schedule(.recoveryTrialRound, after: delay)
+    }
+
+    mutating func playRecoveryTrialRound() {
+        guard let trial = recoveryTrial else { return }
+        recoveryTrial?.round += 1
+        switch (trial.kind, round: trial.round) {
+        case (.mistaken, let round):
+            mistakesStopNoMajority(trial)
+            if round < min(Self.mistakenRestartsMax, trial.others.count) {
+                bringBack([trial.others[round]])
+            } else {
+                isOver = true
+            }
+        case (.lostMajority, round: 0): bringBack(trial.others)
+        case (.pausedMajority(let survivor, _, let stopsClocks), round: 0):
+            beginCluster(on: survivor)
+            isOver = !hasSeveralClusters
+            startDaemon(on: survivor)
+            // A survivor that has run for long reveals the pause. Hosts whose clocks kept running must
+            // notice it without that help, so they continue at once.
+            schedule(.recoveryTrialRound, after: stopsClocks ? roundDuration : plan.lease / 2)
+        case (.pausedMajority(_, let since, let stopsClocks), round: 1):
+            for host in trial.others where stopsClocks {
+                hosts[host].clock.standStill(from: since, until: now)
             }
             for host in trial.others {
-                if let run = hosts[host].process?.run { wake(host, run) }
+                if let run = hosts[host].process?.run { resumeDaemon(on: host, run: run) }
             }
-            queue.plan(.returnRound, at: now + longOutage * 5 / 4 + bound + plan.lease * 3)
-        default:
+            schedule(.recoveryTrialRound, after: certainLongOutage + roundDuration)
+        case (.lostMajority, _), (.pausedMajority, _):
             returningHostsGiveWay(trial)
             isOver = true
         }
     }
 
-    mutating func playReturnRound() {
-        guard let trial = returnTrial else { return }
-        returnTrial?.round += 1
-        if let freeze = trial.freeze { return playFrozenRound(trial, freeze) }
-        if trial.isMistaken { mistakesStopNoMajority(trial) }
-        guard trial.round < (trial.isMistaken ? min(3, trial.others.count) : 1) else {
-            if !trial.isMistaken { returningHostsGiveWay(trial) }
-            isOver = true
-            return
-        }
-        for host in trial.isMistaken ? [trial.others[trial.round]] : trial.others {
-            crash(host, power: true)
+    /// Boots these hosts, cutting the power of those that still run, and schedules the next round.
+    private mutating func bringBack(_ returning: [Int]) {
+        for host in returning {
+            crash(host, losingPower: true)
             hosts[host].staysDown = false
-            trace.record(now, host, .absence, 0, "RETURNS")
-            queue.plan(.boot(host: host), at: now + faultDice.pickLog(1_000_000...plan.lease))
+            log(.absence, on: host, "RETURNS")
+            schedule(
+                .startDaemon(host: host),
+                after: faultDice.pickLog(.milliseconds(1)...plan.lease)
+            )
         }
-        queue.plan(.returnRound, at: now + bound + plan.lease * 3)
+        schedule(.recoveryTrialRound, after: roundDuration)
     }
 }

@@ -3,38 +3,23 @@
 import Election
 import Paxos
 
-extension World {
-    /// A leader that stays sick restarts the job at most four times, and a sick follower never
-    /// does; with late packets, the sick leader's restarts in one epoch count as one if they follow
-    /// the first within a round trip.
-    func sickHostStopsFewJobs(_ host: Int, restarts: Int, allowed: Int) {
-        guard restarts > allowed else { return }
-        violate(
-            "sickHostStopsFewJobs",
-            "the job has restarted \(restarts) times, although only \(hosts[host].node) is sick"
-        )
-    }
-
-    /// If every leader falls sick, each host gets only one turn.
-    func sickClusterMovesOneRound(moves: Int) {
-        guard moves >= hosts.count else { return }
-        violate("sickClusterMovesOneRound", "\(moves) moves among \(hosts.count) sick hosts")
-    }
-}
-
-// The profile `sick`. Random faults choose a new victim each time, so no host stays sick. Here, once
-// the cluster is back to normal after them, the same host has the same fault again and again.
-
-/// A fault that one host has at the moment.
+/// One episode of a fault that keeps returning to the same host.
 struct Sickness {
     enum Symptom: CaseIterable {
-        case paused, deaf, mute, cutOff, latePackets, slowDisk
+        case paused
+        /// The host receives no packets.
+        case deaf
+        /// The host's own packets are lost.
+        case mute
+        case cutOff
+        case latePackets
+        case slowDisk
     }
 
     let host: Int
     let symptom: Symptom
     /// How long an outage lasts, or by how much packets or syncs are late.
-    let time: Moment
+    let duration: Span
 
     func drops(_ packet: Packet) -> Bool {
         switch symptom {
@@ -45,77 +30,109 @@ struct Sickness {
         }
     }
 
-    func delay(of packet: Packet) -> Moment {
-        symptom == .latePackets && packet.to == host ? time : 0
+    func delay(of packet: Packet) -> Span {
+        symptom == .latePackets && packet.to == host ? duration : .zero
     }
 
-    func syncDelay(on other: Int) -> Moment { symptom == .slowDisk && other == host ? time : 0 }
+    func syncDelay(on syncingHost: Int) -> Span {
+        symptom == .slowDisk && syncingHost == host ? duration : .zero
+    }
 }
 
+// The trial of the profile `sick`. Random faults choose a new victim each time, so no host stays sick.
+// Here, once the cluster is back to normal after them, one host has the same fault again and again.
 extension World {
-    private static let episodes = 12
+    private enum Patient { case everyLeader, follower, leader }
 
-    mutating func playSickness() {
+    private static let episodesOfOneHost = 12
+    /// When every leader falls sick, the trial has this many episodes for each host.
+    private static let episodesPerLeader = 5
+    private static let restartsAllowedToSickLeader = 4
+
+    mutating func playSicknessTrial() {
         playPlannedHandover()
-        faultDice = Dice(seed: plan.seed, 24)
-        if plan.stopsWithCommand { transferBusyJob() }
+        faultDice = Dice(seed: plan.seed, stream: .sickness)
+        if plan.jobSubmitsCommandWhenStopping { playHandoverOfBusyJob() }
         guard violation == nil, let leader else { return }
-        switch faultDice.below(8) {
-        case 0: sickenEachLeader()
-        case 1: sicken((leader + 1) % hosts.count, allowedRestarts: 0)
-        default: sicken(leader, allowedRestarts: 4)
+        switch faultDice.pick(weighted: [Patient.everyLeader: 1, .follower: 1, .leader: 6]) {
+        case .everyLeader: sickenEveryLeader()
+        case .follower: sicken((leader + 1) % hosts.count, allowedRestarts: 0)
+        case .leader: sicken(leader, allowedRestarts: Self.restartsAllowedToSickLeader)
         }
-        awaitNormal()
+        awaitNormality()
     }
 
     private mutating func sicken(_ host: Int, allowedRestarts: Int) {
         if leads(host), faultDice.one(in: 3) {
-            // Its priority must not keep bringing the job back.
-            order(.set(name: hosts[host].node.name, MemberChange(priority: 200)), on: host)
-            order(.settings([.preemptAfter: 2000]), on: host)
-            _ = pass(plan.lease)
+            // Even a higher priority must not keep bringing the job back to the sick host.
+            submit(.setPriority(MemberEntry.highPriority, of: hosts[host].node), to: host)
+            submit(.settings([.preemptAfter: SettingValue.duration(.seconds(2))]), to: host)
+            advance(by: plan.lease)
         }
-        let symptom = faultDice.choose(Sickness.Symptom.allCases) ?? .paused
-        let time = faultDice.pick(plan.lease / 2...plan.lease * 3 / 2)
-        let before = startedJobs.count
-        for _ in 0..<Self.episodes { suffer(Sickness(host: host, symptom: symptom, time: time)) }
-        var starts = Array(startedJobs[before...])
-        if symptom == .latePackets, let first = starts.first, first.host == host {
+        let episode = Sickness(
+            host: host,
+            symptom: faultDice.pick(from: Sickness.Symptom.allCases),
+            duration: faultDice.pick(plan.lease / 2...plan.lease * 3 / 2)
+        )
+        let earlierStartCount = startedJobs.count
+        for _ in 0..<Self.episodesOfOneHost { play(episode) }
+        var restarts = Array(startedJobs[earlierStartCount...])
+        if episode.symptom == .latePackets, let first = restarts.first, first.host == host {
             // Until the acks from before the first restart have arrived, the leader cannot tell a
             // second miss from the backlog of the first; see `MissedRenewals.overdue`.
-            let backlog = first.time + 1...first.time + time
-            starts.removeAll { $0.epoch == first.epoch && backlog.contains($0.time) }
+            let backlogEnd = first.moment + episode.duration
+            restarts.removeAll {
+                $0.epoch == first.epoch && $0.moment > first.moment && $0.moment <= backlogEnd
+            }
         }
-        sickHostStopsFewJobs(host, restarts: starts.count, allowed: allowedRestarts)
+        sickHostStopsFewJobs(host, restarts: restarts.count, allowed: allowedRestarts)
     }
 
     /// The fault follows the leadership, as if the job itself overloaded its host. The pauses are too
     /// short for an election, so each new epoch is a hand-over.
-    private mutating func sickenEachLeader() {
-        let before = history.newest?.epoch ?? 0
-        for _ in 0..<hosts.count * 5 {
-            suffer(Sickness(host: leader ?? 0, symptom: .paused, time: plan.lease * 2 / 3))
+    private mutating func sickenEveryLeader() {
+        let firstEpoch = history.epoch
+        for _ in 0..<hosts.count * Self.episodesPerLeader {
+            let host = leader ?? hosts.startIndex
+            play(Sickness(host: host, symptom: .paused, duration: plan.lease * 2 / 3))
         }
-        sickClusterMovesOneRound(moves: Int((history.newest?.epoch ?? 0) - before))
+        sickClusterMovesOneRound(moves: Int(history.epoch - firstEpoch))
     }
 
     /// Plays one episode, and the healthy time after it.
-    private mutating func suffer(_ episode: Sickness) {
-        guard violation == nil, let process = hosts[episode.host].process else { return }
-        let text = "IS SICK: \(episode.symptom), \(Span(nanoseconds: episode.time))"
-        trace.record(now, episode.host, .sickness, 1, text)
+    private mutating func play(_ episode: Sickness) {
+        let host = episode.host
+        guard violation == nil, let process = hosts[host].process else { return }
+        log(.fallsSick, on: host, "IS SICK: \(episode.symptom), \(episode.duration)")
         sickness = episode
         process.isPaused = episode.symptom == .paused
         if episode.symptom == .slowDisk {
             // Only a decree makes an idle host use its disk.
-            let change = MemberChange(labels: [Label(key: "time", value: "\(now)")])
-            order(.set(name: hosts[episode.host].node.name, change))
+            let change = MemberChange(labels: [Label(key: "time", value: "\(now.timestamp)")])
+            submit(.set(name: hosts[host].node.name, change))
         }
-        let isDelay = [.latePackets, .slowDisk].contains(episode.symptom)
-        _ = pass(isDelay ? plan.lease * 8 : episode.time)
-        trace.record(now, episode.host, .sickness, 0, "IS WELL")
+        let isDelay = episode.symptom == .latePackets || episode.symptom == .slowDisk
+        advance(by: isDelay ? plan.lease * 8 : episode.duration)
+        log(.getsWell, on: host, "IS WELL")
         sickness = nil
-        wake(episode.host, process.run)
-        _ = pass(faultDice.pick(plan.lease...plan.lease * 5))
+        resumeDaemon(on: host, run: process.run)
+        advance(by: faultDice.pick(plan.lease...plan.lease * 5))
+    }
+
+    /// A leader that stays sick restarts the job at most four times, and a sick follower never
+    /// does; with late packets, the sick leader's restarts in one epoch count as one if they follow
+    /// the first within a round trip.
+    private func sickHostStopsFewJobs(_ host: Int, restarts: Int, allowed: Int) {
+        guard restarts > allowed else { return }
+        violate(
+            .sickHostStopsFewJobs,
+            "the job has restarted \(restarts) times, although only \(hosts[host].node) is sick"
+        )
+    }
+
+    /// If every leader falls sick, each host gets only one turn.
+    private func sickClusterMovesOneRound(moves: Int) {
+        guard moves >= hosts.count else { return }
+        violate(.sickClusterMovesOneRound, "\(moves) moves among \(hosts.count) sick hosts")
     }
 }

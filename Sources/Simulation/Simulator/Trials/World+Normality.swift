@@ -1,14 +1,51 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
-import JobRules
 import Paxos
 
-// Trouble must neither keep disturbing the job, nor leave marks once it has passed.
+// Trouble must leave no marks once it has passed. This trial leaves the cluster idle until it can no
+// longer be told from one that never had a fault.
 
 extension World {
-    /// What still distinguishes this cluster from one that never had a fault; nil if nothing does.
-    var abnormality: String? { hostAbnormality ?? leaseAbnormality }
+    /// A leader measures for ten minutes before it shortens its lease, and its clock may be slow.
+    private static let normalityTimeout = Span.minutes(12)
+
+    /// The wait is many times longer than the rest of a world, so outside the profile `sick`, only a
+    /// sample of the worlds with few heartbeats affords it.
+    private var affordsWaitForNormality: Bool {
+        let isSampled = plan.seed.isMultiple(of: 25) && plan.heartbeat >= .milliseconds(100)
+        return plan.profile == .sick || (isSampled && tlaWriter == nil)
+    }
+
+    mutating func awaitNormality() {
+        guard violation == nil, !hasSeveralClusters, !hasCopies, canElect, abnormality != nil else {
+            return
+        }
+        if waive(.longRecovery, if: !affordsWaitForNormality) { return }
+        let deadline = now + Self.normalityTimeout
+        var leaseDeadline = deadline
+        while violation == nil, abnormality != nil,
+            now < (hostAbnormality == nil ? leaseDeadline : deadline), let previous = history.newest
+        {
+            advance(by: plan.lease)
+            // When a suspicion ends, a priority may bring the job back. That leader has other round
+            // trips, so it measures for ten minutes of its own before it shortens the lease.
+            if now < deadline, history.newest?.preempts(previous) == true {
+                leaseDeadline = now + Self.normalityTimeout
+            }
+        }
+        clusterReturnsToNormal()
+    }
+
+    /// Twelve minutes after the last fault, the lease is as configured, no command waits, and no
+    /// running host has a penalty; if `preempt-after` moves the leadership meanwhile, the lease has
+    /// twelve minutes from that move.
+    private func clusterReturnsToNormal() {
+        if let abnormality { violate(.clusterReturnsToNormal, abnormality) }
+    }
+
+    /// Describes a mark that the faults have left; nil if there is none.
+    private var abnormality: String? { hostAbnormality ?? leaseAbnormality }
 
     private var leaseAbnormality: String? {
         // In the profile `far`, the network stays too slow for the configured lease.
@@ -18,12 +55,13 @@ extension World {
         return "the lease is still \(settings.lease)"
     }
 
-    var hostAbnormality: String? {
+    private var hostAbnormality: String? {
         guard let state = history.newest?.state else { return nil }
         for host in hosts where !host.staysDown {
             guard let process = host.process, let member = state.member(host.node) else { continue }
+            let time = localTime(on: host.index)
             if !member.isUp { return "\(host.node) still counts as down" }
-            if process.inspect({ $0.isSuspect(at: local(host.index)) }), plan.profile != .far {
+            if process.inspect({ $0.isSuspect(at: time) }), plan.profile != .far {
                 return "\(host.node) is still suspect"
             }
             if process.inspect({ $0.hasOpenCommands }) {
@@ -31,40 +69,5 @@ extension World {
             }
         }
         return nil
-    }
-
-    /// Twelve minutes after the last fault, the lease is as configured, no command waits, and no
-    /// running host has a penalty; if `preempt-after` moves the leadership meanwhile, the lease has
-    /// twelve minutes from that move.
-    func clusterReturnsToNormal() {
-        if let abnormality { violate("clusterReturnsToNormal", abnormality) }
-    }
-
-    /// A third of the worlds leave recoveries to the trial.
-    var savesRecoveryForTrial: Bool { plan.seed.isMultiple(of: 3) }
-
-    /// Leaves the cluster idle until it is back to normal, which may take ten minutes on a slow clock.
-    /// That is many times the length of a world, so outside the profile `sick` only a sample waits.
-    mutating func awaitNormal() {
-        guard violation == nil, histories.count == 1, !hasCopies, isElectable, abnormality != nil
-        else { return }
-        let isSampled =
-            plan.seed.isMultiple(of: 25) && plan.settings.heartbeat >= .milliseconds(100)
-        let waits = plan.profile == .sick || (isSampled && traceWriter == nil)
-        if waive(.longRecovery, if: !waits) { return }
-        let timeout = Moment.minutes(12)
-        let deadline = now + timeout
-        var leaseDeadline = deadline
-        while violation == nil, abnormality != nil,
-            now < (hostAbnormality == nil ? leaseDeadline : deadline), let before = history.newest
-        {
-            _ = pass(plan.lease)
-            // When a suspicion ends, a priority may bring the job back. That leader has other round
-            // trips, so it measures for ten minutes of its own before it shortens the lease.
-            if now < deadline, history.newest?.preempts(before) == true {
-                leaseDeadline = now + timeout
-            }
-        }
-        clusterReturnsToNormal()
     }
 }

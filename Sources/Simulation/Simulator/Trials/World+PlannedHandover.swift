@@ -3,58 +3,60 @@
 import Election
 import Paxos
 
+// During random faults, nobody can say which host should take over. So the profile `sick` also makes
+// planned hand-overs while all is well.
+
 extension World {
+    private enum HandoverCause: CaseIterable { case transfer, drain, stop }
+
+    /// Raises the priority of a follower, and makes the leader hand over just after that decree, while
+    /// the hosts are still confirming it in any order. Afterwards it undoes its changes.
+    mutating func playPlannedHandover() {
+        guard violation == nil, let former = leader, hosts.count > 1 else { return }
+        var dice = Dice(seed: plan.seed, stream: .trial)
+        let preferred = dice.pick(from: otherHosts(than: former))
+        let formerName = hosts[former].node.name
+        // While a job stops, all hosts usually confirm the decree, so half of the worlds have no job.
+        if dice.one(in: 2) {
+            submit(.settings([.jobs: SettingValue.off]), to: former)
+            advance(by: plan.lease * 2)
+        }
+        submit(.setPriority(MemberEntry.highPriority, of: hosts[preferred].node), to: former)
+        advance(by: plan.heartbeat / 4)
+        switch dice.pick(from: HandoverCause.allCases) {
+        case .transfer: submit(.transfer(to: nil), to: former)
+        case .drain: submit(.drain(name: formerName), to: former)
+        case .stop: stopDaemon(on: former)
+        }
+        advance(by: plan.lease * 8)
+        bestHostTakesOver(preferred, from: former)
+
+        submit(.settings([.jobs: SettingValue.on]), to: preferred)
+        submit(.undrain(name: formerName), to: preferred)
+        submit(.setPriority(MemberEntry.defaultPriority, of: hosts[preferred].node), to: preferred)
+        advance(by: plan.lease * 2)
+    }
+
+    /// Transfers the leadership away from a job that submits a command while it stops.
+    mutating func playHandoverOfBusyJob() {
+        guard violation == nil, let former = leader else { return }
+        submit(.transfer(to: nil))
+        advance(by: plan.lease * 2)
+        stoppingJobIsServed(on: former)
+    }
+
     /// On a healthy network, a planned hand-over just after a decree goes to the highest priority.
-    func bestHostTakesOver(_ best: Int, from former: Int) {
-        guard !leads(best) else { return }
+    private func bestHostTakesOver(_ preferred: Int, from former: Int) {
+        guard !leads(preferred) else { return }
         violate(
-            "bestHostTakesOver",
-            "\(hosts[former].node) has not handed over to \(hosts[best].node); " + activities
+            .bestHostTakesOver,
+            "\(hosts[former].node) has not handed over to \(hosts[preferred].node); \(hostSummary)"
         )
     }
 
     /// A transfer finishes although the job waits for a change of a label while it stops.
-    /// Called when a transfer from this host has had enough time.
-    func stoppingJobIsServed(on host: Int) {
-        guard leads(host) else { return }
-        violate("stoppingJobIsServed", "\(hosts[host].node) and its job wait for each other")
-    }
-}
-
-// During random faults, nobody can say which host should take over. So the profile `sick` also makes
-// one planned hand-over while all is well. It follows a decree, which the hosts confirm in any order.
-
-extension World {
-    mutating func playPlannedHandover() {
-        var dice = Dice(seed: plan.seed, 25)
-        guard violation == nil, let former = leader,
-            let best = dice.choose(hosts.indices.filter { $0 != former })
-        else { return }
-        let name = hosts[former].node.name
-        // While a job stops, all hosts usually confirm the decree, so half of the worlds have none.
-        if dice.one(in: 2) {
-            order(.settings([.jobs: 0]), on: former)
-            _ = pass(plan.lease * 2)
-        }
-        order(.set(name: hosts[best].node.name, MemberChange(priority: 200)), on: former)
-        _ = pass(plan.settings.heartbeat.nanoseconds / 4)
-        switch dice.below(3) {
-        case 0: order(.transfer(to: nil), on: former)
-        case 1: order(.drain(name: name), on: former)
-        default: stop(former)
-        }
-        _ = pass(plan.lease * 8)
-        bestHostTakesOver(best, from: former)
-        order(.settings([.jobs: 1]), on: best)
-        order(.undrain(name: name), on: best)
-        order(.set(name: hosts[best].node.name, MemberChange(priority: 100)), on: best)
-        _ = pass(plan.lease * 2)
-    }
-
-    mutating func transferBusyJob() {
-        guard violation == nil, let leader else { return }
-        order(.transfer(to: nil))
-        _ = pass(plan.lease * 2)
-        stoppingJobIsServed(on: leader)
+    private func stoppingJobIsServed(on former: Int) {
+        guard leads(former) else { return }
+        violate(.stoppingJobIsServed, "\(hosts[former].node) and its job wait for each other")
     }
 }

@@ -2,9 +2,9 @@
 
 import ArgumentParser
 import Explorer
-import Glibc
-import Scenarios
+import Simulator
 
+/// `electsim explore`: checks small worlds exhaustively, and prints a table with a row for each.
 struct ExploreCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "explore",
@@ -17,6 +17,11 @@ struct ExploreCommand: ParsableCommand {
             """
     )
 
+    /// The columns after the name of the world.
+    private static let columns: [(title: String, width: Int)] = [
+        ("states", 12), ("transitions", 13), ("depth", 7), ("seconds", 9), ("states/s", 11),
+    ]
+
     @Argument(help: "The world; all of them by default.")
     var world: String?
 
@@ -26,8 +31,12 @@ struct ExploreCommand: ParsableCommand {
     @Flag(help: "Print a line for each step away from the start.")
     var progress = false
 
+    private var explorations: [Exploration] {
+        Exploration.all.filter { world == nil || $0.name == world }
+    }
+
     func validate() throws {
-        if let world, !Exploration.all.contains(where: { $0.name == world }) {
+        if let world, explorations.isEmpty {
             let names = Exploration.all.map(\.name).joined(separator: ", ")
             throw ValidationError("there is no world '\(world)'; there are \(names)")
         }
@@ -35,65 +44,61 @@ struct ExploreCommand: ParsableCommand {
     }
 
     func run() throws {
-        Crash.arm()
-        let worlds = Exploration.all.filter { world == nil || $0.name == world }
-        let width = worlds.map(\.name.count).max() ?? 0
-        printLine(left("world", width) + "      states  transitions  depth  seconds   states/s")
-        var isBroken = false
-        for world in worlds {
-            Crash.name("electsim explore \(world.name)" + (depth.map { " --depth \($0)" } ?? ""))
-            let began = clock()
-            let findings = world.run(depth: depth) { depth, states, width in
-                if progress {
-                    printLine("  depth \(depth): \(states) states, \(width) of this depth")
-                }
-            }
-            let seconds = Double(clock() - began) / Double(CLOCKS_PER_SEC)
-            let row = [
-                right("\(findings.states)", 12), right("\(findings.transitions)", 13),
-                right("\(findings.depth)", 7), right(tenths(seconds), 9),
-                right("\(Int(Double(findings.states) / max(seconds, 0.001)))", 11),
-            ]
-            printLine(left(world.name, width) + row.joined() + "  " + verdict(findings))
-            if let violation = findings.violation {
-                isBroken = true
-                for line in findings.story { printLine(line) }
-                printLine("BROKEN \(violation.property): \(violation.summary)")
-            }
-        }
-        printLine(isBroken ? "FAILED" : "PASSED")
-        if isBroken { throw ExitCode(1) }
+        TrapReporter.install()
+        printLine(row("world", Self.columns.map(\.title)))
+        let failureCount = explorations.count { !explore($0) }
+        printLine(failureCount == 0 ? "PASSED" : "FAILED")
+        if failureCount > 0 { throw ExitCode.failure }
     }
 
-    private func verdict(_ findings: Findings) -> String {
+    /// Explores one world and prints its row. Returns whether every property holds there.
+    private func explore(_ exploration: Exploration) -> Bool {
+        let depthOption = depth.map { " --depth \($0)" } ?? ""
+        TrapReporter.setCommand("electsim explore \(exploration.name)\(depthOption)")
+        let stopwatch = Stopwatch()
+        let findings = exploration.run(depth: depth) { level in
+            guard progress else { return }
+            printLine(
+                "  depth \(level.depth): \(level.totalStates) states, \(level.newStates) of this depth"
+            )
+        }
+        let seconds = (stopwatch.seconds * 10).rounded() / 10
+        let cells = [
+            "\(findings.states)", "\(findings.transitions)", "\(findings.depth)", "\(seconds)",
+            "\(stopwatch.ratePerSecond(of: findings.states))",
+        ]
+        printLine(row(exploration.name, cells) + "  " + Self.verdict(on: findings))
+        guard let violation = findings.violation else { return true }
+        for line in findings.counterexample { printLine(line) }
+        printLine("BROKEN \(violation.property.rawValue): \(violation.detail)")
+        return false
+    }
+
+    private func row(_ name: String, _ cells: [String]) -> String {
+        let nameWidth = explorations.map(\.name.count).max() ?? 0
+        let aligned = zip(cells, Self.columns).map { cell, column in
+            cell.rightAligned(width: column.width)
+        }
+        return name.leftAligned(width: nameWidth) + aligned.joined()
+    }
+
+    private static func verdict(on findings: Findings) -> String {
         switch findings.outcome {
         case .complete:
-            "complete; chance that two states counted as one: \(chance(findings.collisionChance))"
+            "complete; chance that two states counted as one: \(text(ofChance: findings.collisionChance))"
         case .bounded: "bounded: all states within \(findings.depth) steps"
         case .broken: "BROKEN after \(findings.depth) steps"
         }
     }
 
-    private func chance(_ chance: Double) -> String {
-        var chance = chance
-        var exponent = 0
-        while chance < 1, exponent < 20 {
-            chance *= 10
-            exponent += 1
+    /// Writes a small probability with one digit, such as `3e-9`.
+    private static func text(ofChance chance: Double) -> String {
+        let negligibleExponent = 20
+        var mantissa = chance
+        for exponent in 0..<negligibleExponent {
+            if mantissa >= 1 { return "\(Int(mantissa))e-\(exponent)" }
+            mantissa *= 10
         }
-        return exponent == 20 ? "never" : "\(Int(chance))e-\(exponent)"
-    }
-
-    private func tenths(_ seconds: Double) -> String {
-        let tenths = Int((seconds * 10).rounded())
-        return "\(tenths / 10).\(tenths % 10)"
-    }
-
-    private func left(_ text: String, _ width: Int) -> String {
-        text + String(repeating: " ", count: max(0, width - text.count))
-    }
-
-    private func right(_ text: String, _ width: Int) -> String {
-        String(repeating: " ", count: max(0, width - text.count)) + text
+        return "never"
     }
 }

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ArgumentParser
-import Glibc
 import Simulator
 
+/// `electsim replay`: runs one seed, and can show its trace, translate it for TLC, and save its plan.
 struct ReplayCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "replay",
         abstract: "Run one seed again, and show what happened."
     )
+
+    private static let tlaSuffix = ".tla"
 
     @Argument(help: "The seed.")
     var seed: UInt64
@@ -29,38 +31,47 @@ struct ReplayCommand: ParsableCommand {
     @Option(help: ArgumentHelp("Write the plan into this file, for --plan.", valueName: "file"))
     var save: String?
 
+    /// Sends the trace to the parent process in place of any output; see `IsolatedRun`.
+    @Flag(help: .hidden)
+    var asWorker = false
+
     func validate() throws {
-        if let tla, !tla.hasSuffix(".tla") {
-            throw ValidationError("--tla needs a file name that ends in .tla")
+        if let tla, !tla.hasSuffix(Self.tlaSuffix) {
+            throw ValidationError("--tla needs a file name that ends in \(Self.tlaSuffix)")
         }
     }
 
     func run() throws {
-        Crash.arm()
-        let plan = try world.plan(seed)
-        if let save { try write(plan.fileText, to: save) }
-        Crash.name(plan.command + " --trace")
-        printLine(plan.table)
-        printLine("")
-        let traceWriter = tla.map { _ in TLATraceWriter(plan) }
-        let run = Run(plan, trace: trace ? { printLine($0) } : nil, traceWriter: traceWriter)
-        if let tla, let traceWriter { try write(traceWriter, to: tla) }
+        TrapReporter.install()
+        let plan = try world.plan(seed: seed)
+        if asWorker { return IsolatedRun.serve(plan) }
+        if let save { try writeFile(plan.fileText, to: save) }
+        TrapReporter.setCommand("\(plan.command()) --trace")
+        printLine(plan.table + "\n")
+
+        let tlaWriter = tla == nil ? nil : TLATraceWriter(plan)
+        let run = Run(
+            plan,
+            tlaWriter: tlaWriter,
+            trace: trace ? { printLine($0.description) } : nil
+        )
+        if let tla, let tlaWriter { try Self.writeModule(of: tlaWriter, to: tla) }
         if let violation = run.violation {
-            if !trace { tail(of: plan) }
+            if !trace { printLine(plan.traceTail().joined(separator: "\n")) }
             printLine("\nhash \(run.hashText)")
-            printLine("FAILED \(violation.property): \(violation.detail)")
-            throw ExitCode(1)
+            printLine("FAILED \(violation)")
+            throw ExitCode.failure
         }
-        printLine("\(run.events) events, \(run.decrees) decrees, hash \(run.hashText)")
+        printLine("\(run.eventCount) events, \(run.decreeCount) decrees, hash \(run.hashText)")
         printLine("PASSED")
     }
-}
 
-/// The name of the file is the name of the module.
-private func write(_ traceWriter: TLATraceWriter, to path: String) throws {
-    let name = path.split(separator: "/").last?.dropLast(".tla".count) ?? ""
-    guard let module = traceWriter.module(named: String(name)) else {
-        throw Failure("the trace is empty: the model has no action for what happened")
+    /// TLC demands that a module has the name of its file.
+    private static func writeModule(of writer: TLATraceWriter, to path: String) throws {
+        let name = path.split(separator: "/").last?.dropLast(tlaSuffix.count) ?? ""
+        guard let module = writer.module(named: String(name)) else {
+            throw CommandFailure("the trace is empty: the model has no action for what happened")
+        }
+        try writeFile(module, to: path)
     }
-    try write(module, to: path)
 }

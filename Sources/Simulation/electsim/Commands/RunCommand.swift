@@ -1,18 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ArgumentParser
+import Election
 import Glibc
-import Linux
 import Simulator
 
+/// `electsim run`: runs a range of seeds, reports each failure, and sums up the rest.
 struct RunCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "run",
         abstract: "Run many seeds, each once."
     )
 
-    @Option(help: "The seeds, as FIRST..LAST.")
-    var seeds: SeedRange
+    @Option(
+        name: .customLong("seeds"),
+        help: ArgumentHelp("The seeds, as FIRST..LAST.", valueName: "seeds")
+    )
+    var range: SeedRange
 
     @OptionGroup var world: WorldOptions
 
@@ -28,97 +32,85 @@ struct RunCommand: ParsableCommand {
     @Flag(help: "Count the seeds that reach each rare situation; fail if one is never reached.")
     var situations = false
 
+    /// With `-j`, each worker gets these two, and runs the seeds that leave its index as the remainder.
     @Option(help: .hidden)
-    var part: Int?
+    var workerIndex: UInt64?
 
     @Option(help: .hidden)
-    var parts = 1
+    var workerCount: UInt64 = 1
 
     func run() throws {
-        Crash.arm()
-        let began = clock()
-        // Report a wrong file once, and not in each process.
-        _ = try world.plan(seeds.first)
-        var tally = try isParallel && part == nil ? spread() : runPart()
-        if part != nil { return printLine(tally.line) }
-        let seconds = Double(clock() - began) / Double(CLOCKS_PER_SEC)
+        TrapReporter.install()
+        if workerIndex != nil { return try runSeeds { $0.sendToParent() } }
+        // A wrong plan file is reported once here, and not by each worker.
+        _ = try world.plan(seed: range.seeds.lowerBound)
+
+        let stopwatch = Stopwatch()
+        let (tally, trapCount) = try collectResults()
+        var failureCount = tally.failureCount + trapCount
         if situations {
-            for (count, situation) in zip(tally.reached, Situation.allCases) {
-                row(count == 0 ? "NEVER" : "\(count)", situation.rawValue)
-                if count == 0 { tally.failed += 1 }
-            }
+            for line in tally.situationLines { printLine(line) }
+            failureCount += tally.unreachedSituationCount
         }
-        for (count, excuse) in zip(tally.excused, Excuse.allCases) where count > 0 {
-            row("\(count)", "no job: \(excuse.rawValue)")
-        }
-        for (count, waiver) in zip(tally.waived, Waiver.allCases) where count > 0 {
-            row("\(count)", waiver.rawValue)
-        }
-        for line in tally.progressLines { printLine(line) }
-        printLine(tally.text)
-        let digits = String(tally.hash, radix: 16)
-        let pace = isParallel ? "" : ", \(Int(Double(tally.events) / max(seconds, 0.001))) events/s"
-        printLine("hash \(digits)\(pace)")
-        printLine(tally.failed == 0 ? "PASSED" : "FAILED \(tally.failed)")
-        if tally.failed > 0 { throw ExitCode(1) }
+        for line in tally.lines { printLine(line) }
+        // The stopwatch does not see the time of the workers.
+        let rate = isParallel ? "" : ", \(stopwatch.ratePerSecond(of: tally.eventCount)) events/s"
+        printLine("hash \(String(tally.hash, radix: 16))\(rate)")
+        printLine(failureCount == 0 ? "PASSED" : "FAILED \(failureCount)")
+        if failureCount > 0 { throw ExitCode.failure }
     }
 
-    private func row(_ number: String, _ text: String) {
-        printLine(String(repeating: " ", count: max(0, 7 - number.count)) + "\(number)  \(text)")
-    }
-
-    private func runPart() throws -> Tally {
+    /// Runs the seeds here or in workers. A worker that traps has printed its own report.
+    private func collectResults() throws -> (tally: Tally, trapCount: Int) {
         var tally = Tally()
-        let total = seeds.last - seeds.first + 1
-        for seed in seeds.first...seeds.last where Int(seed % UInt64(parts)) == part ?? 0 {
-            let plan = try world.plan(seed)
-            Crash.name(plan.command)
+        var progress = ProgressLine()
+        var finishedCount = 0
+        defer { progress.clear() }
+        func handle(_ message: WorkerMessage) {
+            switch message {
+            case .summary(let summary):
+                tally.add(summary)
+                let seedCount = range.seeds.upperBound - range.seeds.lowerBound + 1
+                progress.show("\(tally.seedCount) of \(seedCount) seeds")
+            case .output(let text):
+                progress.clear()
+                printLine(text)
+            case .finished: finishedCount += 1
+            case .traceLine: break
+            }
+        }
+        guard isParallel else {
+            try runSeeds(reportingTo: handle)
+            return (tally, trapCount: 0)
+        }
+        let coreCount = max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN)))
+        let arguments = CommandLine.arguments.dropFirst() + ["--worker-count", "\(coreCount)"]
+        let workers = (0..<coreCount).compactMap {
+            Worker(arguments: arguments + ["--worker-index", "\($0)"])
+        }
+        Worker.receiveAll(from: workers, handle)
+        return (tally, trapCount: coreCount - finishedCount)
+    }
+
+    private func runSeeds(reportingTo report: (WorkerMessage) -> Void) throws {
+        for seed in range.seeds where seed % workerCount == workerIndex ?? 0 {
+            let plan = try world.plan(seed: seed)
+            TrapReporter.setCommand(plan.command())
             let run = Run(plan)
-            tally.add(run)
-            if list {
-                printLine(
-                    "\(seed) \(run.hashText) \(run.events) \(run.decrees) \(run.election ?? -1)"
-                )
-            }
-            if part == nil {
-                Progress.show("\(tally.seeds) of \(total) seeds")
-            } else if tally.seeds % 50 == 0 {
-                printLine("AT \(tally.seeds)")
-            }
+            if list { report(.output(Self.listLine(for: run))) }
+            report(.summary(RunSummary(run)))
             if let violation = run.violation {
-                if part == nil { Progress.clear() }
-                report(violation, of: plan)
+                report(.output(plan.report(of: violation)))
                 if !keepGoing { break }
             }
         }
-        if part == nil { Progress.clear() }
-        return tally
+        report(.finished)
     }
 
-    /// Runs one process for each core.
-    private func spread() -> Tally {
-        let cores = max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN)))
-        var arguments = CommandLine.arguments.filter { $0 != "-j" }
-        arguments += ["--parts", "\(cores)", "--part"]
-        let workers = (0..<cores).map { Worker(arguments + ["\($0)"]) }
-        var tally = Tally()
-        var done = Array(repeating: 0, count: workers.count)
-        var isWhole = Array(repeating: false, count: workers.count)
-        Worker.collect(workers) { worker, line in
-            if let part = Tally(line: line) {
-                tally.add(part)
-                isWhole[worker] = true
-            } else if line.hasPrefix("AT "), let count = Int(line.dropFirst(3)) {
-                done[worker] = count
-                Progress.show("\(done.reduce(0, +)) of \(seeds.last - seeds.first + 1) seeds")
-            } else {
-                Progress.clear()
-                printLine(line)
-            }
-        }
-        Progress.clear()
-        // A process without a result has trapped, and has printed that itself.
-        tally.failed += isWhole.filter { !$0 }.count
-        return tally
+    private static func listLine(for run: Run) -> String {
+        // The guide documents -1 for a world that did not have to agree.
+        let electionTime = run.electionTime?.nanoseconds ?? -1
+        return
+            "\(run.plan.seed) \(run.hashText) \(run.eventCount) \(run.decreeCount) \(electionTime)"
     }
 }

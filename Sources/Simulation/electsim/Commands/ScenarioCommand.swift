@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ArgumentParser
-import Explorer
-import Glibc
 import Scenarios
 
+/// `electsim scenario`: plays one scripted failure from the literature on the real code.
 struct ScenarioCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "scenario",
@@ -19,13 +18,13 @@ struct ScenarioCommand: ParsableCommand {
     var svg: String?
 
     func run() throws {
-        guard let name else { return ListCommand.list() }
+        guard let name else { return ListCommand().run() }
         guard let scenario = Scenario.named(name) else {
             throw ValidationError("there is no story \(name); 'electsim list' lists them")
         }
         let performance = scenario.perform()
         print(performance.text, terminator: "")
-        if let svg { try write(performance.svg, to: svg) }
-        if !performance.holds { throw ExitCode(1) }
+        if let svg { try writeFile(performance.svg, to: svg) }
+        if !performance.holds { throw ExitCode.failure }
     }
 }

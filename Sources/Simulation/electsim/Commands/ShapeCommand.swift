@@ -5,6 +5,7 @@ import Config
 import Election
 import Simulator
 
+/// `electsim shape`: simulates an operator's own cluster, and advises a lease for it.
 struct ShapeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "shape",
@@ -16,135 +17,180 @@ struct ShapeCommand: ParsableCommand {
             """
     )
 
+    private static let headingWidth = 17
+    private static let ppmPerPercent = 10_000.0
+
     @Option(help: "How many voters there are, 1 to 15.")
     var members = 3
 
-    @Option(help: "The time to another host and back, as ping prints it.", transform: span)
+    @Option(help: "The time to another host and back, as ping prints it.", transform: parseSpan)
     var roundTrip = Span.microseconds(200)
 
-    @Option(help: "How long a sync of the state directory takes.", transform: span)
+    @Option(help: "How long a sync of the state directory takes.", transform: parseSpan)
     var sync = Span.milliseconds(1)
 
-    @Option(help: "How many packets are lost, as 2%.", transform: share)
+    @Option(help: "How many packets are lost, as 2%.", transform: parsePPM)
     var loss = 0
 
-    @Option(help: "The lease that is set.", transform: span)
+    @Option(help: "The lease that is set.", transform: parseSpan)
     var lease = Span.milliseconds(500)
 
-    @Option(help: "The heartbeat that is set. Default: a fifth of the lease.", transform: span)
+    @Option(help: "The heartbeat that is set. Default: a fifth of the lease.", transform: parseSpan)
     var heartbeat: Span?
 
-    @Option(help: "How long the leader's link is silent, about twice a minute.", transform: span)
+    @Option(
+        help: "How long the leader's link is silent, about twice a minute.",
+        transform: parseSpan
+    )
     var silence = Span.zero
 
     @Option(help: "How many followers are down while the job is watched.")
     var down = 0
 
-    @Option(help: "How long the job is watched.", transform: span)
-    var watch = Span.milliseconds(600_000)
+    @Option(help: "How long the job is watched.", transform: parseSpan)
+    var watch = Span.seconds(600)
 
     @Option(help: "How many times the leader's host fails.")
     var failures = 50
 
-    private var longestHeartbeat: Span { .milliseconds(lease.millisecondsUp / 3) }
+    /// How many voters can fail while a majority is left.
+    private var spareVoters: Int { (members - 1) / 2 }
 
     func validate() throws {
-        guard (1...15).contains(members) else {
-            throw ValidationError("--members must be from 1 to 15")
+        func require<Value: Comparable>(
+            _ value: Value,
+            in range: ClosedRange<Value>,
+            _ message: String
+        ) throws {
+            if !range.contains(value) { throw ValidationError(message) }
         }
-        guard (Span.milliseconds(20)...Span.milliseconds(60_000)).contains(lease) else {
-            throw ValidationError("--lease must be from 20ms to 60s")
-        }
-        guard max(roundTrip, sync) <= .milliseconds(10_000) else {
-            throw ValidationError("--round-trip and --sync must be at most 10s")
-        }
-        if let heartbeat, heartbeat < .milliseconds(1) || heartbeat > longestHeartbeat {
-            throw ValidationError("--heartbeat must be from 1ms to a third of the lease")
-        }
-        guard silence <= .milliseconds(60_000) else {
-            throw ValidationError("--silence must be at most 60s")
-        }
-        guard (0...(members - 1) / 2).contains(down) else {
-            throw ValidationError(
-                "--down must be from 0 to \((members - 1) / 2), to leave a majority"
+        try require(
+            members,
+            in: 1...Plan.founderCountMax,
+            "--members must be from 1 to \(Plan.founderCountMax)"
+        )
+        try require(
+            lease,
+            in: .milliseconds(20)...(.seconds(60)),
+            "--lease must be from 20ms to 60s"
+        )
+        try require(
+            max(roundTrip, sync),
+            in: .zero...(.seconds(10)),
+            "--round-trip and --sync must be at most 10s"
+        )
+        if let heartbeat {
+            let allowed = Span.milliseconds(1)...Span.milliseconds(lease.millisecondsUp / 3)
+            try require(
+                heartbeat,
+                in: allowed,
+                "--heartbeat must be from 1ms to a third of the lease"
             )
         }
-        guard (Span.milliseconds(60_000)...Span.milliseconds(86_400_000)).contains(watch) else {
-            throw ValidationError("--watch must be from 1min to 24h")
-        }
-        guard (1...10_000).contains(failures) else {
-            throw ValidationError("--failures must be from 1 to 10000")
-        }
+        try require(silence, in: .zero...(.seconds(60)), "--silence must be at most 60s")
+        try require(
+            down,
+            in: 0...spareVoters,
+            "--down must be from 0 to \(spareVoters), to leave a majority"
+        )
+        try require(
+            watch,
+            in: .seconds(60)...(.seconds(24 * 60 * 60)),
+            "--watch must be from 1min to 24h"
+        )
+        try require(failures, in: 1...10_000, "--failures must be from 1 to 10000")
     }
 
     func run() throws {
-        Crash.arm()
+        TrapReporter.install()
         var shape = Shape(
-            members: members,
+            memberCount: members,
             roundTrip: roundTrip,
-            sync: sync,
+            syncTime: sync,
             lossPPM: loss,
             lease: lease
         )
         shape.heartbeat = heartbeat ?? shape.heartbeat
-        shape.silence = silence
-        shape.down = down
-        let outcome = shape.play(failures: members > 2 ? failures : 0)
-        if members > 2 {
-            printLine(
-                "failover         \(text(outcome.median)) in the median, \(text(outcome.worst)) at worst"
-            )
-            printLine("by the sum       \(text(outcome.bound)) at worst, if no packet is lost")
-        } else {
-            printLine("failover         none: \(members) voters have none to spare")
-        }
-        let share = Double(outcome.leaderlessPPM) / 10_000
-        printLine(
-            "without a leader \((share * 100).rounded() / 100) % of the time in which all hosts run"
-        )
+        shape.outage = silence
+        shape.downCount = down
+
+        let failovers = shape.measureFailovers(count: spareVoters > 0 ? failures : 0)
+        report(failovers)
         let job = shape.watchJob(for: watch)
-        if let job {
-            let silences = job.silences > 0 ? " with \(job.silences) silences" : ""
-            printLine(
-                "job ended        \(job.ended) times under the same leader, "
-                    + "\(job.leaderChanges) by a new one, in \(text(watch))\(silences)"
+        if let job { report(job) }
+        // The leader may have had to choose a longer lease than the one that is set.
+        shape.lease = max(lease, failovers.lease, job?.lease ?? lease)
+        reportMargin(of: shape)
+        reportAdvice(shape.advised())
+    }
+
+    private func report(_ failovers: Shape.FailoverOutcome) {
+        if spareVoters > 0 {
+            printRow(
+                "failover",
+                "\(text(failovers.median)) in the median, \(text(failovers.worst)) at worst"
             )
+            printRow("by the sum", "\(text(failovers.bound)) at worst, if no packet is lost")
+        } else {
+            printRow("failover", "none: \(members) voters have none to spare")
         }
-        shape.lease = max(lease, outcome.lease, job?.lease ?? lease)
-        printLine(
-            "job survives     \(text(shape.margin.silence)) of silence, then has "
-                + "\(text(shape.margin.timeToStop)) to stop"
+        let percent = Double(failovers.leaderlessPPM) / Self.ppmPerPercent
+        let rounded = (percent * 100).rounded() / 100
+        printRow("without a leader", "\(rounded) % of the time in which all hosts run")
+    }
+
+    private func report(_ job: Shape.JobOutcome) {
+        let outages = job.outageCount > 0 ? " with \(job.outageCount) silences" : ""
+        printRow(
+            "job ended",
+            "\(job.jobsEnded) times under the same leader, "
+                + "\(job.leaderChanges) by a new one, in \(text(watch))\(outages)"
+        )
+    }
+
+    private func reportMargin(of shape: Shape) {
+        let margin = shape.margin
+        printRow(
+            "job survives",
+            "\(text(margin.silence)) of silence, then has \(text(margin.timeToStop)) to stop"
         )
         if shape.lease > lease {
-            printLine(
-                "lease in force   \(text(shape.lease)): no leader could hold \(text(lease)) safely"
+            printRow(
+                "lease in force",
+                "\(text(shape.lease)): no leader could hold \(text(lease)) safely"
             )
         }
-        guard let advice = shape.advised() else {
-            return printLine("lease to set     none suits this cluster")
-        }
-        printLine("lease to set     \(text(advice.lease))")
-        printLine("heartbeat to set \(text(advice.heartbeat))")
     }
 
+    private func reportAdvice(_ advised: Shape?) {
+        guard let advised else { return printRow("lease to set", "none suits this cluster") }
+        printRow("lease to set", text(advised.lease))
+        printRow("heartbeat to set", text(advised.heartbeat))
+    }
+
+    private func printRow(_ heading: String, _ value: String) {
+        printLine(heading.leftAligned(width: Self.headingWidth) + value)
+    }
+
+    /// Rounds down to whole milliseconds, or to two decimals for a short time.
     private func text(_ span: Span?) -> String {
         guard let span else { return "never" }
-        let step: Int64 = span < .milliseconds(10) ? 10_000 : 1_000_000
-        return Span(nanoseconds: span.nanoseconds / step * step).timeSpan
+        let precision: Span = span < .milliseconds(10) ? .microseconds(10) : .milliseconds(1)
+        return (precision * (span.nanoseconds / precision.nanoseconds)).timeSpan
     }
-}
 
-@Sendable private func span(_ text: String) throws -> Span {
-    do { return try Span(timeSpan: text) } catch { throw ValidationError(error.description) }
-}
-
-/// Reads a share such as `2%` or `0.5%`, in parts per million.
-@Sendable private func share(_ text: String) throws -> Int {
-    let number = text.hasSuffix("%") ? String(text.dropLast()) : text
-    guard let percent = Double(number), (0...90).contains(percent) else {
-        throw ValidationError(
-            "cannot read '\(text)' as a share of packets: write 0% to 90%, as in 0.5%"
-        )
+    @Sendable private static func parseSpan(_ text: String) throws -> Span {
+        do { return try Span(timeSpan: text) } catch { throw ValidationError(error.description) }
     }
-    return Int(percent * 10_000)
+
+    /// Reads a share such as `2%` or `0.5%`, and returns it in parts per million.
+    @Sendable private static func parsePPM(_ text: String) throws -> Int {
+        let number = text.hasSuffix("%") ? String(text.dropLast()) : text
+        guard let percent = Double(number), (0...90).contains(percent) else {
+            throw ValidationError(
+                "cannot read '\(text)' as a share of packets: write 0% to 90%, as in 0.5%"
+            )
+        }
+        return Int(percent * ppmPerPercent)
+    }
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ArgumentParser
-import Glibc
 import Simulator
 
+/// `electsim shrink`: reduces a failing world to the faults that matter, and shows what they do.
 struct ShrinkCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "shrink",
@@ -16,40 +16,42 @@ struct ShrinkCommand: ParsableCommand {
     @OptionGroup var world: WorldOptions
 
     @Option(help: "How many worlds to try at most.")
-    var tries = 2000
+    var tries = Shrinker.defaultTriesMax
 
     func validate() throws {
         if tries < 1 { throw ValidationError("--tries must be 1 or more") }
     }
 
     func run() throws {
-        let first = try world.plan(seed)
-        // A trap would end this process, so the first run has a process of its own.
-        let traps = Trapping.traps(first)
-        var tried = 0
-        var shrinker = Shrinker(limit: tries) { plan in
-            tried += 1
-            Progress.show("\(tried) worlds tried")
-            return traps ? Trapping.run(plan) : Shrinker.run(plan)
-        }
-        let found = shrinker.shrink(first)
-        Progress.clear()
-        guard let (plan, failure) = found else {
+        let original = try world.plan(seed: seed)
+        guard let shrinker = shrink(original) else {
             printLine("seed \(seed) breaks nothing: there is nothing to shrink")
-            printLine("  \(first.command)")
-            throw ExitCode(1)
+            printLine("  \(original.command())")
+            throw ExitCode.failure
         }
+        let plan = shrinker.plan
+        let failure = shrinker.failure
         printLine(plan.table)
-        printLine("tried         \(shrinker.tries) worlds")
-        printLine("left          faults \(failure.faults.count), hosts \(plan.hosts)\n")
-        var lines: [String] = []
-        if traps {
-            lines = Trapping.trace(plan)
-        } else {
-            _ = Run(plan) { lines.append($0) }
+        printLine(Plan.row("tried", "\(shrinker.tries) worlds"))
+        printLine(Plan.row("left", "faults \(failure.faults.count), hosts \(plan.hostCount)\n"))
+        for line in TraceExcerpt(IsolatedRun(plan).trace).lines { printLine(line.description) }
+        printLine("\nFAILED \(failure.cause)")
+        printLine("  repeat with: \(plan.command()) --trace")
+    }
+
+    /// Returns nil if the world passes.
+    private func shrink(_ original: Plan) -> Shrinker? {
+        // A trap would end this process, so a world that traps needs a process for each attempt.
+        let needsIsolation = IsolatedRun(original).hasTrapped
+        var progress = ProgressLine()
+        var attemptCount = 0
+        var shrinker = Shrinker(original, triesMax: tries) { plan in
+            attemptCount += 1
+            progress.show("\(attemptCount) worlds tried")
+            return needsIsolation ? IsolatedRun(plan).trap : Shrinker.Failure(running: plan)
         }
-        for line in Story(lines).lines { printLine(line) }
-        printLine("\nFAILED \(failure.property)")
-        printLine("  repeat with: \(plan.command) --trace")
+        shrinker?.shrink()
+        progress.clear()
+        return shrinker
     }
 }

@@ -1,21 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ArgumentParser
-import Glibc
-import Linux
-import Simulator
 
-/// `3..2000`, both ends included.
+/// A range of seeds such as `3..2000`, with both ends included. A single number is a range of one seed.
 struct SeedRange: ExpressibleByArgument {
-    let first: UInt64
-    let last: UInt64
+    let seeds: ClosedRange<UInt64>
 
     init?(argument: String) {
-        let parts = argument.split(separator: ".", omittingEmptySubsequences: true)
-        guard let first = parts.first.flatMap({ UInt64($0) }),
-            let last = parts.last.flatMap({ UInt64($0) }), parts.count <= 2, first <= last
+        let ends = argument.split(separator: ".")
+        guard ends.count <= 2, let first = ends.first.flatMap({ UInt64($0) }),
+            let last = ends.last.flatMap({ UInt64($0) }), first <= last
         else { return nil }
-        self.first = first
-        self.last = last
+        seeds = first...last
     }
 }

@@ -1,17 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ArgumentParser
-import Glibc
+import Election
 import Linux
 package import Simulator
 
-extension Profile: ExpressibleByArgument {}
-
-extension Selection: ExpressibleByArgument {
-    package init?(argument: String) { self.init(argument) }
-}
-
+/// The options that turn a seed into a plan, which `run`, `replay` and `shrink` share.
 struct WorldOptions: ParsableArguments {
+    private static let planFileLengthMax = 64 * 1024
+
     @Option(help: "Hosts that found the cluster; each seed chooses by default.")
     var nodes: Int?
 
@@ -38,44 +35,66 @@ struct WorldOptions: ParsableArguments {
             valueName: "list"
         )
     )
-    var only: Selection?
+    var only: FaultSelection?
 
     @Option(
+        name: .customLong("safety"),
         help: ArgumentHelp(
             "How long faults may happen; each seed chooses by default.",
             valueName: "milliseconds"
         )
     )
-    var safety: Int?
+    var faultMilliseconds: Int?
+
+    private var faultDuration: Span? { faultMilliseconds.map(Span.milliseconds) }
 
     func validate() throws {
-        if let nodes, !(1...15).contains(nodes) {
-            throw ValidationError("--nodes must be from 1 to 15")
+        if let nodes, !(1...Plan.founderCountMax).contains(nodes) {
+            throw ValidationError("--nodes must be from 1 to \(Plan.founderCountMax)")
         }
         if planPath != nil, profile != .swarm {
             throw ValidationError("a plan names its own profile, so leave out --profile")
         }
-        if let safety, !(1...1_000_000).contains(safety) {
-            throw ValidationError("--safety must be from 1 to 1000000")
+        if let faultDuration, !Plan.faultDurations.contains(faultDuration) {
+            let longest = Plan.faultDurations.upperBound.wholeMilliseconds
+            throw ValidationError("--safety must be from 1 to \(longest)")
         }
     }
 
-    func plan(_ seed: UInt64) throws -> Plan {
+    func plan(seed: UInt64) throws -> Plan {
         guard let planPath else {
-            return Plan(seed: seed, nodes: nodes, profile: profile, only: only, safety: safety)
+            return Plan(
+                seed: seed,
+                founderCount: nodes,
+                profile: profile,
+                only: only,
+                faultDuration: faultDuration
+            )
         }
-        let saved: Plan
-        do {
-            let text = String(decoding: try File.contents(planPath, limit: 1 << 16), as: UTF8.self)
-            saved = try Plan(seed: seed, file: PlanFile(path: planPath, text: text))
-        } catch let mistake as PlanFile.Mistake {
-            throw Failure("\(planPath): \(mistake.message)")
-        } catch {
-            throw Failure("\(error)")
+        let saved = try Self.readPlan(at: planPath, seed: seed)
+        if let nodes, nodes > saved.founderCount {
+            throw ValidationError("--nodes must be at most \(saved.founderCount) with this plan")
         }
-        if let nodes, nodes > saved.founders {
-            throw ValidationError("--nodes must be at most \(saved.founders) with this plan")
-        }
-        return saved.reduced(nodes: nodes, only: only, safety: safety)
+        return saved.reduced(founderCount: nodes, only: only, faultDuration: faultDuration)
     }
+
+    private static func readPlan(at path: String, seed: UInt64) throws -> Plan {
+        do {
+            let text = String(
+                decoding: try File.contents(path, limit: planFileLengthMax),
+                as: UTF8.self
+            )
+            return try Plan(seed: seed, file: PlanFile(path: path, text: text))
+        } catch let error as PlanFile.ParseError {
+            throw CommandFailure("\(path): \(error.message)")
+        } catch {
+            throw CommandFailure("\(error)")
+        }
+    }
+}
+
+extension Profile: ExpressibleByArgument {}
+
+extension FaultSelection: ExpressibleByArgument {
+    package init?(argument: String) { self.init(argument) }
 }

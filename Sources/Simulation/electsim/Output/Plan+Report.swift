@@ -1,23 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ArgumentParser
-import Glibc
 import Simulator
 
-/// Runs the seed again and prints the last lines of its trace.
-func tail(of plan: Plan) {
-    var last: [String] = []
-    _ = Run(plan) { line in
-        last.append(line)
-        if last.count > 50 { last.removeFirst() }
-    }
-    for line in last { printLine(line) }
-}
+// How a failing world is shown to the user.
 
-func report(_ violation: Violation, of plan: Plan) {
-    printLine(plan.table + "\n")
-    tail(of: plan)
-    printLine("\nFAILED seed \(plan.seed): \(violation.property): \(violation.detail)")
-    printLine("  repeat with: \(plan.command) --trace")
-    printLine("  make it smaller with: electsim shrink \(plan.seed)\(plan.options)\n")
+extension Plan {
+    private static let tailLength = 50
+
+    /// Runs the world again, and returns the last lines of its trace. The first run makes no text,
+    /// because most worlds pass.
+    func traceTail() -> [String] {
+        var tail: [String] = []
+        _ = Run(self) { line in
+            tail.append(line.description)
+            if tail.count > Self.tailLength { tail.removeFirst() }
+        }
+        return tail
+    }
+
+    /// The plan, the end of its trace, the violation, and the commands with which to investigate it.
+    func report(of violation: Violation) -> String {
+        """
+        \(table)
+
+        \(traceTail().joined(separator: "\n"))
+
+        FAILED seed \(seed): \(violation)
+          repeat with: \(command()) --trace
+          make it smaller with: \(command("shrink"))
+
+        """
+    }
 }

@@ -1,28 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ArgumentParser
-import Control
+import Election
 import Glibc
+import Linux
 
-/// A progress line on a terminal, ten times a second at most.
-enum Progress {
-    private static let isShown = isatty(STDERR_FILENO) == 1
-    nonisolated(unsafe) private static var last: Int64 = 0
+/// A line on the terminal that shows how far a long command has come. Without a terminal it shows nothing.
+struct ProgressLine {
+    private static let updateInterval = Span.milliseconds(100)
+    /// Returns to the first column, and erases the line.
+    private static let eraseLine = "\r\u{1B}[K"
 
-    static func show(_ text: @autoclosure () -> String) {
-        guard isShown else { return }
-        var now = timespec()
-        unsafe clock_gettime(CLOCK_MONOTONIC, &now)
-        let tenths = Int64(now.tv_sec) * 10 + Int64(now.tv_nsec) / 100_000_000
-        guard unsafe tenths != last else { return }
-        unsafe last = tenths
-        write(text())
+    private let isTerminal = isatty(STDERR_FILENO) == 1
+    private var lastUpdate: Instant?
+
+    mutating func show(_ text: @autoclosure () -> String) {
+        guard isTerminal else { return }
+        let now = Instant.now()
+        if let lastUpdate, now - lastUpdate < Self.updateInterval { return }
+        lastUpdate = now
+        printError(Self.eraseLine + text())
     }
 
-    static func clear() { if isShown { write("") } }
-
-    private static func write(_ text: String) {
-        let line = Array("\r\u{1B}[K\(text)".utf8)
-        _ = unsafe Glibc.write(STDERR_FILENO, line, line.count)
+    /// Must be called before any other output.
+    func clear() {
+        if isTerminal { printError(Self.eraseLine) }
     }
 }

@@ -1,26 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ArgumentParser
-import Control
 import Glibc
 
-/// The line that the signal handler prints.
-nonisolated(unsafe) var line: [CChar] = []
+/// Prints the command that repeats a run if that run traps, which a failed assertion does.
+enum TrapReporter {
+    /// Prepared in advance, because a signal handler must not allocate.
+    nonisolated(unsafe) private static var report: [UInt8] = []
 
-/// If a run traps, prints the command that repeats it.
-enum Crash {
-    static func arm() {
+    static func install() {
         for number in [SIGILL, SIGTRAP, SIGSEGV, SIGABRT, SIGFPE] {
             signal(number) { _ in
-                unsafe line.withUnsafeBufferPointer { buffer in
-                    _ = unsafe write(2, buffer.baseAddress, buffer.count)
-                }
-                _exit(1)
+                _ = unsafe write(STDERR_FILENO, TrapReporter.report, TrapReporter.report.count)
+                _exit(EXIT_FAILURE)
             }
         }
+        // The first access initializes the variable, which must not happen in the handler.
+        unsafe report = []
     }
 
-    static func name(_ command: String) {
-        unsafe line = "TRAPPED; repeat with: \(command)\n".utf8.map { CChar(bitPattern: $0) }
+    /// Must be called before each run.
+    static func setCommand(_ command: String) {
+        unsafe report = Array("TRAPPED; repeat with: \(command)\n".utf8)
     }
 }

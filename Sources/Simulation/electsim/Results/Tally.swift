@@ -2,135 +2,118 @@
 
 import Simulator
 
-/// The sums over many seeds. The order of the seeds does not matter.
+/// The sums over many runs. The order of the runs does not matter, so `-j` gives the same result.
+///
+/// `Tests/Search/Seeds/seeds.sh` reads the figures about excuses, outages and failovers from `lines`.
 struct Tally {
-    var seeds = 0
-    var failed = 0
-    var events = 0
-    var steps = 0
-    var decrees = 0
-    var elections = 0
-    var jobsEnded = 0
-    /// The slowest election, in thousandths of its bound.
-    var slowest = 0
-    var hash: UInt64 = 0
-    /// The number of seeds for each situation, excuse and waiver.
-    var reached = Situation.allCases.map { _ in 0 }
-    var excused = Excuse.allCases.map { _ in 0 }
-    var waived = Waiver.allCases.map { _ in 0 }
-    var excusedSeeds = 0
-    /// The longest outage in a world that is not excused, in milliseconds, and the bits of its seed.
-    var longestOutage = (time: 0, seed: 0)
-    /// In hundredths of a lease.
-    var failovers: [Int] = []
-    /// The longest outage of each world that has one and is not excused, in milliseconds.
-    var outages: [Int] = []
+    private static let countWidth = 7
 
-    mutating func add(_ run: Run) {
-        seeds += 1
-        failed += run.violation == nil ? 0 : 1
-        events += run.events
-        steps += run.steps
-        decrees += run.decrees
+    private(set) var seedCount = 0
+    private(set) var failureCount = 0
+    private(set) var eventCount = 0
+    /// The sum of the hashes of all runs.
+    private(set) var hash: UInt64 = 0
+    private var excusedCount = 0
+    private var stepCount = 0
+    private var decreeCount = 0
+    private var jobsEnded = 0
+
+    private var electionPercentsOfBound: [Int] = []
+    private var failoverPercentsOfLease: [Int] = []
+    /// The longest outage of each run that has one and is not excused.
+    private var outages: [(milliseconds: Int, seed: UInt64)] = []
+
+    /// How many runs have had each situation, excuse and waiver.
+    private var situationCounts: [Situation: Int] = [:]
+    private var excuseCounts: [Excuse: Int] = [:]
+    private var waiverCounts: [Waiver: Int] = [:]
+
+    mutating func add(_ run: RunSummary) {
+        seedCount += 1
+        if run.hasFailed { failureCount += 1 }
+        if run.isExcused { excusedCount += 1 }
+        eventCount += run.eventCount
+        stepCount += run.stepCount
+        decreeCount += run.decreeCount
         jobsEnded += run.jobsEnded
-        hash = hash &+ run.hash
-        reached = zip(reached, Situation.allCases).map {
-            $0 + (run.situations.contains($1) ? 1 : 0)
+        hash &+= run.hash
+        if let percent = run.electionPercentOfBound { electionPercentsOfBound.append(percent) }
+        if let percent = run.failoverPercentOfLease { failoverPercentsOfLease.append(percent) }
+        if !run.isExcused, run.longestOutageMilliseconds > 0 {
+            outages.append((run.longestOutageMilliseconds, run.seed))
         }
-        excused = zip(excused, Excuse.allCases).map { $0 + (run.excuses.contains($1) ? 1 : 0) }
-        waived = zip(waived, Waiver.allCases).map { $0 + (run.waivers.contains($1) ? 1 : 0) }
-        excusedSeeds += run.isExcused ? 1 : 0
-        let outage = (Int(run.longestOutage / 1_000_000), Int(truncatingIfNeeded: run.plan.seed))
-        if !run.isExcused, outage > longestOutage { longestOutage = outage }
-        if !run.isExcused, outage.0 > 0 { outages.append(outage.0) }
-        if let failover = run.failover { failovers.append(failover) }
-        if let election = run.election {
-            elections += 1
-            slowest = max(slowest, Int(election * 1000 / max(run.bound, 1)))
+        for situation in run.situations.cases { situationCounts[situation, default: 0] += 1 }
+        for excuse in run.excuses.cases { excuseCounts[excuse, default: 0] += 1 }
+        for waiver in run.waivers.cases { waiverCounts[waiver, default: 0] += 1 }
+    }
+
+    var unreachedSituationCount: Int { Situation.allCases.count - situationCounts.count }
+
+    var situationLines: [String] {
+        Situation.allCases.map {
+            Self.row(situationCounts[$0]?.description ?? "NEVER", $0.rawValue)
         }
     }
 
-    mutating func add(_ other: Tally) {
-        seeds += other.seeds
-        failed += other.failed
-        events += other.events
-        steps += other.steps
-        decrees += other.decrees
-        jobsEnded += other.jobsEnded
-        elections += other.elections
-        slowest = max(slowest, other.slowest)
-        hash = hash &+ other.hash
-        reached = zip(reached, other.reached).map { $0 + $1 }
-        excused = zip(excused, other.excused).map { $0 + $1 }
-        waived = zip(waived, other.waived).map { $0 + $1 }
-        excusedSeeds += other.excusedSeeds
-        if other.longestOutage > longestOutage { longestOutage = other.longestOutage }
-        failovers += other.failovers
-        outages += other.outages
+    /// Everything but the situations, with the totals last.
+    var lines: [String] { excuseLines + outageLines + failoverLines + [totalLine] }
+
+    private var excuseLines: [String] {
+        var lines: [String] = []
+        for excuse in Excuse.allCases {
+            if let count = excuseCounts[excuse] {
+                lines.append(Self.row("\(count)", "no job: \(excuse.rawValue)"))
+            }
+        }
+        for waiver in Waiver.allCases {
+            if let count = waiverCounts[waiver] {
+                lines.append(Self.row("\(count)", waiver.rawValue))
+            }
+        }
+        return lines + [
+            "excused: \(excusedCount) of \(seedCount) seeds did not have to make progress"
+        ]
     }
 
-    var text: String {
-        "\(seeds) seeds, \(events) events, \(steps) steps, \(decrees) decrees; \(elections) elections "
-            + "in the liveness phase, the slowest took \(slowest / 10) % of its bound; "
+    private var outageLines: [String] {
+        guard let longest = outages.max(by: { $0 < $1 }) else { return [] }
+        let times = outages.map(\.milliseconds)
+        return [
+            "longest outage: \(longest.milliseconds) ms, in seed \(longest.seed)",
+            "outages: \(times.count), median \(times.percentile(50)) ms, "
+                + "99th percentile \(times.percentile(99)) ms",
+        ]
+    }
+
+    private var failoverLines: [String] {
+        guard !failoverPercentsOfLease.isEmpty else { return [] }
+        func leases(atPercentile rank: Int) -> String {
+            let percent = failoverPercentsOfLease.percentile(rank)
+            let decimals = "\(percent % 100)".rightAligned(width: 2, filler: "0")
+            return "\(percent / 100).\(decimals) leases"
+        }
+        return [
+            "failovers: \(failoverPercentsOfLease.count), median \(leases(atPercentile: 50)), "
+                + "99th percentile \(leases(atPercentile: 99))"
+        ]
+    }
+
+    private var totalLine: String {
+        "\(seedCount) seeds, \(eventCount) events, \(stepCount) steps, \(decreeCount) decrees; "
+            + "\(electionPercentsOfBound.count) elections in the liveness phase, the slowest took "
+            + "\(electionPercentsOfBound.max() ?? 0) % of its bound; "
             + "\(jobsEnded) jobs were ended under the same leader"
     }
 
-    /// `Tests/Search/Seeds/seeds.sh` reads the figures in these lines.
-    var progressLines: [String] {
-        var lines = ["excused: \(excusedSeeds) of \(seeds) seeds did not have to make progress"]
-        if longestOutage.time > 0 {
-            let seed = UInt64(truncatingIfNeeded: longestOutage.seed)
-            lines.append("longest outage: \(longestOutage.time) ms, in seed \(seed)")
-            lines.append(
-                "outages: \(outages.count), median \(outages.percentile(50)) ms, "
-                    + "99th percentile \(outages.percentile(99)) ms"
-            )
-        }
-        guard !failovers.isEmpty else { return lines }
-        func leases(_ percent: Int) -> String {
-            let time = failovers.percentile(percent)
-            return "\(time / 100).\(time / 10 % 10)\(time % 10) leases"
-        }
-        return lines + [
-            "failovers: \(failovers.count), median \(leases(50)), 99th percentile \(leases(99))"
-        ]
-    }
-
-    private static var numbers: [WritableKeyPath<Tally, Int>] {
-        [
-            \.seeds, \.failed, \.events, \.steps, \.decrees, \.elections, \.slowest, \.jobsEnded,
-            \.excusedSeeds, \.longestOutage.time, \.longestOutage.seed,
-        ]
-    }
-
-    /// The result for the parent process.
-    var line: String {
-        let numbers = Self.numbers.map { self[keyPath: $0] }
-        let lists = [numbers, reached, excused, waived, failovers, outages]
-        let fields = lists.map { $0.map(String.init).joined(separator: " ") }
-        return "TALLY;\(hash);" + fields.joined(separator: ";")
-    }
-
-    init() {}
-
-    init?(line: String) {
-        let fields = line.split(separator: ";", omittingEmptySubsequences: false)
-        guard fields.count == 8, fields[0] == "TALLY", let hash = UInt64(fields[1]) else {
-            return nil
-        }
-        self.hash = hash
-        let lists = fields.dropFirst(2).map { $0.split(separator: " ").compactMap { Int($0) } }
-        for (path, number) in zip(Self.numbers, lists[0]) { self[keyPath: path] = number }
-        reached = lists[1]
-        excused = lists[2]
-        waived = lists[3]
-        failovers = lists[4]
-        outages = lists[5]
+    private static func row(_ count: String, _ text: String) -> String {
+        "\(count.rightAligned(width: countWidth))  \(text)"
     }
 }
 
 extension [Int] {
+    /// The percentile by the nearest rank. The array must not be empty.
     fileprivate func percentile(_ percent: Int) -> Int {
-        sorted()[(count * percent + 99) / 100 - 1]
+        let rank = (count * percent + 99) / 100
+        return sorted()[rank - 1]
     }
 }

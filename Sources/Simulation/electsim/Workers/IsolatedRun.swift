@@ -1,34 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ArgumentParser
-import Glibc
 import Simulator
 
-/// Runs that trap, because a replica has found a broken invariant. Each needs its own process.
-enum Trapping {
-    static let property = "trap"
+/// A run in a process of its own, so that its trace survives even if a failed assertion ends that process.
+struct IsolatedRun {
+    private(set) var trace: [TraceLine] = []
+    private(set) var hasTrapped = true
 
-    static func trace(_ plan: Plan) -> [String] {
-        output(of: plan).filter { $0.first == " " }
+    /// Starts `electsim replay` as a worker, and waits for it.
+    init(_ plan: Plan) {
+        let arguments = ["replay", "\(plan.seed)", "--as-worker"] + plan.arguments
+        guard let worker = Worker(arguments: arguments, showsErrors: false) else { return }
+        Worker.receiveAll(from: [worker]) { message in
+            switch message {
+            case .traceLine(let line): trace.append(line)
+            case .finished: hasTrapped = false
+            case .output, .summary: break
+            }
+        }
     }
 
-    static func traps(_ plan: Plan) -> Bool {
-        !(output(of: plan).last.map { $0 == "PASSED" || $0.hasPrefix("FAILED") } ?? false)
+    /// The worker's side: runs the world, and sends each line of its trace to the parent.
+    static func serve(_ plan: Plan) {
+        _ = Run(plan) { WorkerMessage.traceLine($0).sendToParent() }
+        WorkerMessage.finished.sendToParent()
     }
 
-    static func run(_ plan: Plan) -> Shrinker.Failure? {
-        let lines = output(of: plan)
-        let isOver = lines.last.map { $0 == "PASSED" || $0.hasPrefix("FAILED") } ?? false
-        if isOver { return nil }
+    /// The trap as a failure that can be shrunk; nil if the run has reached its end.
+    var trap: Shrinker.Failure? {
+        guard hasTrapped else { return nil }
         return Shrinker.Failure(
-            property: property,
-            faults: lines.compactMap { InjectedFault(line: $0) },
-            isLate: false
+            cause: .trap,
+            faults: trace.compactMap(\.fault),
+            isAfterFaults: false
         )
-    }
-
-    private static func output(of plan: Plan) -> [String] {
-        let words = "\(plan.command) --trace".split(separator: " ").map(String.init)
-        return Worker(words, isQuiet: true)?.finish() ?? []
     }
 }

@@ -19,55 +19,89 @@ package enum Excuse: String, CaseIterable, Sendable {
 }
 
 extension World {
-    /// Nil if the job must run.
+    /// Why the job may be down at this moment; nil if it must run.
     var presentExcuse: Excuse? {
-        guard isElectable else { return .noLeader }
+        guard canElect else { return .noLeader }
         guard !ableHosts.isEmpty else { return .noAbleHost }
         guard let leader, setup.usesUnits else { return nil }
         let machine = hosts[leader].machine
-        let isPromoted = setup.set.fence.isEmpty && !machine.files.promoted.isEmpty
-        let hasMount = machine.files.listed?.contains(JobSetup.mount) == true
         // A leader whose systemd hangs must give way, even if an operator has chosen it.
         if hasJob(leader), machine.defect == .silentSystemd {
-            return hasMount || isPromoted ? .noDemotion : nil
+            let hasMount = machine.files.switchState.listed?.contains(JobSetup.mount) == true
+            return hasMount || isPromotedWithoutFence(machine) ? .noDemotion : nil
         }
-        if !hasService(leader), installation.isNamed { return .notInstalled }
+        if !hasService(leader), jobWatch.leaderChanges.isChosenByOperator { return .notInstalled }
         guard hasJob(leader) else { return nil }
-        // Only an unready leader tries again after a hand-over that was aborted.
-        let isUnready = hosts[leader].process?.job.control.readiness.reasons.isEmpty == false
-        // Without `MoveAfter=`, a dead service begins no hand-over, so the mount is not to blame.
-        let staysFailed =
-            machine.isLeftDown && setup.moveAfter == .zero && machine.files.gates[.leader] != nil
-        if machine.defect == .busyMount, !machine[JobSetup.mount].isDown, !staysFailed,
-            isUnready || !hasService(leader)
+        return excuseForBlockedHandover(from: leader) ?? excuseForStoppedService(on: leader)
+    }
+
+    /// The leader cannot hand over, because a part of its job cannot be ended.
+    private func excuseForBlockedHandover(from leader: Int) -> Excuse? {
+        let machine = hosts[leader].machine
+        if machine.defect == .busyMount, !machine.systemd[JobSetup.mount].isDown,
+            triesToHandOver(leader)
         {
             return .busyMount
         }
-        let lacksSwitch = machine.defect != nil && machine[.electdSwitch].isDead
-        if lacksSwitch, isPromoted, machine[JobSetup.promotion].active == .failed {
+        guard isPromotedWithoutFence(machine) else { return nil }
+        if hasLostSwitch(machine), machine.systemd[JobSetup.promotion].active == .failed {
             return .noDemotion
         }
         // Another leader would be a second primary, and this one may not run the job again.
-        if isPromoted, machine.files.hasReportedFailedDemotion, setup.ready.isStrict,
-            machine.isCheckFailing
-        {
-            return .strictDemotion
+        let isForbidden = setup.ready.isStrict && machine.isCheckFailing
+        return machine.files.switchState.hasReportedFailedDemotion && isForbidden
+            ? .strictDemotion : nil
+    }
+
+    /// Only a leader that is unready or lacks the service tries again after an aborted hand-over. Without
+    /// `MoveAfter=`, a dead service begins no hand-over at all.
+    private func triesToHandOver(_ leader: Int) -> Bool {
+        let machine = hosts[leader].machine
+        let staysFailed =
+            machine.systemd.isServiceLeftDown && setup.moveAfter == .zero
+            && machine.files.isLeaderGateOpen
+        return !staysFailed && (hasUnreadyReason(leader) || !hasService(leader))
+    }
+
+    /// The leader may run the job, but its service is down, and electd rightly leaves it so.
+    private func excuseForStoppedService(on leader: Int) -> Excuse? {
+        let machine = hosts[leader].machine
+        let systemd = machine.systemd
+        guard machine.files.isLeaderGateOpen else { return nil }
+        if !hasLostSwitch(machine) {
+            if systemd.isServiceLeftDown, systemd[JobSetup.service].mainExit == .clean {
+                return .cleanExit
+            }
+            if hasSwitchMissedStop(machine) { return .missedStop }
         }
-        guard machine.files.gates[.leader] != nil else { return nil }
-        if machine.isLeftDown, machine[JobSetup.service].mainExit == .clean, !lacksSwitch {
-            return .cleanExit
-        }
-        let isUnseen = (setup.members + [JobSetup.dependency]).contains {
-            machine[$0].isDown && machine.files.notes[$0]?.end?.kind == .unobserved
-                && machine[$0].downAt < machine.seen.receivesEventsSince
-        }
-        let note = machine.files.notes[JobSetup.service]
-        let isCauseUnseen =
-            machine.runWithMissedStop == machine[JobSetup.service].startAttemptedAt
-            && note?.end?.kind == .stopped && note?.cause == nil
-        if isUnseen || isCauseUnseen, !lacksSwitch { return .missedStop }
+        let fails =
+            systemd.isServiceLeftDown || machine.defect == .failingService || hasLostSwitch(machine)
         let canMove = setup.moveAfter > .zero && ableHosts.contains { $0.index != leader }
-        let fails = machine.isLeftDown || machine.defect == .failingService || lacksSwitch
         return fails && !canMove ? .noMove : nil
+    }
+
+    /// Whether a unit has ended while electd-switch was dead, or the service has stopped for a reason that
+    /// electd-switch could not see. It must then assume that an administrator has stopped the unit.
+    private func hasSwitchMissedStop(_ machine: Machine) -> Bool {
+        let systemd = machine.systemd
+        let notes = machine.files.switchState.notes
+        let hasMissedEnd = (setup.leaderUnits + [JobSetup.dependency]).contains { unit in
+            systemd[unit].isDown && notes[unit]?.end?.kind == .unobserved
+                && systemd[unit].downAt < machine.electdSwitch.observation.receivesEventsSince
+        }
+        let note = notes[JobSetup.service]
+        let hasMissedCause =
+            systemd.startBeforeMissedStop == systemd[JobSetup.service].startAttemptedAt
+            && note?.end?.kind == .stopped && note?.cause == nil
+        return hasMissedEnd || hasMissedCause
+    }
+
+    private func isPromotedWithoutFence(_ machine: Machine) -> Bool {
+        !setup.hasFence && !machine.files.switchState.promoted.isEmpty
+    }
+
+    /// Whether electd-switch is dead on a host with a lasting defect, so that it may never return.
+    private func hasLostSwitch(_ machine: Machine) -> Bool {
+        machine.defect != nil && machine[.electdSwitch].isDead
     }
 }

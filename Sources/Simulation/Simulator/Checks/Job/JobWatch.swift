@@ -5,29 +5,45 @@ import Election
 import JobRules
 import Paxos
 
-// Two promises of docs/supervision.adoc, and the properties on which they rest. The third one, at
-// least once, is in World+JobProgress.swift.
-
+/// What the checks remember about the job.
 struct JobWatch {
-    /// The host on which the job must continue.
-    var protected: Int?
-    /// When a daemon last announced a hand-over, or its end.
-    var announcedAt: Moment = 0
+    /// The host on which the job must keep running, because the world has only tolerable faults.
+    var protectedHost: Int?
+    /// When a daemon last asked the job to stop, or withdrew that request.
+    var stopRequestChangedAt = Moment.zero
+    var leaderChanges = LeaderChanges()
     var progress = JobProgress()
+    /// Whether all units have run together, and since when they could do so again on another host.
+    var wasComplete = false
+    var incompleteSince: Moment?
+    /// For each host that says that the job runs although it does not, since when it has said so.
+    var falseReportSince: [Int: Moment] = [:]
+}
+
+/// How the present leader came to lead.
+struct LeaderChanges {
+    var epoch: UInt64 = 0
+    /// Whether an operator has named this leader in a transfer.
+    var isChosenByOperator = false
+    /// How many epochs in a row have begun with a hand-over by an unready leader.
+    var unreadyMoves = 0
 }
 
 extension World {
-    mutating func recordEpoch() {
+    /// Notes the cause of a new epoch, if there is one.
+    func recordLeaderChange() {
         guard plan.profile == .jobs, let state = history.newest?.state,
-            state.epoch != installation.epoch
+            state.epoch != jobWatch.leaderChanges.epoch
         else { return }
-        installation.epoch = state.epoch
-        installation.isNamed =
-            state.cause == .transfer && state.initiator.memberName != nil
+        var changes = jobWatch.leaderChanges
+        changes.epoch = state.epoch
+        changes.isChosenByOperator = state.cause == .transfer && state.initiator.memberName != nil
         switch state.reason.map(MoveReason.init) {
-        case .unready, .shutdown: installation.unreadyMoves += 1
-        default: installation.unreadyMoves = 0
+        case .unready, .shutdown: changes.unreadyMoves += 1
+        default: changes.unreadyMoves = 0
         }
-        if installation.isNamed { jobWatch.progress.wasComplete = false }
+        jobWatch.leaderChanges = changes
+        // An operator may choose a host that lacks some of the units.
+        if changes.isChosenByOperator { jobWatch.wasComplete = false }
     }
 }

@@ -4,103 +4,129 @@ import Election
 import JobHost
 import JobRules
 import Paxos
-import Placement
+
+// Every host publishes the state of the job, and that state must be true. All checks in this file report
+// the property `jobStateIsTrue`.
 
 extension World {
-    /// Whether a host that publishes this state reports the reason.
-    func isReported(_ excuse: Excuse, by state: JobState?) -> Bool {
-        guard let state else { return excuse == .noLeader }
-        let isUnknown = state.kind == .unknown && state.unit == Instance.default.unit(.electdSwitch)
-        switch excuse {
-        case .noLeader: return false
-        case .noAbleHost where state.kind == .none:
-            return setup.usesUnits && !hosts.contains { !$0.staysDown && hasJob($0.index) }
-        // The address counts as the job until a host with the service has been heard.
-        case .noAbleHost where leader.map { hasJob($0) && !hasService($0) } == true: return true
-        case .noAbleHost: return state.kind != .running && state.kind != .starting
-        case .notInstalled: return state.kind == .absent
-        case .busyMount: return state.kind == .stopping && state.unit == JobSetup.mount.text
-        case .noDemotion: return isUnknown
-        case .strictDemotion:
-            return state.unit == JobSetup.promotion.text && state.reason.cause == .cannotEnd
-        case .cleanExit: return state.kind == .stopped && state.unit == JobSetup.service.text
-        case .missedStop: return state.kind == .stopped
-        case .noMove:
-            return isUnknown || (state.kind == .failed && state.unit == JobSetup.service.text)
-        }
-    }
+    /// How long a change of the job may take to reach the leader's replica.
+    private static let reportingDelay = Span.seconds(1)
+    /// A hand-over that has waited for so long has told all hosts what it waits for.
+    private static let timeToReportObstacle = Span.seconds(3)
 
-    func publishedJob(on host: Int) -> JobState? {
-        let clock = local(host)
-        return hosts[host].process?.inspect { $0.jobState(at: clock) }
+    /// Returns nil if the host's daemon is down, or knows no leader.
+    private func publishedJobState(on host: Int) -> JobState? {
+        let time = localTime(on: host)
+        return hosts[host].process?.inspect { $0.jobState(at: time) }
     }
 
     func violateJobState(of host: Int, although fact: String) {
-        let said = publishedJob(on: host).map { "\($0.kind) \($0.unit)" } ?? "nothing"
-        violate("jobStateIsTrue", "\(fact), and \(hosts[host].node) says \(said)")
+        let report = publishedJobState(on: host).map { "\($0.kind) \($0.unit)" } ?? "nothing"
+        violate(.jobStateIsTrue, "\(fact), and \(hosts[host].node) says \(report)")
     }
 
-    /// Called when the job has been up for long. A broken leader may not know that, and a leader
-    /// without the virtual IP must report it as missing if it has heard of it.
-    func allHostsSayThatJobRuns(on leader: Int) {
-        let mayMissAddress = !hasAddress(leader) && hosts.indices.contains(where: hasAddress)
-        let missesAddress = mayMissAddress && ableHosts.contains { hasAddress($0.index) }
+    /// Once the job has been up for a while, all hosts say that it runs.
+    ///
+    /// A leader with a defect may not know that. A leader without the virtual IP must report the address
+    /// as missing if a working host has it, and may do so if only a broken host has it.
+    func checkAllHostsReportJob(runningOn leader: Int) {
+        let mayMissAddress = !hasVirtualIP(leader) && hosts.indices.contains(where: hasVirtualIP)
+        let mustMissAddress = mayMissAddress && ableHosts.contains { hasVirtualIP($0.index) }
         for host in hosts.indices {
-            guard let state = publishedJob(on: host) else { continue }
-            let missing = state.reason == JobReason(.missingVirtualIP) ? state.unit : nil
-            if state.kind == .running, !missesAddress { continue }
-            if missing == JobSetup.address.text, mayMissAddress { continue }
+            guard let state = publishedJobState(on: host) else { continue }
+            let missesAddress =
+                state.reason == JobReason(.missingVirtualIP)
+                && state.unit == JobSetup.virtualIP.text
+            if state.kind == .running, !mustMissAddress { continue }
+            if missesAddress, mayMissAddress { continue }
             if state.kind == .unknown, hosts[leader].machine.defect != nil { continue }
-            let fact = missesAddress ? "the job runs without its virtual IP" : "the job runs"
+            let fact = mustMissAddress ? "the job runs without its virtual IP" : "the job runs"
             violateJobState(of: host, although: fact)
         }
     }
 
-    /// Called at each poll after the faults. A follower believes a silent leader until its lease ends.
-    func noHostClaimsDeadJob() {
-        guard let leader, hosts[leader].process?.isStarted == true,
-            hosts[leader].process?.inspect({ $0.proposers.isEmpty }) == false,
-            hasService(leader) || !hasJob(leader),
-            setup.usesUnits ? !isJobUp(leader) : !runsJob(leader)
-        else { return jobWatch.progress.wrongSince = [:] }
-        let notice: Span =
+    /// While the job is down on an active leader, no host says for long that it runs. Must be called at
+    /// each poll after the faults.
+    func checkNoHostClaimsDeadJob() {
+        guard let leader, isJobDown(onActiveLeader: leader) else {
+            return jobWatch.falseReportSince = [:]
+        }
+        let timeToNotice: Span =
             switch hosts[leader].machine.defect {
             case .silentSystemd: JobTimeout.systemd
             case .noSwitch, .fullRun: JobTimeout.switchReport
             default: .zero
             }
-        let limit = (notice + plan.settings.heartbeat).nanoseconds * 11 / 10 + Self.second
+        let timeout = (timeToNotice + plan.heartbeat).onSlowestClock + Self.reportingDelay
         for host in hosts.indices {
-            let since = jobWatch.progress.wrongSince[host] ?? now
-            let isWrong = publishedJob(on: host)?.kind == .running
-            jobWatch.progress.wrongSince[host] = isWrong ? since : nil
-            if isWrong, now - since > limit { violateJobState(of: host, although: "no job runs") }
+            guard publishedJobState(on: host)?.kind == .running else {
+                jobWatch.falseReportSince[host] = nil
+                continue
+            }
+            let since = jobWatch.falseReportSince[host] ?? now
+            jobWatch.falseReportSince[host] = since
+            if now - since > timeout { violateJobState(of: host, although: "no job runs") }
         }
     }
 
-    /// Called when a hand-over is aborted. The hosts must have named a mount that has held it up.
-    func busyMountIsNamed(_ leader: Int) {
+    /// Only a leader that sends heartbeats counts, because followers believe a silent one until its lease
+    /// ends. A leader with only the virtual IP or the mount may take those for the job.
+    private func isJobDown(onActiveLeader leader: Int) -> Bool {
+        guard let process = hosts[leader].process, process.isStarted,
+            !process.inspect({ $0.proposers.isEmpty }), hasService(leader) || !hasJob(leader)
+        else { return false }
+        return setup.usesUnits ? !isJobUp(leader) : !runsJob(leader)
+    }
+
+    /// When a busy mount makes a leader abort its hand-over, all hosts have named that mount.
+    func checkBusyMountIsReported(of leader: Int) {
         let machine = hosts[leader].machine
-        guard machine.defect == .busyMount, !injectsFaults,
-            ending.faultsEndedAt < jobWatch.announcedAt,
-            now - jobWatch.announcedAt > Self.second * 3,
-            setup.set.leader.units.filter({ !machine[$0].hasEnded }) == [JobSetup.mount]
+        let requestedAt = jobWatch.stopRequestChangedAt
+        guard machine.defect == .busyMount, !injectsFaults, ending.faultsEndedAt < requestedAt,
+            now - requestedAt > Self.timeToReportObstacle,
+            setup.units.leader.units.filter({ !machine.systemd[$0].hasEnded }) == [JobSetup.mount]
         else { return }
         for host in hosts.indices {
-            guard let state = publishedJob(on: host), state.reason.cause != .cannotEnd,
+            guard let state = publishedJobState(on: host), state.reason.cause != .cannotEnd,
                 !isReported(.busyMount, by: state)
             else { continue }
             violateJobState(of: host, although: Excuse.busyMount.rawValue)
         }
     }
 
-    /// Ends the world when all hosts report why the job is down.
-    mutating func awaitReports(of excuse: Excuse, isLate: Bool) {
-        let silent = hosts.indices.first {
-            hosts[$0].process != nil && !hosts[$0].staysDown
-                && !isReported(excuse, by: publishedJob(on: $0))
+    /// Returns a running host that does not yet say why the job stays down.
+    func firstHost(notReporting excuse: Excuse) -> Int? {
+        hosts.indices.first { host in
+            hosts[host].process != nil && !hosts[host].staysDown
+                && !isReported(excuse, by: publishedJobState(on: host))
         }
-        guard let silent else { return isOver = true }
-        if isLate { violateJobState(of: silent, although: excuse.rawValue) }
+    }
+
+    private func isReported(_ excuse: Excuse, by state: JobState?) -> Bool {
+        guard let state else { return excuse == .noLeader }
+        let blamesSwitch =
+            state.kind == .unknown && state.unit == Instance.default.unit(.electdSwitch)
+        let namesService = state.unit == JobSetup.service.text
+        switch excuse {
+        case .noLeader: return false
+        case .noAbleHost: return reportsLackOfAbleHost(state)
+        case .notInstalled: return state.kind == .absent
+        case .busyMount: return state.kind == .stopping && state.unit == JobSetup.mount.text
+        case .noDemotion: return blamesSwitch
+        case .strictDemotion:
+            return state.unit == JobSetup.promotion.text && state.reason.cause == .cannotEnd
+        case .cleanExit: return state.kind == .stopped && namesService
+        case .missedStop: return state.kind == .stopped
+        case .noMove: return blamesSwitch || (state.kind == .failed && namesService)
+        }
+    }
+
+    private func reportsLackOfAbleHost(_ state: JobState) -> Bool {
+        if state.kind == .none {
+            return setup.usesUnits && !hosts.contains { !$0.staysDown && hasJob($0.index) }
+        }
+        // The virtual IP counts as the job until a host with the service has been heard.
+        if let leader, hasJob(leader), !hasService(leader) { return true }
+        return state.kind != .running && state.kind != .starting
     }
 }

@@ -6,68 +6,81 @@ import JobRules
 import Paxos
 import Placement
 
+// How long the job may stay down after the faults. docs/performance.adoc states these times. They are
+// written out here again, so that a change of the product's back-offs does not change the check.
+
 extension World {
-    mutating func recordAbort() {
-        // A wait that began during the faults may end after them.
-        let limit = (setup.holdLimit + JobTimeout.killedUnits).nanoseconds
-        guard injectsFaults || now < ending.faultsEndedAt + limit else { return }
-        let backoff = max(jobWatch.progress.abort.backoff * 2, 2 * Self.second)
-        jobWatch.progress.abort = (now, min(backoff, 60 * Self.second))
-    }
+    /// After the faults, each step of a unit takes less than a second.
+    private static let timeToStopAndStartUnits = Span.seconds(5)
+    /// The back-off after an aborted hand-over doubles within this range.
+    private static let abortBackoffs = Span.seconds(2)...Span.minutes(1)
+    /// The wait before a move to a host that has failed before, and its limit if it doubles.
+    private static let waitBeforeRetry = Span.seconds(15)
+    private static let longestDoubledWait = Span.minutes(120)
 
-    /// The time that docs/performance.adoc states. After the faults, units need less than a second for a step.
-    var jobBound: Moment {
+    var outageBound: Span {
         let progress = jobWatch.progress
-        var time = Span.seconds(5)
-        // A command may ignore SIGTERM, and these units do not stop.
-        if !setup.usesUnits || [.busyMount, .silentSystemd].contains(progress.defect) {
-            time = time + setup.holdLimit + JobTimeout.killedUnits
+        var time = Self.timeToStopAndStartUnits + waitBetweenMoves
+        // A command may ignore SIGTERM, and with these defects the units do not stop.
+        if !setup.usesUnits || progress.defect == .busyMount || progress.defect == .silentSystemd {
+            time += longestWaitForJob
         }
-        if installation.hasChanged { time = time + Placement.installationGrace }
-        if progress.wasLeftDown { time = time + timeToLeave(.failingService) }
-        if let defect = progress.defect { time = time + timeToLeave(defect) }
+        if installation.hasChanged { time += Placement.installationGrace }
+        if progress.wasServiceLeftDown { time += timeToLeaveHost(with: .failingService) }
+        if let defect = progress.defect { time += timeToLeaveHost(with: defect) }
         if setup.has(.badRelease), setup.usesUnits {
-            let broken = possibleLeaders.count - ableHosts.count
-            time = time + (timeToLeave(.failingService) + JobTimeout.unitRetry) * broken
+            let brokenCount = possibleLeaders.count - ableHosts.count
+            time += (timeToLeaveHost(with: .failingService) + JobTimeout.unitRetry) * brokenCount
         }
-        time = time + waitBetweenMoves
-        // A clock may lose a tenth.
-        return bound + progress.abortedTime + time.nanoseconds * 11 / 10
+        return electionBound + progress.backoffTime + time.onSlowestClock
     }
 
-    /// The limits on the rate of moves to hosts that have failed before.
+    /// How long a hand-over waits for a job that does not end.
+    private var longestWaitForJob: Span { setup.holdLimit + JobTimeout.killedUnits }
+
+    /// The sum of the waits that limit the rate of moves to hosts that have failed before.
     private var waitBetweenMoves: Span {
-        // The sidecar may be at work, so its host waits for one that is ready.
+        // The sidecar may still be at work, so its host waits for a host that is ready.
         if setup.has(.sidecar) { return Backoff.recovery.limit }
-        let moves = jobWatch.progress.unreadyMoves.most
+        let moves = jobWatch.progress.unreadyMoves.highest
         guard moves > 0 else { return .zero }
-        // The promotion is a second service, so the waits double. This is the sum of all of them.
-        let hasSecondService = setup.members.contains(JobSetup.promotion)
-        let doubling = Backoff(from: setup.moveAfter, to: .seconds(7200))
-        return .seconds(15) + (hasSecondService ? doubling.delay(doublings: moves) : .zero)
+        guard setup.hasPromotion else { return Self.waitBeforeRetry }
+        // The promotion is a second service, so the waits double. The next one exceeds their sum.
+        let doubling = Backoff(from: setup.moveAfter, to: Self.longestDoubledWait)
+        return Self.waitBeforeRetry + doubling.delay(doublings: moves)
     }
 
-    /// From the election of a broken host until the next one leads.
-    private func timeToLeave(_ defect: Machine.Defect) -> Span {
-        let notice: Span =
+    /// The time from the election of a broken host until the next host leads.
+    private func timeToLeaveHost(with defect: Machine.Defect) -> Span {
+        let timeToNotice: Span =
             switch defect {
-            // Its command may ignore SIGTERM, as that of the leader before it has done.
+            // Its command may ignore SIGTERM, as that of the previous leader may have done.
             case .failingCheck: setup.ready.interval + (setup.usesUnits ? .zero : setup.holdLimit)
             case .failingService: setup.moveAfter
             case .busyMount: .zero
             case .noSwitch, .fullRun:
-                JobTimeout.switchReport + max(setup.moveAfter, silence())
+                JobTimeout.switchReport + max(setup.moveAfter, toleratedOutage(roundTrip: .zero))
             case .silentSystemd: JobTimeout.systemd + setup.holdLimit
             }
-        return notice + plan.settings.lease * 2
+        return timeToNotice + plan.lease * 2
     }
 
+    /// Notes an aborted hand-over if the random faults can have caused it. A wait that began during
+    /// the faults may end after them.
+    func recordAbortedHandover() {
+        guard injectsFaults || now < ending.faultsEndedAt + longestWaitForJob else { return }
+        let doubled = max(jobWatch.progress.lastAbort.backoff * 2, Self.abortBackoffs.lowerBound)
+        jobWatch.progress.lastAbort = (now, min(doubled, Self.abortBackoffs.upperBound))
+    }
+
+    /// Whether the leader wants to hand over, but may still be waiting after its last attempt.
     var backsOffAfterAbort: Bool {
         guard let leader else { return false }
         // A leader without the service must stop its address and its mount, which can fail too.
-        let isUnready = hosts[leader].process?.job.control.readiness.reasons.isEmpty == false
-        guard isUnready || (hasJob(leader) && !hasService(leader)) else { return false }
-        let abort = jobWatch.progress.abort
-        return now - abort.at < abort.backoff * 11 / 10
+        guard hasUnreadyReason(leader) || (hasJob(leader) && !hasService(leader)) else {
+            return false
+        }
+        let abort = jobWatch.progress.lastAbort
+        return now - abort.at < abort.backoff.onSlowestClock
     }
 }

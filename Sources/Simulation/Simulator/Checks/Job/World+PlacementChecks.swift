@@ -5,44 +5,53 @@ import JobHost
 import JobRules
 import Paxos
 
-// The state of the job that every host publishes must be true, and the job must be complete.
+// After the faults, the job settles on a host that can run all of it, and does not wander.
 
 extension World {
-    /// Called at each poll while the job is up. A part that has run after the faults must not stay
-    /// lost beside a ready host that has it.
+    /// The moves per minute that the back-offs allow between hosts that all fail, and a margin on top.
+    private static let fruitlessMovesPerMinute = 4
+    private static let fruitlessMovesMargin = 2
+
+    /// A unit that has run after the faults does not stay lost while a ready host has all units. Must be
+    /// called at each poll while the job is up.
     func lostUnitsReturn(on leader: Int) {
         guard setup.has(.differentUnits) else { return }
-        if hasAllUnits(leader) { jobWatch.progress.wasComplete = true }
-        let isAvailable = ableHosts.contains {
-            hasAllUnits($0.index) && $0.process?.job.control.readiness.reasons.isEmpty == true
+        if hasAllUnits(leader) { jobWatch.wasComplete = true }
+        let hasBetterHost = ableHosts.contains {
+            hasAllUnits($0.index) && $0.process != nil && !hasUnreadyReason($0.index)
         }
-        let isDue =
-            jobWatch.progress.wasComplete && !hasAllUnits(leader) && isAvailable
-            && hosts[leader].machine.defect == nil
-        let since = jobWatch.progress.incompleteSince ?? now
-        jobWatch.progress.incompleteSince = isDue ? since : nil
-        if isDue, now - since > 5 * Self.second + plan.lease * 2 {
-            violate("lostUnitsReturn", "\(hosts[leader].node) keeps the job without its address")
+        guard jobWatch.wasComplete, !hasAllUnits(leader), hasBetterHost,
+            hosts[leader].machine.defect == nil
+        else { return jobWatch.incompleteSince = nil }
+        let since = jobWatch.incompleteSince ?? now
+        jobWatch.incompleteSince = since
+        let timeToHandOver: Span = plan.lease * 2 + .seconds(5)
+        if now - since > timeToHandOver {
+            violate(.lostUnitsReturn, "\(hosts[leader].node) keeps the job without its address")
         }
     }
 
     /// A job that fails on every leader ends up moving only a few times a minute.
-    /// One move in 15 s, unless more hosts than that finish their wait of a minute. A failing service
-    /// also moves once in each `MoveAfter=`.
-    func fruitlessMovesAreRare(movesInLastMinute moves: UInt64) {
-        let ofService = setup.usesUnits ? 60 * Self.second / setup.moveAfter.nanoseconds : 0
-        if moves > max(4, hosts.count) + 2 + Int(ofService) {
-            violate("fruitlessMovesAreRare", "a failing job has moved \(moves) times in a minute")
+    func fruitlessMovesAreRare(movesInLastMinute moves: Int) {
+        // In a larger cluster, each host may finish its own back-off of a minute.
+        var movesMax = max(Self.fruitlessMovesPerMinute, hosts.count) + Self.fruitlessMovesMargin
+        // A failing service also moves once in each `MoveAfter=`.
+        if setup.usesUnits {
+            movesMax += Int(Span.minutes(1).nanoseconds / setup.moveAfter.nanoseconds)
         }
+        guard moves > movesMax else { return }
+        violate(.fruitlessMovesAreRare, "a failing job has moved \(moves) times in a minute")
     }
 
-    /// Each host that could take over knows the last run of a persistent timer.
-    /// The next leader would repeat a run that it does not know.
+    /// Each host that could take over knows the last run of a persistent timer, because it would
+    /// otherwise repeat that run.
     func votersKnowTimerRuns(of leader: Int) {
-        guard let run = hosts[leader].machine.timerRuns.first else { return }
+        guard let lastRun = hosts[leader].machine.files.timerRuns.first else { return }
         for host in ableHosts where host.process?.isStarted == true {
-            if host.machine.timerRuns.contains(where: { $0.time >= run.time }) { continue }
-            violate("votersKnowTimerRuns", "\(host.node) has missed the last run of the timer")
+            if host.machine.files.timerRuns.contains(where: { $0.time >= lastRun.time }) {
+                continue
+            }
+            violate(.votersKnowTimerRuns, "\(host.node) has missed the last run of the timer")
         }
     }
 }

@@ -5,52 +5,65 @@ import Election
 import JobRules
 import Paxos
 
-extension World {
-    /// Called when a leader steps down. Nothing may be left that outlasts a kill.
-    func killsEndTheJob(_ host: Int) {
-        require(
-            hosts[host].machine[JobSetup.mount].isDown,
-            host,
-            "a leader steps down with a mount"
-        )
-    }
+// The gates, the list of units and the markers of promotions change in the order that the guard and a
+// hand-over rely on. All checks in this file report the property `unitsKeepTheirOrder`.
 
-    /// Gates, list and markers change in the order that the guard and a hand-over rely on.
+extension World {
+    /// Must be called before each action of electd-switch.
     func unitsKeepTheirOrder(before action: Supervisor.Action, on host: Int) {
-        let machine = hosts[host].machine
         switch action {
-        case .list(nil):
-            let isOver = setup.set.leader.units.allSatisfy { !machine[$0].runs }
-            require(isOver, host, "the list goes before its units")
-            let isPromoted = machine.files.markers[JobSetup.promotion]?.isFinishedStart == true
-            // A failed demotion cannot abort a stop of electd-switch.
-            let isPlanned =
-                machine.seen.hold == .letGo && machine.seen.lease != nil
-                && !machine.seen.isSwitchTerminating
-            let isSameEpoch =
-                machine.seen.environments[.leader] == machine.files.environments[.leader]
-            require(
-                !(machine.isPrimary && isPromoted && isPlanned && isSameEpoch),
-                host,
-                "a failed demotion is ignored"
-            )
-        case .open(let side):
-            guard side == .follower || machine.files.opening != nil else { return }
-            require(machine.files.gates.isEmpty, host, "both gates are open")
-            for unit in [JobSetup.service, JobSetup.timed, JobSetup.follower]
-            where machine[unit].hasProcesses {
-                let isCurrent = machine.environments[unit] == machine.files.environments[side]
-                require(isCurrent, host, "\(unit) runs for another leader")
-            }
+        case .list(nil): checkBeforeRemovingList(on: host)
+        case .open(let side): checkBeforeOpeningGate(of: side, on: host)
         default: break
         }
     }
 
-    func require(_ holds: Bool, _ host: Int, _ otherwise: String) {
-        if !holds { violate("unitsKeepTheirOrder", "on \(hosts[host].node), \(otherwise)") }
+    /// The marker tells a successor of electd-switch that the promotion must be undone.
+    func checkMarkerBeforePromotion(on host: Int) {
+        let marker = hosts[host].machine.files.switchState.markers[JobSetup.promotion]
+        if marker == nil { violateUnitOrder(on: host, "a promotion starts without a marker") }
     }
-}
 
-extension Marker {
-    fileprivate var isFinishedStart: Bool { if case .finished = self { true } else { false } }
+    /// A leader that steps down leaves its units to be killed, and a mount would outlast that.
+    func checkUnitsBeforeStepDown(on host: Int) {
+        guard !hosts[host].machine.systemd[JobSetup.mount].isDown else { return }
+        violateUnitOrder(on: host, "a leader steps down with a mount")
+    }
+
+    /// Removing the list tells the daemon that the job has ended.
+    private func checkBeforeRemovingList(on host: Int) {
+        let machine = hosts[host].machine
+        let observation = machine.electdSwitch.observation
+        if setup.units.leader.units.contains(where: { machine.systemd[$0].runs }) {
+            violateUnitOrder(on: host, "the list goes before its units")
+        }
+        guard machine.systemd.isPrimary,
+            case .finished = machine.files.switchState.markers[JobSetup.promotion]
+        else { return }
+        // A failed demotion must abort a planned hand-over, but cannot abort a stop of electd-switch.
+        let isPlannedHandover =
+            observation.hold == .letGo && observation.lease != nil
+            && !observation.isSwitchTerminating
+        let isSameEpoch =
+            observation.environments[.leader] == machine.files.switchState.environments[.leader]
+        if isPlannedHandover, isSameEpoch {
+            violateUnitOrder(on: host, "a failed demotion is ignored")
+        }
+    }
+
+    private func checkBeforeOpeningGate(of side: Side, on host: Int) {
+        let state = hosts[host].machine.files.switchState
+        let systemd = hosts[host].machine.systemd
+        // If the guard has removed the prepared file, the leader's gate does not open after all.
+        guard side == .follower || state.opening != nil else { return }
+        if !state.gates.isEmpty { violateUnitOrder(on: host, "both gates are open") }
+        for unit in [JobSetup.service, JobSetup.timedService, JobSetup.followerService]
+        where systemd[unit].hasProcesses && systemd.environments[unit] != state.environments[side] {
+            violateUnitOrder(on: host, "\(unit) runs for another leader")
+        }
+    }
+
+    private func violateUnitOrder(on host: Int, _ detail: String) {
+        violate(.unitsKeepTheirOrder, "on \(hosts[host].node), \(detail)")
+    }
 }

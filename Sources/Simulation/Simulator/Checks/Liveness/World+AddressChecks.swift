@@ -1,45 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
 import Paxos
-import RecordFormat
-import Session
-import Wire
+
+// A host that has moved to another address must stay reachable after restarts.
 
 extension World {
-    func hasRoom(for bytes: Int) -> Bool {
-        (history.newest?.bytes.count ?? 0) + bytes <= plan.limits.decreeSizeBudget
-    }
+    /// The room that a further address needs in a decree.
+    private static let addressBytes = 16
 
-    /// A decree records the new address of a member.
+    /// By the end of a world, a decree records the new address of each member that has moved.
     func movedHostsAreWrittenDown() {
-        if addressesAreWritten { return }
-        let moved = hosts.filter { $0.move > 0 }
-        let lost = moved.map { "\($0.node) is at \($0.place.text)" }
-        violate("movedHostsAreWrittenDown", lost.joined(separator: ", "))
+        let moved = hosts.filter { !$0.hasFirstAddress }
+        waive(.unwrittenAddress, if: !moved.isEmpty && !decreeHasRoom(for: Self.addressBytes))
+        guard !areAddressesInDecree else { return }
+        let addresses = moved.map { "\($0.node) is at \($0.address.text)" }
+        violate(.movedHostsAreWrittenDown, addresses.joined(separator: ", "))
     }
 
-    var isPaused: Bool { history.newest?.state.pause != nil }
-
-    /// A member that runs alone is exempt, because a host learns its own address from others. So
-    /// is a full decree.
-    var addressesAreWritten: Bool {
-        guard plan.has(.move), hasRoom(for: 16) else { return true }
-        return hosts.allSatisfy { host in
-            let own = cluster(of: host.index)
-            guard let newest = histories[own].newest else { return true }
-            return host.move == 0 || host.process == nil || !isElectable(own)
-                || newest.state.member(host.node) == nil || isAlone(host, by: newest)
-                || isWritten(host.place, of: host.index, in: newest)
-        }
+    /// Whether the newest decrees hold every new address that they can be expected to hold.
+    var areAddressesInDecree: Bool {
+        guard plan.has(.move), decreeHasRoom(for: Self.addressBytes) else { return true }
+        return !hosts.contains(where: lacksAddressInDecree)
     }
 
-    private func isAlone(_ host: Host, by decree: Decree) -> Bool {
-        !hosts.contains { other in
-            other.index != host.index && other.process != nil
-                && decree.state.member(other.node) != nil
-                && cluster(of: other.index) == cluster(of: host.index)
+    func decreeHasRoom(for byteCount: Int) -> Bool {
+        (history.newest?.bytes.count ?? 0) + byteCount <= plan.limits.decreeSizeBudget
+    }
+
+    private func lacksAddressInDecree(_ host: Host) -> Bool {
+        let cluster = clusterIndex(of: host.index)
+        guard !host.hasFirstAddress, let newest = histories[cluster].newest else { return false }
+        let runningMembers = hosts.filter {
+            $0.process != nil && newest.state.member($0.node) != nil
+                && clusterIndex(of: $0.index) == cluster
         }
+        // A member that runs alone is exempt, because a host learns its own address from the others.
+        return runningMembers.contains { $0.index == host.index } && runningMembers.count > 1
+            && canElect(in: cluster) && !isPresentAddress(of: host.index, in: newest)
     }
 }

@@ -1,108 +1,120 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
-import JobRules
 import Paxos
 
-// The second phase, without faults: the hosts that are up must elect a leader in time, and agree.
+// What the checks of progress demand: if the hosts that are up can elect a leader, they must all agree
+// on one in time.
 
 extension World {
-    /// The time that an election may take.
-    ///
-    /// It has a hold-off, a lease, and two more leases because links were cut; the round trips and
-    /// syncs of canvass, Prepare, Accept, a recovered value and the first heartbeat; and the
-    /// stagger of every host. A host needs up to a second to suspect a dead session, and then the
-    /// longest retransmission timeout, half a second.
-    var bound: Int64 {
-        let trip = plan.delay.upperBound * 2
-        let lease = plan.lease
-        let sync = plan.sync.upperBound
-        let stagger = max(.milliseconds(5), trip * 2 + sync * 4) * Int64(plan.hosts)
-        let deadSession = Moment.milliseconds(1500)
-        // Half-open handshakes of old processes delay new ones.
-        let halfOpen: Int64 = plan.isSealed ? .seconds(6) : 0
-        // A voter that has granted the longer lease for a restart serves no other host for as long,
-        // and again after its own start.
-        let grace = plan.has(.stop) ? plan.grace * 5 / 2 : 0
-        // The others find a moved host by its next messages. Both ends suspect a session once a
-        // second, and the canvass is repeated half a second later.
-        let search: Int64 = plan.has(.move) ? .milliseconds(1500) : 0
-        let once = lease * 4 + grace + trip * 7 + sync * 8 + stagger
-        // Several attempts fail before the leader asks for a longer lease.
-        let attempts: Int64 = plan.profile == .far ? 6 : 1
-        // A promise, an Accept and the decree may each cross a narrow link.
-        return once * attempts + deadSession + halfOpen + search + plan.transferTime * 3
-    }
+    /// Whether any cluster can elect a leader.
+    var canElect: Bool { histories.indices.contains { canElect(in: $0) } }
 
-    /// Whether the hosts that are up can elect a leader: each decree, from the newest one that a
-    /// majority of its voters holds, needs a live majority and a voter that may lead (R22,
-    /// leaving). Without a decree, all founders are needed with their disks.
-    func isElectable(_ own: Int) -> Bool {
+    /// Whether the hosts that are up can elect a leader in this cluster.
+    ///
+    /// An election may have to begin with an older decree, namely the newest one that a majority of its
+    /// own voters holds. That decree and each later one then needs a living majority, and a living voter
+    /// that may lead (R22, leaving). Before the first decree, all founders are needed with their disks.
+    func canElect(in cluster: Int) -> Bool {
         func isAlive(_ node: NodeID) -> Bool {
             hosts.contains {
-                $0.node == node && !$0.isRetired && !$0.staysDown && cluster(of: $0.index) == own
+                $0.node == node && !$0.isRemoved && !$0.staysDown
+                    && clusterIndex(of: $0.index) == cluster
             }
         }
         func holds(_ node: NodeID, _ slot: Slot) -> Bool {
             hosts.contains {
                 $0.node == node && ($0.record?.decided?.slot ?? 0) >= slot
-                    && cluster(of: $0.index) == own
+                    && clusterIndex(of: $0.index) == cluster
             }
         }
-        guard histories[own].newest != nil else {
-            return hosts.prefix(plan.founders).allSatisfy { $0.incarnation == 0 }
+        let founders = hosts.prefix(plan.founderCount)
+        guard histories[cluster].newest != nil else {
+            return founders.allSatisfy { $0.incarnation == 0 }
         }
-        for decree in histories[own].chosen.reversed() {
-            guard decree.quorum.isMet(where: isAlive),
-                decree.quorum.voters.contains(where: { voter in
-                    isAlive(voter) && decree.state.member(voter)?.mayLead ?? false
-                })
-            else { return false }
-            if decree.quorum.isMet(where: { isAlive($0) && holds($0, decree.slot) }) {
-                return true
+        for decree in histories[cluster].chosen.reversed() {
+            let hasCandidate = decree.quorum.voters.contains {
+                isAlive($0) && decree.state.member($0)?.mayLead == true
             }
+            guard hasCandidate, decree.quorum.isMet(where: isAlive) else { return false }
+            if decree.quorum.isMet(where: { isAlive($0) && holds($0, decree.slot) }) { return true }
         }
-        return histories.count == 1
-            && hosts.prefix(plan.founders).allSatisfy { $0.incarnation == 0 && !$0.staysDown }
+        return !hasSeveralClusters && founders.allSatisfy { $0.incarnation == 0 && !$0.staysDown }
     }
 
-    var isElectable: Bool { histories.indices.contains { isElectable($0) } }
-
-    /// Whether one host leads and all members that are up follow it, by the newest decree.
-    var agree: Bool {
-        if histories.count == 1 { return agree(0) }
-        let living = histories.indices.filter { isElectable($0) }
-        return !living.isEmpty && living.allSatisfy { agree($0) }
+    /// Whether one host leads, and all members that are up follow it by the newest decree. After a
+    /// recovery, that must be so in each cluster that can elect a leader.
+    var hostsAgree: Bool {
+        guard hasSeveralClusters else { return hostsAgree(in: Self.firstCluster) }
+        let livingClusters = histories.indices.filter { canElect(in: $0) }
+        return !livingClusters.isEmpty && livingClusters.allSatisfy { hostsAgree(in: $0) }
     }
 
-    func agree(_ own: Int) -> Bool {
-        guard let newest = histories[own].newest else { return false }
-        var isLed = false
-        for host in hosts where !host.staysDown && !host.isRetired {
-            guard newest.state.member(host.node) != nil, cluster(of: host.index) == own else {
+    private func hostsAgree(in cluster: Int) -> Bool {
+        guard let newest = histories[cluster].newest else { return false }
+        var hasLeader = false
+        for host in hosts where !host.staysDown && !host.isRemoved {
+            guard newest.state.member(host.node) != nil, clusterIndex(of: host.index) == cluster
+            else {
                 continue
             }
-            // The page of a dead process stays, and says nothing about the next process.
-            guard host.process != nil, host.page.decree == newest,
-                host.page.validUntil > host.clock.now(at: now)
+            // The page of a dead daemon stays, but says nothing about the next one.
+            guard host.process != nil, host.page.decree == newest, host.page.standing != .unsure,
+                host.page.validUntil > localTime(on: host.index)
             else { return false }
-            switch host.page.standing {
-            case .leader: isLed = true
-            case .follower: break
-            case .unsure: return false
-            }
+            if host.page.standing == .leader { hasLeader = true }
         }
-        return isLed
+        return hasLeader
     }
 
-    /// A host that meets a survivor just after a stall cannot tell how old its queued messages are. It
+    /// The time that the hosts may need to agree once the faults are over.
+    var electionBound: Span {
+        // Where the network is too slow, several attempts fail before the leader asks for a longer lease.
+        let attempts = plan.profile == .far ? 6 : 1
+        // A promise, an Accept and the decree may each have to cross a narrow link.
+        let transfers = plan.decreeTransferTime * 3
+        return longestElectionAttempt * attempts + longestReconnection + transfers
+    }
+
+    private var longestElectionAttempt: Span {
+        let roundTrip = plan.longestRoundTrip
+        let sync = plan.syncTime.upperBound
+        // A hold-off, a lease, and two more leases because paths were cut.
+        var time = plan.lease * 4
+        // The canvass, the Prepare, the Accept, a recovered value and the first heartbeat.
+        time += roundTrip * 7
+        time += sync * 8
+        // Each host waits for the turns of those before it in the order of succession.
+        let turn: Span = roundTrip * 2 + sync * 4
+        time += max(turn, .milliseconds(5)) * plan.hostCount
+        // A voter that has granted the longer lease for a restart serves no other host for as long, and
+        // again after its own start.
+        if plan.has(.stop) { time += plan.restartGrace * 5 / 2 }
+        return time
+    }
+
+    private var longestReconnection: Span {
+        // A session is suspected once a second, and a request is repeated after half a second at most.
+        let timeToReplaceSession = Span.milliseconds(1500)
+        // The half-open handshakes of old processes delay new ones.
+        let halfOpenTimeout = Span.seconds(6)
+        var time = timeToReplaceSession
+        if plan.usesRealSessions { time += halfOpenTimeout }
+        // The others find a host that has moved only when it replaces its own sessions.
+        if plan.has(.move) { time += timeToReplaceSession }
+        return time
+    }
+
+    /// A host that meets a survivor just after a pause cannot tell how old its queued messages are. It
     /// abstains for ten seconds or five leases, and then gives way (R25, recovery).
-    var isGivingWay: Bool {
-        guard histories.count > 1, now < ending.faultsEndedAt + .seconds(13) + plan.lease * 8 else {
+    var isAnyHostAboutToGiveWay: Bool {
+        // Both times are added up here, with a margin for slow clocks and for the meeting itself.
+        let longestAbstention: Span = plan.lease * 8 + .seconds(13)
+        guard hasSeveralClusters, now < ending.faultsEndedAt + longestAbstention else {
             return false
         }
         return hosts.contains {
-            $0.process?.replica.view(at: $0.clock.now(at: now)).abstains == true
+            $0.process?.replica.view(at: localTime(on: $0.index)).abstains == true
         }
     }
 }

@@ -1,34 +1,60 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
-import JobRules
 import Paxos
 
+// An idle cluster must cost next to nothing.
+
 extension World {
-    /// When nothing happens, a leader sends only heartbeats and a follower only acks, all short.
-    func idleIsCheap(for stretch: Int64) {
+    /// A generous size of a heartbeat or an ack, and what each member may add to it.
+    private static let shortMessageBytes = 200
+    private static let shortMessageBytesPerMember = 8
+    /// Allows for the heartbeats that are under way when the count begins and ends.
+    private static let extraHeartbeats = 3
+    /// Hosts repeat unanswered requests at growing intervals, mostly to members that are down.
+    private static let retriesPerMember = 2
+
+    /// When nothing happens, a leader sends only heartbeats and a follower only acks, and all are short.
+    func idleIsCheap(for duration: Span) {
         guard let newest = history.newest else { return }
-        let members = Int64(newest.state.members.count)
-        // The fastest clock gains a tenth. A leader sends 11 heartbeats in the time of 9, because
-        // it counts only that share of its lease (R15, heartbeats and grants).
-        let heartbeat = newest.state.settings.heartbeat.nanoseconds
-        let renewals = stretch * 121 / (heartbeat * 90) + 3
-        // The leader repeats a heartbeat if its ack is late. Allow a tenth more for that.
-        let beats = renewals + renewals / 10
         for host in hosts where newest.state.member(host.node) != nil {
-            let others = newest.leader == host.node ? members - 1 : 1
-            // Hosts repeat unanswered requests at growing intervals, mostly to members that are
-            // down. Such a request may contain the decree.
-            let again = 2 * members
-            let messages = beats * others + again
-            let bytes = messages * (200 + 8 * members) + again * Int64(newest.bytes.count)
-            if host.idle.messages > messages || host.idle.bytes > bytes {
-                violate(
-                    "idleIsCheap",
-                    "\(host.node) sent \(host.idle.messages) messages of \(host.idle.bytes) bytes "
-                        + "in \(Span(nanoseconds: stretch)), may send \(messages) of \(bytes)"
-                )
+            let sent = host.idleTraffic
+            let limit = idleTrafficLimit(of: host.node, by: newest, for: duration)
+            guard sent.messageCount > limit.messageCount || sent.byteCount > limit.byteCount else {
+                continue
             }
+            violate(
+                .idleIsCheap,
+                "\(host.node) sent \(sent.messageCount) messages of \(sent.byteCount) bytes "
+                    + "in \(duration), may send \(limit.messageCount) of \(limit.byteCount)"
+            )
         }
+    }
+
+    private func idleTrafficLimit(of node: NodeID, by decree: Decree, for duration: Span) -> Traffic
+    {
+        let memberCount = decree.state.members.count
+        let peerCount = decree.leader == node ? memberCount - 1 : 1
+        let retryCount = Self.retriesPerMember * memberCount
+        let heartbeatCount = Self.heartbeatCountMax(
+            in: duration,
+            interval: decree.state.settings.heartbeat
+        )
+        let messageCount = heartbeatCount * peerCount + retryCount
+        let messageBytes = Self.shortMessageBytes + Self.shortMessageBytesPerMember * memberCount
+        // A repeated request may contain the decree.
+        let byteCount = messageCount * messageBytes + retryCount * decree.bytes.count
+        return Traffic(messageCount: messageCount, byteCount: byteCount)
+    }
+
+    private static func heartbeatCountMax(in duration: Span, interval: Span) -> Int {
+        // The leader's clock may run at 11/10. It also sends 11 heartbeats in the time of 9, because it
+        // counts only that share of its lease (R15, heartbeats and grants).
+        let scaledDuration = duration * (11 * 11)
+        let scaledInterval = interval * (10 * 9)
+        let renewals =
+            Int(scaledDuration.nanoseconds / scaledInterval.nanoseconds) + extraHeartbeats
+        // The leader repeats a heartbeat if its ack is late, for which it gets a tenth more.
+        return renewals + renewals / 10
     }
 }

@@ -1,80 +1,74 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
-import JobHost
-import JobRules
 import Paxos
 
-extension World {
-    /// A connected majority keeps its leader.
-    /// The leader changes only if `preempt-after` is set and the new one has a higher priority.
-    func leadershipIsStable() {
-        for (own, since) in ending.settledSlots.enumerated() {
-            if histories.count == 1 || isElectable(own) { leadershipIsStable(in: own, since) }
-        }
-    }
+// Once the faults are over, the right host leads, and keeps leading.
 
-    func leadershipIsStable(in own: Int, _ since: Slot) {
-        let history = histories[own]
-        for decree in history.chosen where decree.slot > since {
-            // A command from before the idle time may be recovered and decided now.
-            guard let before = history.chosen(decree.slot - 1), decree.leader != before.leader,
-                !waive(.lateCommand, if: [.transfer, .stop, .drain].contains(decree.state.cause)),
-                // Over a long way a leader may lose its lease until the lease is long enough.
-                !waive(.shortLease, if: plan.profile == .far && decree.state.cause == .expired)
-            else { continue }
-            if !decree.preempts(before) {
-                violate(
-                    "leadershipIsStable",
-                    "\(before.leader) (priority \(before.leaderPriority)) led in epoch "
-                        + "\(before.epoch), then \(decree.leader) (priority "
-                        + "\(decree.leaderPriority)) did, and nothing was wrong"
-                )
+extension World {
+    /// A connected majority keeps its leader. The leader changes only if `preempt-after` is set, and the
+    /// new one has a higher priority.
+    func leadershipIsStable() {
+        for (cluster, slot) in ending.settledSlots.enumerated()
+        where !hasSeveralClusters || canElect(in: cluster) {
+            let decrees = histories[cluster].chosen
+            for (old, new) in zip(decrees, decrees.dropFirst())
+            where new.slot > slot && new.leader != old.leader {
+                checkLeaderChange(to: new, from: old)
             }
         }
     }
-}
 
-extension Decree {
-    fileprivate var leaderPriority: Int { Int(state.member(leader)?.priority ?? 0) }
-
-    /// Whether `preempt-after` explains a change of leader since an earlier decree.
-    func preempts(_ earlier: Decree) -> Bool {
-        leader != earlier.leader && state.settings.preemptAfter != nil
-            && leaderPriority > earlier.leaderPriority
-    }
-}
-
-extension World {
-    /// A ready host leads soon, if one may lead.
-    func readyHostLeads() {
-        if hosts.indices.contains(where: { hosts[$0].isReady && leads($0) }) { return }
-        guard isElectable, let ready = readyCandidates.first(where: ending.readyHosts.contains)
-        else {
-            waive(.noReadyHost)
-            return
-        }
-        violate("readyHostLeads", "\(ready) is ready, and no ready host leads; " + activities)
+    private func checkLeaderChange(to new: Decree, from old: Decree) {
+        // A command from before the observation may be recovered and decided only now.
+        if waive(.lateCommand, if: [.transfer, .stop, .drain].contains(new.state.cause)) { return }
+        // Over a slow network path, leaders lose their leases until the lease is long enough.
+        if waive(.shortLease, if: plan.profile == .far && new.state.cause == .expired) { return }
+        guard !new.preempts(old) else { return }
+        violate(
+            .leadershipIsStable,
+            "\(old.leader) (priority \(old.leaderPriority)) led in epoch \(old.epoch), then "
+                + "\(new.leader) (priority \(new.leaderPriority)) did, and nothing was wrong"
+        )
     }
 
-    /// Plans the check, and returns the time until then. After other faults the leader may need as
-    /// long as an election to reach a host again, and it waits up to 15 leases after hand-overs
-    /// that failed.
-    mutating func expectReadyLeader() -> Int64 {
-        guard plan.has(.readiness) else { return 0 }
-        let lease = max(plan.lease, history.newest?.state.settings.lease.nanoseconds ?? 0)
-        let limit = plan.faults == [.readiness] ? lease * 2 : bound + lease * 20
-        queue.plan(.readyDue, at: now + limit)
-        return limit
-    }
-
+    /// The members that are ready, and to which the leader could hand over.
     var readyCandidates: [NodeID] {
-        guard histories.count == 1, let state = history.newest?.state, state.pause == nil else {
+        guard !hasSeveralClusters, let state = history.newest?.state, state.pause == nil else {
             return []
         }
         return hosts.filter { host in
             guard let member = state.member(host.node) else { return false }
             return host.isReady && host.process != nil && member.mayLead && member.isUp
         }.map(\.node)
+    }
+
+    /// The time in which a ready host must lead once the hosts agree.
+    var readyLeaderBound: Span {
+        let lease = max(plan.lease, history.newest?.state.settings.lease ?? .zero)
+        guard plan.faults != [.readiness] else { return lease * 2 }
+        // After other faults, the leader may need as long as an election to reach a host again. It also
+        // backs off for up to 15 leases after hand-overs that have failed.
+        return electionBound + lease * 20
+    }
+
+    /// A ready host leads soon, if one may lead and has been ready since the hosts agreed.
+    func readyHostLeads() {
+        if hosts.contains(where: { $0.isReady && leads($0.index) }) { return }
+        if canElect, let ready = readyCandidates.first(where: ending.readyHosts.contains) {
+            violate(.readyHostLeads, "\(ready) is ready, and no ready host leads; \(hostSummary)")
+        } else {
+            waive(.noReadyHost)
+        }
+    }
+}
+
+extension Decree {
+    fileprivate var leaderPriority: UInt16 { state.member(leader)?.priority ?? 0 }
+
+    /// Whether `preempt-after` explains a change of leader since an earlier decree.
+    func preempts(_ earlier: Decree) -> Bool {
+        leader != earlier.leader && state.settings.preemptAfter != nil
+            && leaderPriority > earlier.leaderPriority
     }
 }

@@ -5,62 +5,81 @@ import Election
 import Paxos
 import RecordFormat
 
+// At the end of a world of the profile `passing`, the list of members must catch up with the hosts that
+// have come and gone, without the help of an operator.
+
 extension World {
-    /// Returns whether the members still change, and may.
-    func waitsForMembers() -> Bool {
+    /// The room that a joining host needs in a decree beside its entry and its name.
+    private static let joinOverheadBytes = 10
+
+    /// Enough for several members to be marked as down, forgotten and replaced, one after another.
+    private var turnoverTimeout: Span { plan.lease * 40 + .seconds(30) }
+
+    /// Returns whether the members still have to change. After the timeout, that is a violation.
+    func awaitsMemberChanges() -> Bool {
         guard plan.has(.turnover) else { return false }
-        guard let wrong = unfinishedChange else {
-            let outside = hosts.filter { history.newest?.state.member($0.node) == nil }
-            waive(.unreachedLeader, if: outside.contains { $0.process != nil })
+        guard let finding = unfinishedChange else {
+            let hasOutsider = hosts.contains {
+                $0.process != nil && history.newest?.state.member($0.node) == nil
+            }
+            waive(.unreachedLeader, if: hasOutsider)
             return false
         }
-        if now > ending.agreedAt + .seconds(30) + plan.lease * 40 {
-            violate(wrong.property, wrong.detail + "; " + activities)
+        if now > ending.agreedAt + turnoverTimeout {
+            violate(finding.property, "\(finding.detail); \(hostSummary)")
         }
         return true
     }
 
-    private var unfinishedChange: Wrong? {
-        guard agree, let leader, let state = history.newest?.state else {
-            return Wrong("leaderComesToRest", "the hosts do not agree")
+    private var unfinishedChange: Finding? {
+        guard hostsAgree, let leader, let state = history.newest?.state else {
+            return Finding(.leaderComesToRest, "the hosts do not agree")
         }
         for member in state.members {
-            if let wrong = unfinishedChange(of: member, in: state) { return wrong }
+            if let finding = unfinishedChange(of: member, in: state) { return finding }
         }
-        if state.expectsPromotion { return Wrong("leaderComesToRest", "a promotion is due") }
-        if state.pause != nil { return Wrong("leaderComesToRest", "the pause has no end") }
-        for host in hosts where host.process != nil && state.member(host.node) == nil {
-            var writer = FieldWriter()
-            host.member.encode(into: &writer)
-            let needed = writer.bytes.count + host.node.name.utf8.count + 10
-            guard state.member(named: host.node.name) != nil || hasRoom(for: needed),
-                finds(host.index, leader)
-            else { continue }
-            return Wrong("hostsGetIn", "\(host.node) is not a member")
+        if state.expectsPromotion { return Finding(.leaderComesToRest, "a promotion is due") }
+        if state.pause != nil { return Finding(.leaderComesToRest, "the pause has no end") }
+        let applicant = hosts.first { host in
+            host.process != nil && state.member(host.node) == nil
+                && canJoin(host, state, leader: leader)
         }
-        return nil
+        return applicant.map { Finding(.hostsGetIn, "\($0.node) is not a member") }
     }
 
-    private func unfinishedChange(of member: MemberEntry, in state: ClusterState) -> Wrong? {
+    private func unfinishedChange(of member: MemberEntry, in state: ClusterState) -> Finding? {
         let host = hosts.first { $0.node == member.id && $0.process != nil }
         guard member.isUp == (host != nil) else {
-            return Wrong("leaderComesToRest", "\(member.id) is \(member.isUp ? "up" : "down")")
+            return Finding(.leaderComesToRest, "\(member.id) is \(member.isUp ? "up" : "down")")
         }
-        if let host, host.process?.membersUntil ?? .zero <= local(host.index) {
-            return Wrong("leaderComesToRest", "the list of \(member.id) is not current")
+        if let host, let process = host.process,
+            process.checkedMembersUntil <= localTime(on: host.index)
+        {
+            return Finding(.leaderComesToRest, "the list of \(member.id) is not current")
         }
         guard !member.isUp, member.isEphemeral, !member.isDrained else { return nil }
-        if !member.role.votes || state.voters.count > 3 {
-            return Wrong("leaderComesToRest", "\(member.id) is not forgotten")
+        // An ephemeral member that is down is forgotten, unless that would leave too few voters.
+        if !member.role.votes || state.voters.count > Quorum.smallestFaultTolerantSize {
+            return Finding(.leaderComesToRest, "\(member.id) is not forgotten")
         }
-        guard state.voters.count == 3,
-            let replacement = state.members.first(where: {
+        // In that case, it passes its vote on to a member that waits for one.
+        guard state.voters.count == Quorum.smallestFaultTolerantSize,
+            let successor = state.members.first(where: {
                 $0.isUp && !$0.isDrained && $0.asked == member.role
             })
         else { return nil }
-        return Wrong(
-            "votesReachTheLiving",
-            "\(member.id) is down, and \(replacement.id) waits for its vote"
+        return Finding(
+            .votesReachTheLiving,
+            "\(member.id) is down, and \(successor.id) waits for its vote"
         )
+    }
+
+    /// Whether the host finds the leader, and either takes over an entry by its name or fits into the decree.
+    private func canJoin(_ host: Host, _ state: ClusterState, leader: Int) -> Bool {
+        var entry = FieldWriter()
+        host.member.encode(into: &entry)
+        let byteCount = entry.bytes.count + host.node.name.utf8.count + Self.joinOverheadBytes
+        return (state.member(named: host.node.name) != nil || decreeHasRoom(for: byteCount))
+            && sendsToPresentAddress(from: host.index, to: leader)
     }
 }

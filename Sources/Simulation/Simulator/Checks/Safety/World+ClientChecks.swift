@@ -1,99 +1,105 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
-import JobRules
 import Paxos
-import RecordFormat
 
-// What applications may rely on when they read the lease page, watch events, or use a fence.
+// What applications may rely on when they read the lease page, watch events, or use a fencing token.
 
 extension World {
-    /// If all hosts read their page at once, at most one leads.
+    /// If the applications on all hosts read their pages at once, at most one in each cluster leads.
     func readersNeverBothHold() {
-        let all = hosts.indices.filter { leads($0) }
-        guard all.count > 1 else { return }
-        for own in histories.indices {
-            let holders = all.filter { cluster(of: hosts[$0].page.decree) == own }
-            guard holders.count > 1, !mayOverlap(holders[0], holders[1]) else { continue }
+        let leaders = hosts.indices.filter { leads($0) }
+        guard leaders.count > 1 else { return }
+        for cluster in histories.indices {
+            let holders = leaders.filter { clusterIndex(of: hosts[$0].page.decree) == cluster }
+            guard let first = holders.first, let second = holders.dropFirst().first,
+                !mayOverlap(first, second)
+            else { continue }
             let names = holders.map { "\(hosts[$0].node)" }.joined(separator: " and ")
-            violate("readersNeverBothHold", "\(names) read that they lead")
+            violate(.readersNeverBothHold, "\(names) read that they lead")
         }
     }
 
-    /// A fenced register has one writer for each epoch, in order.
-    func fencedResourceTakesNoStaleWrite(_ request: ClientRequest) {
-        let last = histories[request.cluster].lastWrite
-        if let last, request.epoch < last.epoch {
-            return violate(
-                "fencedResourceTakesNoStaleWrite",
-                "n\(request.host + 1) wrote under epoch \(request.epoch), after "
-                    + "n\(last.host + 1) under \(last.epoch)"
-            )
-        }
-        if let last, request.epoch == last.epoch, request != last {
+    /// The writes that a fenced register accepts come in the order of their epochs, and each epoch has
+    /// only one writer.
+    func fencedResourceTakesNoStaleWrite(_ write: FencedWrite) {
+        defer { histories[write.cluster].lastWrite = write }
+        guard let last = histories[write.cluster].lastWrite else { return }
+        if write.epoch < last.epoch {
             violate(
-                "fencedResourceTakesNoStaleWrite",
-                "n\(request.host + 1) and n\(last.host + 1) both wrote under epoch \(request.epoch)"
+                .fencedResourceTakesNoStaleWrite,
+                "\(hostLabel(write.host)) wrote under epoch \(write.epoch), after "
+                    + "\(hostLabel(last.host)) under \(last.epoch)"
+            )
+        } else if write.epoch == last.epoch, write != last {
+            violate(
+                .fencedResourceTakesNoStaleWrite,
+                "\(hostLabel(write.host)) and \(hostLabel(last.host)) both wrote under epoch \(write.epoch)"
             )
         }
-        histories[request.cluster].lastWrite = request
     }
 
-    /// A fenced register never refuses the leader.
-    func leadersAreNotRefused(_ request: ClientRequest) {
-        guard leads(request.host), !hosts[request.host].countsByDrift,
-            hosts[request.host].incarnation == request.incarnation,
-            hosts[request.host].page.decree?.epoch == request.epoch
+    /// A fenced register never refuses a host that still leads in the epoch of its write.
+    func leadersAreNotRefused(_ refused: FencedWrite) {
+        let host = refused.host
+        guard leads(host), !hosts[host].runsFirstRelease,
+            hosts[host].incarnation == refused.incarnation,
+            hosts[host].page.epoch == refused.epoch
         else { return }
         violate(
-            "leadersAreNotRefused",
-            "n\(request.host + 1) leads epoch \(request.epoch) and is refused"
+            .leadersAreNotRefused,
+            "\(hostLabel(host)) leads epoch \(refused.epoch) and is refused"
         )
     }
 
-    /// The last event for watchers agrees with the page, unless an event waits for the disk.
-    func watchHasNoGap(_ host: Int) {
-        guard let process = hosts[host].process, process.isStarted, !process.isPaused else {
-            return
-        }
-        let page = Snapshot(hosts[host].page)
-        if process.told != page {
-            violate("watchHasNoGap", "\(hosts[host].node) told \(process.told) and shows \(page)")
+    /// The last event for watchers agrees with the page, unless an event is waiting for the disk.
+    func watchHasNoGap(on host: Int) {
+        guard let process = hosts[host].process, process.isResponsive else { return }
+        let told = process.lastSummaryForWatchers
+        let shown = hosts[host].page.summary
+        if told != shown {
+            violate(.watchHasNoGap, "\(hosts[host].node) told \(told) and shows \(shown)")
         }
     }
-}
 
-// The published list.
-extension World {
-    func recordPublished(_ decree: Decree?) {
-        while members.publishedAt.count < decree?.slot ?? 0 { members.publishedAt.append(now) }
+    /// Notes that a host has published this slot, which makes all earlier lists of members outdated.
+    func recordPublication(of slot: Slot) {
+        while publicationTimes.count < slot { publicationTimes.append(now) }
     }
 
-    /// A current list was the newest at most one lease ago, plus the network's delay. Some faults
-    /// delay a heartbeat without a limit.
-    func currentListsAreFresh(_ host: Int) {
+    /// A list of members that a host calls current was the newest one at most a lease ago, plus the
+    /// network's delay.
+    func currentListsAreFresh(on host: Int) {
         guard let process = hosts[host].process, let decree = hosts[host].page.decree else {
             return
         }
-        let until = process.inspect { $0.membersUntil }
-        guard until != process.membersUntil else { return }
-        process.membersUntil = until
-        guard histories.count == 1, plan.links.isEmpty, plan.profile != .sick, until > local(host),
-            ![Fault.delay, .overtake, .pause, .halfPause, .halfAction, .replay]
-                .contains(where: plan.has)
-        else { return }
-        let outdatedAt = members.publishedAt.dropFirst(Int(decree.slot)).first ?? now
-        let age = now - outdatedAt + (until - local(host)).nanoseconds
-        let lease = history.chosen.dropFirst(Int(decree.slot) - 1).map(\.state.settings.lease).max()
-        // A clock may be a tenth fast or slow.
-        guard age > (lease ?? .zero).nanoseconds * 5 / 4 + plan.delay.upperBound else { return }
+        let currentUntil = process.inspect { $0.membersUntil }
+        guard currentUntil != process.checkedMembersUntil else { return }
+        process.checkedMembersUntil = currentUntil
+        let timeLeft = currentUntil - localTime(on: host)
+        guard timeLeft > .zero, !hasSeveralClusters, !plan.delaysHeartbeatsWithoutLimit else {
+            return
+        }
+        let slotCount = Int(decree.slot)
+        let outdatedAt = publicationTimes.dropFirst(slotCount).first ?? now
+        let age = (now - outdatedAt) + timeLeft
+        let lease =
+            history.chosen.dropFirst(slotCount - 1).map(\.state.settings.lease).max() ?? .zero
+        // The extra quarter allows for one clock that is a tenth fast, and another that is a tenth slow.
+        guard age > lease * 5 / 4 + plan.packetDelay.upperBound else { return }
         violate(
-            "currentListsAreFresh",
+            .currentListsAreFresh,
             "\(hosts[host].node) takes slot \(decree.slot) for current until "
-                + "\(Span(nanoseconds: age)) after a newer one was published"
+                + "\(age) after a newer one was published"
         )
     }
+}
 
-    static let second: Moment = 1_000_000_000
+extension Plan {
+    fileprivate var delaysHeartbeatsWithoutLimit: Bool {
+        !narrowLinks.isEmpty || profile == .sick
+            || [Fault.delay, .overtake, .pause, .halfPause, .halfAction, .replay].contains(
+                where: has
+            )
+    }
 }

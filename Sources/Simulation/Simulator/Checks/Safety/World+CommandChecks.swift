@@ -3,64 +3,75 @@
 import Election
 import Paxos
 
+// The result of each command is compared with the decrees that are chosen, also long after that result
+// (R26, commands).
+
 extension World {
-    func checkCommands(_ old: Decree, _ new: Decree) {
-        leaversStayOut(old, new)
+    /// Checks the command that a newly chosen decree carries out, if there is one.
+    func checkCommand(of new: Decree, after old: Decree) {
+        leaversStayOut(new, after: old)
         guard let id = new.state.lastRequest, let record = commands[id] else { return }
-        // A repetition that follows at once leaves the number unchanged, but names its asker.
-        let isNew = new.state.cause == .transfer || new.state.pause?.since == new.slot
-        let isRepeat = isNew && new.state.initiator == .member(record.asker.name)
-        guard id != old.state.lastRequest || isRepeat else { return }
+        // A decree without a command keeps the number of the last one. If a transfer or a pause is
+        // carried out twice in a row, the number stays too, but the decree names the asker again.
+        let isTransferOrPause = new.state.cause == .transfer || new.state.pause?.since == new.slot
+        let isRepetition = isTransferOrPause && new.state.initiator == .member(record.asker.name)
+        guard id != old.state.lastRequest || isRepetition else { return }
         commandsTakeEffectOnce(record, in: new.slot)
         commands[id]?.carriedOutIn = new.slot
-        if new.state.cause == .left { commands.departed.insert(record.asker) }
+        if new.state.cause == .left { commands.haveLeft.insert(record.asker) }
     }
 
-    /// No two decrees carry out the same command.
+    /// No two decrees carry out the same command, and none does so after a definite result.
     private func commandsTakeEffectOnce(_ record: CommandRecord, in slot: Slot) {
-        let what = "slot \(slot) carries out '\(record.ask.command)' of \(record.asker)"
-        if let earlier = record.carriedOutIn {
-            violate("commandsTakeEffectOnce", "\(what), as slot \(earlier) did")
+        var fact: String { "slot \(slot) carries out '\(record.ask.command)' of \(record.asker)" }
+        if let earlierSlot = record.carriedOutIn {
+            violate(.commandsTakeEffectOnce, "\(fact), as slot \(earlierSlot) did")
         } else if let result = record.result, result != .unknown {
-            violate("resultsAreTrue", "\(what), after the result '\(result.text)'")
+            violate(.resultsAreTrue, "\(fact), after the result '\(result.text)'")
         }
     }
 
     /// A host that its own command has removed never joins again.
-    private func leaversStayOut(_ old: Decree, _ new: Decree) {
+    private func leaversStayOut(_ new: Decree, after old: Decree) {
         guard new.state.cause == .joined else { return }
-        for member in new.state.members where old.state.member(member.id) == nil {
-            guard commands.departed.contains(member.id) else { continue }
-            violate("leaversStayOut", "\(member.id) has left, and joins again in slot \(new.slot)")
+        for member in new.state.members
+        where old.state.member(member.id) == nil && commands.haveLeft.contains(member.id) {
+            violate(.leaversStayOut, "\(member.id) has left, and joins again in slot \(new.slot)")
         }
     }
 
     /// A command that succeeded was carried out or already in force, and one that was refused is
     /// never carried out.
-    func resultsAreTrue(_ id: RequestID, _ outcome: Outcome, on host: Int) {
+    func resultsAreTrue(_ outcome: Outcome, of id: RequestID, on host: Int) {
         guard let record = commands[id] else { return }
         commands[id]?.result = outcome
-        let what = "\(record.asker) says '\(outcome.text)' of '\(record.ask.command)'"
-        if let earlier = record.result {
-            return violate("resultsAreTrue", "\(what), after '\(earlier.text)'")
-        }
+        guard let objection = objection(to: outcome, of: record, on: host) else { return }
+        violate(
+            .resultsAreTrue,
+            "\(record.asker) says '\(outcome.text)' of '\(record.ask.command)', \(objection)"
+        )
+    }
+
+    /// Returns why the result cannot be true, as the end of a sentence; nil if it is true.
+    private func objection(to outcome: Outcome, of record: CommandRecord, on host: Int) -> String? {
+        if let earlier = record.result { return "after '\(earlier.text)'" }
         switch outcome {
-        case .unknown: break
+        case .unknown: return nil
         case .refused, .postponed, .noLeader:
-            guard let slot = record.carriedOutIn else { break }
-            violate("resultsAreTrue", "\(what), which slot \(slot) has carried out")
+            return record.carriedOutIn.map { "which slot \($0) has carried out" }
         case .done(let slot):
-            let cluster = cluster(of: hosts[host].process?.inspect { $0.voterState.newest })
-            commands.reported[cluster] = max(slot, commands.reported[cluster] ?? 0)
-            if slot < record.floors[cluster] ?? 0 {
-                violate(
-                    "resultsAreTrue",
-                    "\(what), but an earlier command had ended in a later slot"
-                )
+            let cluster = clusterIndex(of: hosts[host].process?.inspect { $0.voterState.newest })
+            commands.reportedSlots[cluster] = max(slot, commands.reportedSlots[cluster] ?? slot)
+            if let earlierSlot = record.earlierReportedSlots[cluster], slot < earlierSlot {
+                return "but an earlier command had ended in a later slot"
             }
-            let isInForce = histories[cluster].chosen(slot).map { record.isInForce(in: $0.state) }
-            if record.carriedOutIn.map({ $0 <= slot }) ?? isInForce ?? false { break }
-            violate("resultsAreTrue", "\(what), which is not in force there")
+            return isInForce(record, in: slot, of: cluster) ? nil : "which is not in force there"
         }
+    }
+
+    private func isInForce(_ record: CommandRecord, in slot: Slot, of cluster: Int) -> Bool {
+        if let carriedOutIn = record.carriedOutIn { return carriedOutIn <= slot }
+        guard let decree = histories[cluster].chosen(slot) else { return false }
+        return record.isAlreadyInForce(in: decree.state)
     }
 }

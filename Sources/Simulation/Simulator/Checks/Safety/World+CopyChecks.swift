@@ -3,116 +3,108 @@
 import Election
 import Paxos
 
+// Hosts must notice copied disks and older images (R23, copies and old images).
+
 extension World {
-    /// R23b: a host that hears two running copies reports an event, and tells the copy that it hears.
-    func copiesAreNoticed(_ host: Int, _ effects: Effects) {
-        guard let node = mustNotice else { return }
-        mustNotice = nil
+    /// A host that meets two running copies reports an event, and tells the copy that it has just heard.
+    /// R23b.
+    func copiesAreNoticed(by host: Int, _ effects: Effects) {
+        guard let copy = copyToReport.take() else { return }
         // A halted host sends nothing.
         guard let process = hosts[host].process, !process.mustNotVote, !process.replica.isHalted
         else {
             return
         }
-        let isTold = effects.messages.contains {
-            guard $0.to == node, case .refuse(let refusal) = $0.message.body else { return false }
+        let tellsCopy = effects.messages.contains { envelope in
+            guard envelope.to == copy, case .refuse(let refusal) = envelope.message.body else {
+                return false
+            }
             return refusal.reason == .copied
         }
-        if !isTold || !effects.events.contains(.copied(node)) {
-            violate(
-                "copiesAreNoticed",
-                "\(hosts[host].node) hears two copies of \(node) and does not report it"
-            )
-        }
+        if tellsCopy, effects.events.contains(.copied(copy)) { return }
+        violate(
+            .copiesAreNoticed,
+            "\(hosts[host].node) hears two copies of \(copy) and does not report it"
+        )
     }
 
-    /// A host that hears two running copies votes for neither.
-    func copiesAreNotCounted(_ host: Int, _ said: Effects) {
-        for envelope in said.messages {
+    /// A host that has met two running copies votes for neither.
+    func copiesAreNotCounted(by host: Int, _ transcript: Effects) {
+        for envelope in transcript.messages {
             switch envelope.message.body {
             case .promise, .accepted, .ack:
                 guard isKnownCopy(envelope.to, to: host) else { continue }
-                violate("copiesAreNotCounted", "\(hosts[host].node) says \(envelope.message)")
+                violate(.copiesAreNotCounted, "\(hosts[host].node) says \(envelope.message)")
             default: break
             }
         }
     }
 
-    func copiesGiveNoLease(_ host: Int) {
-        guard hasCopies, !restsOnGrants(host) else { return }
-        violate("copiesAreNotCounted", "\(hosts[host].node) leads by the grants of copies")
+    /// Nor does such a host count the grants of either copy towards its own lease.
+    func checkCopiesGiveNoLease(to host: Int) {
+        guard hasCopies, leadsWithoutGrants(host) else { return }
+        violate(.copiesAreNotCounted, "\(hosts[host].node) leads by the grants of copies")
     }
 
-    /// A host that learns of a copy or of later writes stops voting.
-    /// R23, also for messages that wait for the disk.
-    func toldHostsVoteNoMore(_ host: Int, _ message: Message) {
-        guard hosts[host].process?.mustNotVote ?? false else { return }
-        switch message.body {
-        case .promise, .accepted, .ack, .prepare, .accept, .heartbeat:
-            violate(
-                "toldHostsVoteNoMore",
-                "\(hosts[host].node) was told to stop voting and sends \(message)"
-            )
-        default: break
+    /// A host that is told of its copy, or of its own later writes, stops voting. That includes messages
+    /// that were already waiting for the disk.
+    func toldHostsVoteNoMore(_ host: Int, sending message: Message) {
+        guard hosts[host].process?.mustNotVote == true, message.body.takesPartInVoting else {
+            return
         }
+        violate(
+            .toldHostsVoteNoMore,
+            "\(hosts[host].node) was told to stop voting and sends \(message)"
+        )
     }
 
-    func toldHostsLetGo(_ host: Int) {
-        guard hosts[host].process?.mustNotVote ?? false else { return }
-        if hosts[host].page.standing != .unsure {
-            violate(
-                "toldHostsVoteNoMore",
-                "\(hosts[host].node) was told to stop voting and shows \(hosts[host].page.standing)"
-            )
-        }
+    /// Such a host also withdraws its page.
+    func checkToldHostHasWithdrawn(_ host: Int) {
+        let standing = hosts[host].page.standing
+        guard hosts[host].process?.mustNotVote == true, standing != .unsure else { return }
+        violate(
+            .toldHostsVoteNoMore,
+            "\(hosts[host].node) was told to stop voting and shows \(standing)"
+        )
     }
 
-    /// R23 promises only that a peer that hears both copies notices them, and a copy may ask in
-    /// vain forever. So this is checked only if both copies may become candidates, and all voters
-    /// that they ask are up.
+    /// At the end of a world, an original and its copy do not both vote.
+    ///
+    /// R23 promises only that a peer that hears both of them notices. So this is checked only if both
+    /// may become candidates, and all voters that they would ask can answer.
     func livingCopiesAreFound() {
-        for copy in plan.members..<plan.hosts where hosts[copy].stateOwner != copy {
-            let original = hosts[copy].stateOwner
-            guard hosts[original].node == hosts[copy].node, asksAround(original),
-                asksAround(copy)
-            else { continue }
+        for copy in hosts where copy.stateOwner != copy.index {
+            let original = hosts[copy.stateOwner]
+            guard original.node == copy.node, reachesAllVoters(original), reachesAllVoters(copy)
+            else {
+                continue
+            }
             violate(
-                "livingCopiesAreFound",
-                "n\(original + 1) and its copy both vote; \(activities)"
+                .livingCopiesAreFound,
+                "\(hostLabel(original.index)) and its copy both vote; \(hostSummary)"
             )
         }
     }
 
-    /// Whether the host may become a candidate and all voters of its decree would answer.
-    private func asksAround(_ host: Int) -> Bool {
-        let node = hosts[host].node
-        guard isWell(hosts[host]), let decree = hosts[host].memory?.record.decided,
-            decree.state.member(node)?.mayLead ?? false
+    /// Whether the host may become a candidate, and has other voters, all of which would answer it.
+    private func reachesAllVoters(_ host: Host) -> Bool {
+        guard host.stillVotes, let decree = host.record?.decided,
+            decree.state.member(host.node)?.mayLead == true
         else { return false }
-        let others = decree.quorum.voters.filter { $0 != node }
-        return !others.isEmpty
-            && others.allSatisfy { voter in
-                let bearers = hosts.filter { $0.node == voter }
-                return bearers.count == 1
-                    && bearers.allSatisfy {
-                        isWell($0) && $0.stateOwner == $0.index && isMet($0, by: host)
-                    }
-            }
+        let otherVoters = decree.quorum.voters.filter { $0 != host.node }
+        return !otherVoters.isEmpty && otherVoters.allSatisfy { wouldAnswer($0, to: host.index) }
     }
 
-    private func isWell(_ host: Host) -> Bool {
-        host.process.map { $0.isStarted && !$0.mustNotVote } ?? false
+    /// Whether the voter has no copy itself, is in the host's cluster, and can be found by the host.
+    private func wouldAnswer(_ voter: NodeID, to host: Int) -> Bool {
+        let owners = hosts.filter { $0.node == voter }
+        guard owners.count == 1, let peer = owners.first else { return false }
+        return peer.stillVotes && peer.stateOwner == peer.index
+            && clusterIndex(of: peer.index) == clusterIndex(of: host)
+            && (peer.hasFirstAddress || hasStoredAddress(of: peer.index, on: host))
     }
 }
 
 extension Host {
-    mutating func copyState(_ other: Host) {
-        node = other.node
-        incarnation = other.incarnation
-        stateOwner = other.stateOwner
-        member = other.member
-        drive = other.drive
-        record = other.record
-        drive.sync()
-        stored = RecordID(0)
-    }
+    fileprivate var stillVotes: Bool { process.map { $0.isStarted && !$0.mustNotVote } ?? false }
 }

@@ -2,62 +2,80 @@
 
 import Election
 import Paxos
-import RecordFormat
+
+// The agreement of Paxos: a host takes only the chosen decree of a slot as decided.
 
 extension World {
-    func accepted(
-        _ node: NodeID,
-        _ ballot: Ballot,
-        _ slot: Slot,
-        _ id: DecreeID,
-        in cluster: Int
-    ) {
-        let known = histories[cluster].highest
-        if let wrong = histories[cluster].accepted(node, ballot, slot, id) {
-            violate(wrong.property, wrong.detail)
+    /// How a host has shown that it takes a decree as decided.
+    enum DecisionEvidence: String { case recorded, sent, published }
+
+    /// Adds a vote to the history, and checks the decree if the vote makes it chosen.
+    func recordVote(of node: NodeID, for id: DecreeID, slot: Slot, ballot: Ballot, in cluster: Int)
+    {
+        let previousSlot = histories[cluster].highestSlot
+        if let finding = histories[cluster].recordVote(
+            of: node,
+            for: id,
+            slot: slot,
+            ballot: ballot
+        ) {
+            violate(finding.property, finding.detail)
         }
-        guard histories[cluster].highest > known else { return }
-        votersSpeakTheVersion(in: cluster)
-        checkChange(in: cluster)
+        if histories[cluster].highestSlot > previousSlot { checkNewestDecree(in: cluster) }
     }
 
     /// A decree that a host takes as decided was chosen, and its slot never holds another one.
-    func chosenNeverChanges(_ decree: Decree, _ how: String, by host: Int) {
-        guard let chosen = histories[cluster(of: decree)].chosen(decree.slot) else {
+    func chosenNeverChanges(_ decree: Decree, seenAs evidence: DecisionEvidence, on host: Int) {
+        let node = hosts[host].node
+        guard let chosen = histories[clusterIndex(of: decree)].chosen(decree.slot) else {
             return violate(
-                "chosenNeverChanges",
-                "slot \(decree.slot) was \(how) by \(hosts[host].node) and is not chosen"
+                .chosenNeverChanges,
+                "slot \(decree.slot) was \(evidence) by \(node) and is not chosen"
             )
         }
-        if chosen.id != decree.id {
-            violate(
-                "chosenNeverChanges",
-                "slot \(decree.slot): \(GlobalHistory.text(decree)) was \(how) by "
-                    + "\(hosts[host].node), chosen is \(GlobalHistory.text(chosen))"
-            )
+        guard chosen.id != decree.id else { return }
+        violate(
+            .chosenNeverChanges,
+            "slot \(decree.slot): \(decree.synopsis) was \(evidence) by \(node), "
+                + "chosen is \(chosen.synopsis)"
+        )
+    }
+
+    /// Checks what a message says about decrees. Every message shows its sender's newest slot.
+    func checkSentDecrees(in message: Message, by host: Int, in cluster: Int) {
+        switch message.body {
+        case .accept(let request): histories[cluster].recordProposal(request.accept.value)
+        case .decided(let decree): chosenNeverChanges(decree, seenAs: .sent, on: host)
+        default: break
         }
+        if message.slot > histories[cluster].highestSlot {
+            violate(.chosenNeverChanges, "\(hosts[host].node) shows slot \(message.slot)")
+        }
+        recordAnnouncement(of: message.slot, in: cluster)
     }
 
     /// A host publishes only what is on its disk.
     /// R5b, learned decrees.
-    ///
-    /// After a failed sync of the only whole copy, nothing is on disk. The page may then keep the
-    /// decree that it showed before, but must be withdrawn once the process knows of the failure.
-    func publishedNeverExceedsDecided(_ host: Int) {
-        guard let decree = hosts[host].page.decree else { return }
-        if hosts[host].memory == nil, hosts[host].hasFailed, let process = hosts[host].process,
-            hosts[host].page.standing == .unsure || !process.hasHeardOfFailure,
-            history.shown(hosts[host].node) == decree.slot
-        {
-            return
-        }
-        guard let held = hosts[host].memory?.record.decided, held.slot >= decree.slot else {
+    func publishedNeverExceedsDecided(on host: Int) {
+        guard let decree = hosts[host].page.decree, !keepsPageAfterFailedSync(host) else { return }
+        let storedSlot = hosts[host].recordBox?.record.decided?.slot ?? 0
+        guard storedSlot >= decree.slot else {
             return violate(
-                "publishedNeverExceedsDecided",
-                "\(hosts[host].node) publishes slot \(decree.slot) and holds "
-                    + "\(hosts[host].record?.decided?.slot ?? 0)"
+                .publishedNeverExceedsDecided,
+                "\(hosts[host].node) publishes slot \(decree.slot) and holds \(storedSlot)"
             )
         }
-        chosenNeverChanges(decree, "published", by: host)
+        chosenNeverChanges(decree, seenAs: .published, on: host)
+    }
+
+    /// After a failed sync of the only intact copy, nothing is on disk. The page may then keep the decree
+    /// that it showed before, but must be withdrawn once the daemon knows of the failure.
+    private func keepsPageAfterFailedSync(_ host: Int) -> Bool {
+        guard hosts[host].recordBox == nil, hosts[host].hasFailedSync,
+            let process = hosts[host].process
+        else { return false }
+        let page = hosts[host].page
+        return (page.standing == .unsure || !process.knowsOfFailedSync)
+            && history.publications[hosts[host].node]?.slot == page.slot
     }
 }

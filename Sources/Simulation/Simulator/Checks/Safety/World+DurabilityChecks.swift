@@ -4,132 +4,125 @@ import Election
 import Paxos
 import RecordFormat
 
+// What a host has said is on its disk, and stays there (R4, sync before reply).
+
 extension World {
     /// No record forgets a ballot that its owner has promised.
-    /// R4, sync before reply.
-    func promisesSurvive(_ record: Record) {
-        let word = history.word(of: record.node)
-        if record.promised < word {
-            violate(
-                "promisesSurvive",
-                "\(record.node) promised \(word) and remembers \(record.promised)"
-            )
+    func promisesSurvive(in record: Record) {
+        guard let promised = history.promisedBallots[record.node], record.promised < promised else {
+            return
         }
+        violate(
+            .promisesSurvive,
+            "\(record.node) promised \(promised) and remembers \(record.promised)"
+        )
     }
 
-    /// A start finds everything that the host relied on.
-    func memoryIsKept(_ host: Int, _ record: Record) {
-        if record.id < hosts[host].stored {
-            violate(
-                "memoryIsKept",
-                "\(hosts[host].node) had \(hosts[host].stored) on disk and finds \(record.id)"
-            )
-        }
+    /// A starting daemon finds everything that its predecessors have relied on.
+    func memoryIsKept(on host: Int, finding record: Record) {
+        let synced = hosts[host].syncedRecordID
+        guard record.id < synced else { return }
+        violate(.memoryIsKept, "\(hosts[host].node) had \(synced) on disk and finds \(record.id)")
     }
 
-    /// Damage and failed syncs destroy a memory, crashes never do.
-    func lostMemoryHasACause(_ host: Int, _ lost: StateLoss) {
-        if !hosts[host].hasDamagedCopy, !hosts[host].hasFailed {
-            violate("lostMemoryHasACause", "\(hosts[host].node): \(lost.reason)")
-        }
+    /// Only damage and failed syncs destroy a record; crashes never do.
+    func lostMemoryHasACause(on host: Int, _ loss: StateLoss) {
+        guard !hosts[host].hasDamagedCopy, !hosts[host].hasFailedSync else { return }
+        violate(.lostMemoryHasACause, "\(hosts[host].node): \(loss.reason)")
     }
 
-    /// A host with a failed disk does not vote.
-    /// R4, sync before reply.
-    private func failedHostsVoteNoMore(_ host: Int, _ message: Message) {
-        guard hosts[host].process?.hasHeardOfFailure ?? false else { return }
-        switch message.body {
-        case .promise, .accepted, .ack, .prepare, .accept, .heartbeat:
-            violate("failedHostsVoteNoMore", "\(hosts[host].node) says \(message)")
-        default: break
+    /// A host that knows of a failed sync does not vote.
+    func failedHostsVoteNoMore(_ host: Int, sending message: Message) {
+        guard hosts[host].process?.knowsOfFailedSync == true, message.body.takesPartInVoting else {
+            return
         }
+        violate(.failedHostsVoteNoMore, "\(hosts[host].node) says \(message)")
     }
 
-    /// A message leaves only when its content is on disk (R4), and contradicts no earlier promise.
-    ///
-    /// After a failed sync of the only whole copy, the disk holds nothing. Then the host may still
-    /// greet, exchange inventories, reply that a command was not executed, or release its ballots
-    /// (R18, release): the next process is a new node (R2, identity), which cannot use them.
-    func checkSent(_ host: Int, _ envelope: Envelope) {
+    /// A message leaves only when its content is on disk, and contradicts no earlier promise.
+    func durableThenSent(_ message: Message, by host: Int, stored: RecordBox, in cluster: Int) {
         let node = hosts[host].node
-        failedHostsVoteNoMore(host, envelope.message)
-        toldHostsVoteNoMore(host, envelope.message)
-        let own = cluster(named: envelope.message.cluster)
-        if own > 0 { histories[own].senders.insert(node) }
-        guard let memory = hosts[host].memory else {
-            switch envelope.message.body {
-            case .hello, .inventory, .inventoryAck: if hosts[host].hasFailed { return }
-            default: break
-            }
-            if hosts[host].process?.hasHeardOfFailure ?? false, envelope.message.body.givesUp {
-                return
-            }
-            return violate("durableThenSent", "\(node) has no record, and says \(envelope.message)")
-        }
-        switch envelope.message.body {
-        case .promise(let reply):
-            checkPromiseIsDurable(node, reply.promise.ballot, memory.record.promised, "promise")
+        switch message.body {
+        case .prepare(let request):
+            let ballot = request.prepare.ballot
+            guard ballot > stored.record.promised else { return }
+            violate(
+                .durableThenSent,
+                "\(node) prepares \(ballot), on disk is \(stored.record.promised)"
+            )
+        case .promise(let reply): checkPromise(reply.promise.ballot, in: .promise, of: node, stored)
         case .accepted(let reply):
             let ballot = reply.accepted.ballot
             let slot = reply.accepted.slot
-            checkPromiseIsDurable(node, ballot, memory.record.promised, "accepted")
-            accepted(node, ballot, slot, reply.decree, in: own)
-            let isHeld =
-                (memory.record.decided?.slot ?? 0) >= slot
-                || (memory.record.accepted.map { $0.value.slot == slot && $0.ballot >= ballot }
-                    ?? false)
-            if !isHeld {
-                violate("durableThenSent", "\(node) says accepted \(ballot) and has not")
-            }
+            checkPromise(ballot, in: .accepted, of: node, stored)
+            recordVote(of: node, for: reply.decree, slot: slot, ballot: ballot, in: cluster)
+            guard !stored.record.coversVote(in: slot, under: ballot) else { return }
+            violate(.durableThenSent, "\(node) says accepted \(ballot) and has not")
         case .ack(let ack) where ack.lease > .zero:
-            checkPromiseIsDurable(node, ack.ballot, memory.record.promised, "ack")
-            if memory.record.maxLease < ack.lease {
-                violate(
-                    "durableThenSent",
-                    "\(node) grants \(ack.lease) and remembers \(memory.record.maxLease) at most"
-                )
-            }
-        case .prepare(let request):
-            if request.prepare.ballot > memory.record.promised {
-                violate(
-                    "durableThenSent",
-                    "\(node) prepares \(request.prepare.ballot), on disk is \(memory.record.promised)"
-                )
-            }
-        case .accept(let request): histories[own].record(request.accept.value)
-        case .decided(let decree): chosenNeverChanges(decree, "sent", by: host)
+            checkPromise(ack.ballot, in: .ack, of: node, stored)
+            let remembered = stored.record.maxLease
+            guard remembered < ack.lease else { return }
+            violate(
+                .durableThenSent,
+                "\(node) grants \(ack.lease) and remembers \(remembered) at most"
+            )
         default: break
         }
-        if envelope.message.slot > histories[own].highest {
-            violate("chosenNeverChanges", "\(node) shows slot \(envelope.message.slot)")
-        }
-        announce(envelope.message.slot, in: own)
     }
 
-    private func checkPromiseIsDurable(
-        _ node: NodeID,
+    /// A promise, an acceptance and a grant all promise their ballot.
+    private func checkPromise(
         _ ballot: Ballot,
-        _ remembered: Ballot,
-        _ what: String
+        in kind: MessageKind,
+        of node: NodeID,
+        _ stored: RecordBox
     ) {
-        if remembered < ballot {
+        if stored.record.promised < ballot {
             violate(
-                "durableThenSent",
-                "\(node) says \(what) \(ballot), on disk is \(remembered)"
+                .durableThenSent,
+                "\(node) says \(kind) \(ballot), on disk is \(stored.record.promised)"
             )
         }
-        if let before = history.recordPromise(node, ballot) {
-            violate("promisesSurvive", "\(node) says \(what) \(ballot) after \(before)")
+        if let earlier = history.promisedBallots[node], earlier > ballot {
+            violate(.promisesSurvive, "\(node) says \(kind) \(ballot) after \(earlier)")
+        } else {
+            history.promisedBallots[node] = ballot
+        }
+    }
+
+    /// After a failed sync of the only intact copy, the disk holds nothing. The host may then still
+    /// greet, exchange inventories, reply that a command was not carried out, and release its ballots
+    /// (R18, release), because its next process is a new node (R2, identity) that cannot use them.
+    func checkSentWithoutRecord(_ message: Message, by host: Int) {
+        let knowsOfFailure = hosts[host].process?.knowsOfFailedSync == true
+        let isAllowed: Bool =
+            switch message.body {
+            case .hello, .inventory, .inventoryAck: hosts[host].hasFailedSync
+            case .release: knowsOfFailure
+            case .answer(let answer):
+                if case .done = answer.outcome { false } else { knowsOfFailure }
+            default: false
+            }
+        if !isAllowed {
+            violate(.durableThenSent, "\(hosts[host].node) has no record, and says \(message)")
         }
     }
 }
 
+extension Record {
+    /// Whether the record holds this vote, a later one in the same slot, or the slot's decision.
+    fileprivate func coversVote(in slot: Slot, under ballot: Ballot) -> Bool {
+        if let decided, decided.slot >= slot { return true }
+        guard let accepted else { return false }
+        return accepted.value.slot == slot && accepted.ballot >= ballot
+    }
+}
+
 extension Message.Body {
-    fileprivate var givesUp: Bool {
+    /// Whether the message gives a vote or a grant, or asks for one.
+    var takesPartInVoting: Bool {
         switch self {
-        case .release: true
-        case .answer(let answer):
-            if case .done = answer.outcome { false } else { true }
+        case .promise, .accepted, .ack, .prepare, .accept, .heartbeat: true
         default: false
         }
     }

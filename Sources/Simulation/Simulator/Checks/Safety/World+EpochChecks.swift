@@ -2,57 +2,64 @@
 
 import Election
 import Paxos
-import RecordFormat
+
+// Applications use the epoch as a fencing token, so each epoch must have one leader, and epochs must
+// only rise.
 
 extension World {
     /// An epoch never has two leaders.
-    func oneLeaderPerEpoch(_ host: Int) {
+    func oneLeaderPerEpoch(on host: Int) {
         guard leads(host), let decree = hosts[host].page.decree else { return }
-        guard decree.leader == hosts[host].node else {
-            return violate(
-                "oneLeaderPerEpoch",
-                "\(hosts[host].node) leads by a decree of \(decree.leader)"
-            )
+        let node = hosts[host].node
+        guard decree.leader == node else {
+            return violate(.oneLeaderPerEpoch, "\(node) leads by a decree of \(decree.leader)")
         }
-        let own = cluster(of: decree)
-        if let before = histories[own].led(hosts[host].node, epoch: decree.epoch) {
+        let cluster = clusterIndex(of: decree)
+        if let earlier = histories[cluster].leadersByEpoch[decree.epoch] {
+            guard earlier != node else { return }
             violate(
-                "oneLeaderPerEpoch",
-                "epoch \(decree.epoch) was led by \(before), now by \(hosts[host].node)"
+                .oneLeaderPerEpoch,
+                "epoch \(decree.epoch) was led by \(earlier), now by \(node)"
             )
+        } else {
+            histories[cluster].leadersByEpoch[decree.epoch] = node
         }
     }
 
-    /// The epoch that an identity publishes never goes back.
-    func epochsNeverGoBack(_ host: Int) {
+    /// The slot and the epoch that an identity publishes never go back.
+    func epochsNeverGoBack(on host: Int) {
         guard let decree = hosts[host].page.decree else { return }
         let node = hosts[host].node
-        if let before = history.published(node, slot: decree.slot, epoch: decree.epoch) {
+        if let earlier = history.publications[node],
+            earlier.slot > decree.slot || earlier.epoch > decree.epoch
+        {
             violate(
-                "epochsNeverGoBack",
-                "\(node) published slot \(before.slot) epoch \(before.epoch), then slot "
+                .epochsNeverGoBack,
+                "\(node) published slot \(earlier.slot) epoch \(earlier.epoch), then slot "
                     + "\(decree.slot) epoch \(decree.epoch)"
             )
+        } else {
+            history.publications[node] = (decree.slot, decree.epoch)
         }
     }
 
-    /// A host never shows a leader of an older epoch, even after a lost disk.
-    /// R5d, also after the host has lost its disk.
+    /// A host never shows a leader of an older epoch, even after it has lost its disk (R5d).
     func epochsNeverGoBackOnAHost(_ host: Int) {
         let page = hosts[host].page
         guard page.standing != .unsure, let decree = page.decree else { return }
-        let own = cluster(of: decree)
-        // A host that was set up again may have joined a cluster that does not know the last one.
-        let isRelated =
-            own == hostRecords[host].shownCluster
-            || histories[own].parent == hostRecords[host].shownCluster
-        if isRelated, decree.epoch < hostRecords[host].shownEpoch {
+        let cluster = clusterIndex(of: decree)
+        let shownEpoch = hostRecords[host].shownEpoch
+        let shownCluster = hostRecords[host].shownCluster
+        // A host that was set up again may have joined a cluster that knows nothing of its last one.
+        let areEpochsComparable =
+            cluster == shownCluster || histories[cluster].parent == shownCluster
+        if areEpochsComparable, decree.epoch < shownEpoch {
             violate(
-                "epochsNeverGoBackOnAHost",
-                "n\(host + 1) shows epoch \(decree.epoch) after \(hostRecords[host].shownEpoch)"
+                .epochsNeverGoBackOnAHost,
+                "\(hostLabel(host)) shows epoch \(decree.epoch) after \(shownEpoch)"
             )
         }
         hostRecords[host].shownEpoch = decree.epoch
-        hostRecords[host].shownCluster = own
+        hostRecords[host].shownCluster = cluster
     }
 }

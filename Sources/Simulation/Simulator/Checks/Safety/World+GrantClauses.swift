@@ -3,86 +3,106 @@
 import Election
 import Paxos
 
+// The clauses of `Tests/Formal/Proof/invariant.py` that concern grants and their release.
+
 extension World {
-    func checkCounted(
-        _ reply: Message.Body,
+    /// Notes the grants of a voter that a leader counts after its latest reply, and checks them at once.
+    func recordCountedGrants(
         of voter: NodeID,
-        by host: Int,
-        _ process: Process,
-        in own: Int
+        by leader: Int,
+        _ process: DaemonProcess,
+        in cluster: Int
     ) {
-        switch reply {
-        case .promise(let reply):
-            for proposer in process.inspect({ $0.proposers }) {
-                clearMeansNoVote(proposer, of: voter, for: reply.promise.slot, in: own)
-            }
-        case .ack, .accepted:
-            guard !hosts[host].countsByDrift, let index = self.host(of: voter) else { return }
-            for (ballot, until) in process.inspect({ $0.countedGrants(voter) }) {
-                let grant = CountedGrant(
-                    voter: voter,
-                    ballot: ballot,
-                    cluster: own,
-                    host: host,
-                    boot: hosts[host].boot,
-                    until: until
-                )
-                hostRecords[index].counted.removeAll { $0.ballot == ballot }
-                hostRecords[index].counted.append(grant)
-            }
-            if index != host, let other = hosts[index].process, other.isStarted {
-                grantsBind(index, other.inspect { $0.voterState })
-            }
-        default: break
+        guard !hosts[leader].runsFirstRelease,
+            let voterHost = hosts.indices.first(where: { hosts[$0].node == voter })
+        else { return }
+        for (ballot, end) in process.inspect({ $0.countedGrants(voter) }) {
+            let grant = CountedGrant(
+                voter: voter,
+                ballot: ballot,
+                cluster: cluster,
+                leaderHost: leader,
+                end: end,
+                leaderBootCount: hosts[leader].bootCount
+            )
+            hostRecords[voterHost].countedGrants.removeAll { $0.ballot == ballot }
+            hostRecords[voterHost].countedGrants.append(grant)
+        }
+        if voterHost != leader, let voterProcess = hosts[voterHost].process, voterProcess.isStarted
+        {
+            grantsBind(voterHost, voterProcess.inspect { $0.voterState })
         }
     }
 
-    // Grants.
-
-    /// R7, R8, R15: a voter serves only one node while that node counts its grant, at the worst
-    /// rates of both clocks, and even if it crashes now.
+    /// A voter serves only one node while that node counts its grant, at the worst rates of both clocks,
+    /// and even if the voter crashes now.
+    /// R7, R8 and R15.
     func grantsBind(_ host: Int, _ state: VoterState) {
-        for index in hostRecords[host].counted.indices.reversed() {
-            let grant = hostRecords[host].counted[index]
-            let owner = grant.ballot.owner
-            let left = grant.until - local(grant.host)
-            guard left > .zero, hosts[grant.host].boot == grant.boot,
-                hosts[host].node == grant.voter, cluster(of: state.newest) == grant.cluster,
-                history.released[owner] ?? .zero < grant.ballot
-            else {
-                hostRecords[host].counted.remove(at: index)
+        for index in hostRecords[host].countedGrants.indices.reversed() {
+            let grant = hostRecords[host].countedGrants[index]
+            let timeLeft = grant.end - localTime(on: grant.leaderHost)
+            guard timeLeft > .zero, isInForce(grant, on: host, state) else {
+                hostRecords[host].countedGrants.remove(at: index)
                 continue
             }
-            func check(_ place: StaticString, _ promised: Ballot, _ time: Span) {
-                if promised.owner == owner, promised >= grant.ballot, left <= time * 9 / 11 {
-                    return
-                }
-                violate(
-                    "grantsBind",
-                    "\(grant.ballot) counts \(grant.voter) for \(left) more, which is bound to "
-                        + "\(promised) for \(time) \(place)"
+            let grantEnd = state.grantedTo == grant.ballot.owner ? state.grantUntil : .zero
+            let boundTime = max(max(state.holdoffUntil, grantEnd) - localTime(on: host), .zero)
+            check(grant, timeLeft: timeLeft, isBoundTo: state.promised, for: boundTime, "in memory")
+            // After a crash, the voter would hold off for the longest lease in its record.
+            if let stored = hosts[host].recordBox {
+                let holdOff = stored.record.maxLease
+                check(
+                    grant,
+                    timeLeft: timeLeft,
+                    isBoundTo: stored.record.promised,
+                    for: holdOff,
+                    "on disk"
                 )
-            }
-            let end = max(state.holdoffUntil, state.grantedTo == owner ? state.grantUntil : .zero)
-            check("in memory", state.promised, max(end - local(host), .zero))
-            if let disk = hosts[host].memory {
-                check("on disk", disk.record.promised, disk.record.maxLease)
             }
         }
     }
 
-    /// R18, release: no run uses a released ballot again.
-    func heldIsNotVoid(_ ballot: Ballot, on host: Int, _ process: Process) {
-        guard ballot.owner == hosts[host].node, history.released[ballot.owner] ?? .zero < ballot
-        else { return }
-        history.released.set(ballot, of: ballot.owner)
-        if process.inspect({ $0.proposers }).contains(where: { $0.ballot <= ballot })
-            || process.answer(at: local(host)).standing == .leader
-        {
-            violate("heldIsNotVoid", "\(ballot.owner) releases \(ballot) and still uses it")
+    /// A grant is void once its leader has rebooted or released it, or its voter has become another node
+    /// or joined another cluster.
+    private func isInForce(_ grant: CountedGrant, on host: Int, _ state: VoterState) -> Bool {
+        hosts[grant.leaderHost].bootCount == grant.leaderBootCount
+            && hosts[host].node == grant.voter
+            && clusterIndex(of: state.newest) == grant.cluster && !isReleased(grant.ballot)
+    }
+
+    private func check(
+        _ grant: CountedGrant,
+        timeLeft: Span,
+        isBoundTo promised: Ballot,
+        for boundTime: Span,
+        _ source: StaticString
+    ) {
+        // While the voter's clock runs a tenth fast, the leader's may run a tenth slow.
+        let boundTimeOnLeader = boundTime * 9 / 11
+        let isSameLeader = promised.owner == grant.ballot.owner && promised >= grant.ballot
+        if isSameLeader, timeLeft <= boundTimeOnLeader { return }
+        violate(
+            .grantsBind,
+            "\(grant.ballot) counts \(grant.voter) for \(timeLeft) more, which is bound to "
+                + "\(promised) for \(boundTime) \(source)"
+        )
+    }
+
+    /// No process of a host uses a ballot again that the host has released.
+    /// R18, release.
+    func heldIsNotVoid(_ ballot: Ballot, on host: Int, _ process: DaemonProcess) {
+        guard ballot.owner == hosts[host].node, !isReleased(ballot) else { return }
+        history.releasedBallots[ballot.owner] = ballot
+        let stillProposes = process.inspect { $0.proposers }.contains { $0.ballot <= ballot }
+        if stillProposes || process.answer(at: localTime(on: host)).standing == .leader {
+            violate(.heldIsNotVoid, "\(ballot.owner) releases \(ballot) and still uses it")
         }
-        if let disk = hosts[host].memory, disk.record.promised < ballot {
-            violate("heldIsNotVoid", "\(ballot.owner) releases \(ballot), which is not on its disk")
+        if let stored = hosts[host].recordBox, stored.record.promised < ballot {
+            violate(.heldIsNotVoid, "\(ballot.owner) releases \(ballot), which is not on its disk")
         }
+    }
+
+    private func isReleased(_ ballot: Ballot) -> Bool {
+        ballot <= history.releasedBallots[ballot.owner] ?? .zero
     }
 }

@@ -5,76 +5,86 @@ import Election
 import Paxos
 import RecordFormat
 
-// Each decree, in every world.
+// What every change of the members must respect, in every world.
+
+extension Quorum {
+    /// The fewest voters that survive the failure of one of them.
+    static let smallestFaultTolerantSize = 3
+}
+
 extension World {
-    func checkChange(in cluster: Int) {
-        guard let new = histories[cluster].newest, let old = histories[cluster].chosen(new.slot - 1)
-        else { return }
-        checkCommands(old, new)
-        leadersCountAsUp(new)
+    /// Checks the members of a newly chosen decree. A command may do more than an automatic change, and a
+    /// forced one may do more still.
+    func checkMembers(of new: Decree, after old: Decree) {
+        leadersCountAsUp(in: new)
         if new.state.lastRequest == old.state.lastRequest {
-            permanentVotesStay(old, new)
-            ephemeralMembersRaiseNoMajority(old, new)
+            permanentVotesStay(in: new, after: old)
+            checkEphemeralVoters(in: new, after: old)
         } else if let id = new.state.lastRequest, commands[id]?.ask.force == false {
-            majoritiesCanLead(old, new)
+            majoritiesCanLead(in: new, after: old)
         }
     }
 
     /// No decree marks its own leader as down.
-    private func leadersCountAsUp(_ decree: Decree) {
+    private func leadersCountAsUp(in decree: Decree) {
         guard decree.state.member(decree.leader)?.isUp == false else { return }
-        violate("leadersCountAsUp", "by slot \(decree.slot), \(decree.leader) leads and is down")
+        violate(.leadersCountAsUp, "by slot \(decree.slot), \(decree.leader) leads and is down")
     }
 
-    /// No automatic step removes or demotes a permanent host, or leaves fewer than three voters
+    /// No automatic change removes or demotes a permanent host, or leaves fewer than three voters
     /// where there were three.
-    private func permanentVotesStay(_ old: Decree, _ new: Decree) {
+    private func permanentVotesStay(in new: Decree, after old: Decree) {
         for member in old.state.members where !member.isEphemeral {
-            let role = new.state.member(named: member.id.name)?.role
-            if role == member.role || (role != nil && !member.role.votes) { continue }
-            violate("permanentVotesStay", "\(member.id) loses its role in slot \(new.slot)")
+            let newRole = new.state.member(named: member.id.name)?.role
+            let isPromotion = newRole != nil && !member.role.votes
+            guard newRole != member.role, !isPromotion else { continue }
+            violate(.permanentVotesStay, "\(member.id) loses its role in slot \(new.slot)")
         }
         let count = new.quorum.voters.count
-        if count < min(3, old.quorum.voters.count) {
-            violate("permanentVotesStay", "slot \(new.slot) leaves \(count) voters")
+        if count < min(Quorum.smallestFaultTolerantSize, old.quorum.voters.count) {
+            violate(.permanentVotesStay, "slot \(new.slot) leaves \(count) voters")
         }
     }
 
-    private func ephemeralMembersRaiseNoMajority(_ old: Decree, _ new: Decree) {
-        guard old.quorum.voters.count >= 3, new.quorum.needed > old.quorum.needed else { return }
-        for member in new.state.members where member.role.votes && !old.quorum.contains(member.id) {
-            guard member.isEphemeral else { continue }
+    /// No automatic change raises the majority of a fault-tolerant cluster for an ephemeral member, which
+    /// may vanish at any time.
+    private func checkEphemeralVoters(in new: Decree, after old: Decree) {
+        guard old.quorum.voters.count >= Quorum.smallestFaultTolerantSize,
+            new.quorum.needed > old.quorum.needed
+        else { return }
+        for member in new.state.members
+        where member.isEphemeral && member.role.votes && !old.quorum.contains(member.id) {
             violate(
-                "votesReachTheLiving",
+                .votesReachTheLiving,
                 "with the ephemeral \(member.id), slot \(new.slot) needs \(new.quorum.needed) votes"
             )
         }
     }
 
     /// No command without force lets one failure leave a majority that is up and cannot lead.
-    private func majoritiesCanLead(_ old: Decree, _ new: Decree) {
-        func candidates(_ decree: Decree) -> Int {
+    private func majoritiesCanLead(in new: Decree, after old: Decree) {
+        func candidateCount(_ decree: Decree) -> Int {
             decree.state.members.count { $0.mayLead && $0.isUp }
         }
-        let isOutvoted = new.quorum.isMet { voter in
+        let hasMajorityWithoutCandidate = new.quorum.isMet { voter in
             new.state.member(voter).map { $0.isUp && !$0.mayLead } ?? false
         }
-        guard candidates(old) > 1, candidates(new) == 1, isOutvoted else { return }
-        violate("majoritiesCanLead", "by slot \(new.slot), only \(new.leader) is up and may lead")
+        guard candidateCount(old) > 1, candidateCount(new) == 1, hasMajorityWithoutCandidate else {
+            return
+        }
+        violate(.majoritiesCanLead, "by slot \(new.slot), only \(new.leader) is up and may lead")
     }
 
-    /// Every voter speaks the version of the decree.
-    func votersSpeakTheVersion(in cluster: Int = 0) {
+    /// Every voter supports the protocol version of the newest decree.
+    func votersSpeakTheVersion(in cluster: Int) {
         guard plan.has(.upgrade), let newest = histories[cluster].newest else { return }
         let version = newest.state.settings.protocolVersion
-        for host in hosts where newest.quorum.contains(host.node) {
-            if !host.versions.contains(version) {
-                violate(
-                    "votersSpeakTheVersion",
-                    "slot \(newest.slot) has version \(version), \(host.node) speaks "
-                        + "\(host.versions)"
-                )
-            }
+        for host in hosts
+        where newest.quorum.contains(host.node) && !host.protocolVersions.contains(version) {
+            violate(
+                .votersSpeakTheVersion,
+                "slot \(newest.slot) has version \(version), \(host.node) speaks \(host.protocolVersions)"
+            )
         }
     }
 }

@@ -1,71 +1,73 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
 import Paxos
-import RecordFormat
 
-extension World {
-    /// A leader names only a successor that has reported the newest decree within two heartbeats.
-    func successorsAreLive(_ host: Int, proposing new: Decree, after old: Decree) {
-        guard old.leader == hosts[host].node, new.leader != old.leader else { return }
-        if let report = hosts[host].process?.reports[new.leader], report.slot >= old.slot,
-            local(host) - report.at <= old.state.settings.heartbeat * 2
-        {
-            return
-        }
-        violate("successorsAreLive", "\(old.leader) names \(new.leader), which may be dead")
-    }
-}
-
-// No host changes the voters, not even by force, unless a majority of the new ones has reported the
-// newest decree within two heartbeats (hazard 7):
+// No host changes the voters or names a successor, not even by force, unless those that must take over
+// have reported the newest decree within two heartbeats (hazard 7):
 //
 //     slot 7   voters n1 n2 n3          n3 ── ack: holds 7 ──▶ n1
 //     slot 8   voters n1 n3 n4          made by n1: itself and n3 are two of three
 //
-// The check uses only what the proposer has heard: no host knows whether these voters are still up.
-
-/// The highest stored slot that a node has reported, and when it last reported.
-struct Report: Hashable {
-    var slot: Slot
-    var at: Instant
-}
+// The checks use only what the proposer has received, because no host knows who is still up.
 
 extension World {
-    /// Before a change of the voters, a majority of the new ones has reported that it holds the
-    /// newest decree.
-    /// Checks when the decree is proposed, not when the proposer's disk lets its messages go. A
-    /// recovered value is exempt, because it must not change (R13, proposing).
-    func newVotersAnswer(_ host: Int, _ said: Effects) {
-        let proposals = said.messages.lazy.compactMap { envelope in
-            if case .accept(let request) = envelope.message.body {
-                request.accept.value
-            } else {
-                nil
-            }
-        }
-        guard let value = proposals.first, let process = hosts[host].process,
-            process.made != value.id,
-            let before = histories[cluster(of: value)].chosen(value.slot - 1)
+    /// Checks a decree when it is proposed, and not later, when the proposer's disk lets the messages
+    /// go. A recovered value is exempt, because it must not change (R13, proposing).
+    func checkNewProposal(of host: Int, in transcript: Effects) {
+        guard let proposal = firstProposal(in: transcript), let process = hosts[host].process,
+            process.lastProposal != proposal.id
         else { return }
-        process.made = value.id
-        guard !histories[cluster(of: value)].knows(value.id) else { return }
-        successorsAreLive(host, proposing: value, after: before)
-        guard value.quorum != before.quorum else { return }
-        let now = local(host)
-        let node = hosts[host].node
-        let window = before.state.settings.heartbeat * 2
-        let isAnswered = value.quorum.isMet { voter in
-            voter == node
-                || process.reports[voter].map { $0.slot >= before.slot && now - $0.at <= window }
-                    ?? false
+        let cluster = clusterIndex(of: proposal)
+        guard let previous = histories[cluster].chosen(proposal.slot - 1) else { return }
+        process.lastProposal = proposal.id
+        guard !histories[cluster].wasProposed(proposal.id) else { return }
+        successorsAreLive(in: proposal, after: previous, proposedBy: host)
+        newVotersAnswer(in: proposal, after: previous, proposedBy: host)
+    }
+
+    private func firstProposal(in transcript: Effects) -> Decree? {
+        for envelope in transcript.messages {
+            if case .accept(let request) = envelope.message.body { return request.accept.value }
         }
-        if isAnswered { return }
+        return nil
+    }
+
+    /// A leader names only a successor that has recently reported the newest decree.
+    private func successorsAreLive(
+        in proposal: Decree,
+        after previous: Decree,
+        proposedBy host: Int
+    ) {
+        guard previous.leader == hosts[host].node, proposal.leader != previous.leader,
+            !hasRecentlyReported(previous, proposal.leader, to: host)
+        else { return }
         violate(
-            "newVotersAnswer",
-            "\(node) makes slot \(value.slot) (\(value.state.cause)), and has not heard lately of a "
-                + "majority of \(value.quorum.voters) that they hold slot \(before.slot)"
+            .successorsAreLive,
+            "\(previous.leader) names \(proposal.leader), which may be dead"
         )
+    }
+
+    /// Before a change of the voters, a majority of the new ones has recently reported the newest decree.
+    private func newVotersAnswer(in proposal: Decree, after previous: Decree, proposedBy host: Int)
+    {
+        let node = hosts[host].node
+        guard proposal.quorum != previous.quorum,
+            !proposal.quorum.isMet(where: {
+                $0 == node || hasRecentlyReported(previous, $0, to: host)
+            })
+        else { return }
+        violate(
+            .newVotersAnswer,
+            "\(node) makes slot \(proposal.slot) (\(proposal.state.cause)), and has not heard lately of a "
+                + "majority of \(proposal.quorum.voters) that they hold slot \(previous.slot)"
+        )
+    }
+
+    private func hasRecentlyReported(_ decree: Decree, _ node: NodeID, to host: Int) -> Bool {
+        guard let report = hosts[host].process?.slotReports[node] else { return false }
+        let livenessWindow = decree.state.settings.heartbeat * 2
+        return report.slot >= decree.slot
+            && localTime(on: host) - report.receivedAt <= livenessWindow
     }
 }

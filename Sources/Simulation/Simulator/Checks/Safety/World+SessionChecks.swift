@@ -6,26 +6,26 @@ import Paxos
 import Session
 import Wire
 
-// The properties of sessions, addresses and narrow links.
+// What the real sessions guarantee against duplicated, damaged and replayed datagrams.
 
 extension World {
-    /// A repeated datagram delivers its message once.
-    func nothingIsHeardTwice(_ host: Int, _ datagram: Datagram) {
-        let isNew =
-            hosts[host].process?.sessionLayer?.heard.insert(datagram.serial).inserted ?? true
-        if !isNew {
-            violate("nothingIsHeardTwice", "n\(host + 1) hears datagram \(datagram.serial) again")
-        }
+    /// Must be called for each message that a datagram delivers.
+    func checkDecrypted(_ bytes: [UInt8], from datagram: Datagram, on host: Int) {
+        nothingIsHeardTwice(datagram, on: host)
+        onlyWhatWasSentIsHeard(bytes, from: datagram, on: host)
     }
 
-    /// A datagram delivers only the message that was encrypted.
-    func onlyWhatWasSentIsHeard(
-        _ host: Int,
-        _ bytes: [UInt8],
-        _ datagram: Datagram
-    ) {
-        if datagram.message.map({ $0 != bytes }) ?? !longMessages.contains(bytes) {
-            violate("onlyWhatWasSentIsHeard", "n\(host + 1) hears \(bytes)")
-        }
+    /// A datagram delivers its message once, however often it arrives.
+    private func nothingIsHeardTwice(_ datagram: Datagram, on host: Int) {
+        let insertion = hosts[host].process?.sessionLayer?.deliveredSerials.insert(datagram.serial)
+        guard insertion?.inserted == false else { return }
+        violate(.nothingIsHeardTwice, "\(hostLabel(host)) hears datagram \(datagram.serial) again")
+    }
+
+    /// A datagram delivers only the message that was encrypted into it. The last fragment of a message
+    /// delivers one of those that were sent in fragments.
+    private func onlyWhatWasSentIsHeard(_ bytes: [UInt8], from datagram: Datagram, on host: Int) {
+        let wasSent = datagram.plaintext.map { $0 == bytes } ?? fragmentedMessages.contains(bytes)
+        if !wasSent { violate(.onlyWhatWasSentIsHeard, "\(hostLabel(host)) hears \(bytes)") }
     }
 }

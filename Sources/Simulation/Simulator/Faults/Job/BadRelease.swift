@@ -5,40 +5,43 @@ import JobHost
 import JobRules
 import Paxos
 
-// The programs that `Program=` names, their deployments, and the virtual IP under `electctl run`.
-
-/// A release whose command or service fails soon after each start, so that only leaders notice.
+/// A release whose command or service fails soon after each start, so that only a leader notices. It
+/// is installed on all hosts when the random faults end, and rolled back later.
 struct BadRelease {
+    /// Long enough for the back-offs between moves to reach their limits before the last minute.
+    fileprivate static let usualDuration = Span.seconds(150)
+
     let rollbackAt: Moment
-    /// The epoch one minute before the rollback, when the back-offs have reached their limits.
-    var lateEpoch: UInt64?
+    /// The epoch one minute before the rollback; nil until then.
+    var epochBeforeLastMinute: UInt64?
 }
 
 extension World {
-    // A bad release.
-
+    /// Makes the job fail on this host, now and after each start.
     mutating func breakJob(on host: Int) {
         hosts[host].machine.defect = .failingService
-        schedule(.program, on: host)
-        if setup.usesUnits { kill([JobSetup.service], on: host) }
+        wake(.program, on: host)
+        if setup.usesUnits { killUnits([JobSetup.service], on: host) }
     }
 
     mutating func installBadRelease() {
         for host in hosts.indices { breakJob(on: host) }
-        let moveAfter = setup.moveAfter.nanoseconds
-        let passesSoon = setup.usesUnits && faultDice.one(in: 2)
-        let time = passesSoon ? faultDice.pick(moveAfter / 2...moveAfter * 3) : 150 * Self.second
-        jobWatch.progress.badRelease = BadRelease(rollbackAt: now + time)
+        var duration = BadRelease.usualDuration
+        if setup.usesUnits, faultDice.one(in: 2) {
+            // This rollback comes at about the time of the first moves.
+            duration = faultDice.pick(setup.moveAfter / 2...setup.moveAfter * 3)
+        }
+        jobWatch.progress.badRelease = BadRelease(rollbackAt: now + duration)
     }
 
-    /// Counts the moves, and rolls the release back in the end.
+    /// Counts the moves of the last minute, and rolls the release back when that is due.
     mutating func watch(_ release: BadRelease) {
-        guard now >= release.rollbackAt - 60 * Self.second else { return }
-        let epoch = history.newest?.epoch ?? 0
-        jobWatch.progress.badRelease?.lateEpoch = release.lateEpoch ?? epoch
+        guard now >= release.rollbackAt - .minutes(1) else { return }
+        let epochBeforeLastMinute = release.epochBeforeLastMinute ?? history.epoch
+        jobWatch.progress.badRelease?.epochBeforeLastMinute = epochBeforeLastMinute
         guard now >= release.rollbackAt else { return }
-        fruitlessMovesAreRare(movesInLastMinute: epoch - (release.lateEpoch ?? epoch))
-        trace.record(now, leader ?? 0, .jobChange, 0, "THE ROLLBACK")
+        fruitlessMovesAreRare(movesInLastMinute: Int(history.epoch - epochBeforeLastMinute))
+        log(.jobChange, on: leader ?? hosts.startIndex, "THE ROLLBACK")
         jobWatch.progress.badRelease = nil
         if setup.usesUnits { rollBackService() } else { rollBackCommand() }
         beginOutage()
@@ -46,12 +49,14 @@ extension World {
 
     /// Repairs one host. The others stay broken, so they are the standbys for the last fault.
     private mutating func rollBackService() {
-        guard let host = faultDice.choose(possibleLeaders.map(\.index)) else { return }
-        hosts[host].machine.defect = nil
+        let candidates = possibleLeaders
+        guard !candidates.isEmpty else { return }
+        faultDice.pick(from: candidates).machine.defect = nil
         jobWatch.progress.isLastFaultDue = true
     }
 
-    /// Repairs all hosts but the leader, if another one may lead.
+    /// Repairs all hosts but the leader, so that the job has to move. If no other host may lead, it
+    /// repairs the leader too.
     private mutating func rollBackCommand() {
         for host in hosts.indices where host != leader { hosts[host].machine.defect = nil }
         if ableHosts.isEmpty, let leader { hosts[leader].machine.defect = nil }

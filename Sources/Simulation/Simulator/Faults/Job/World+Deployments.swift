@@ -5,20 +5,26 @@ import JobHost
 import JobRules
 import Paxos
 
+// The planned stops of a program under `electctl run`.
+
 extension World {
-    /// Restarts the program on the standbys, and then asks for a transfer.
-    mutating func deploy() {
+    /// Deploys a new release: restarts the program on all standbys, and then asks for a transfer.
+    mutating func deployProgram() {
         guard let leader else { return }
-        for host in hosts.indices where host != leader {
-            end(.program, on: host, for: faultDice.pickLog(Self.second / 100...Self.second))
+        for host in otherHosts(than: leader) {
+            kill(
+                .program,
+                on: host,
+                for: faultDice.pickLog(Span.milliseconds(10)...Span.seconds(1))
+            )
         }
-        order(.transfer(to: nil), on: leader)
+        submit(.transfer(to: nil), to: leader)
     }
 
-    /// `electctl run` gets SIGTERM, and announces a planned stop. It is back a second later.
+    /// Sends SIGTERM to `electctl run`, which announces a planned stop, and is back a second later.
     mutating func terminateProgram(on host: Int) {
-        trace.record(now, host, .signal, 1, "the program GETS SIGTERM")
-        hosts[host].process?.job.control.readiness.announceStop(on: Self.holdConnection)
-        end(.program, on: host, for: .seconds(1))
+        log(.restartSignal, on: host, "the program GETS SIGTERM")
+        hosts[host].process?.job.control.readiness.announceStop(on: JobConnection.hold)
+        kill(.program, on: host, for: .seconds(1))
     }
 }

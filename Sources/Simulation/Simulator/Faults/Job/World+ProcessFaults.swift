@@ -3,110 +3,111 @@
 import Election
 import JobHost
 import JobRules
+import Paxos
+
+// The faults `helper`, `halfAction` and `systemd`: the processes around the job die or stall.
 
 extension World {
-    /// systemd kills electd-switch or a guard that stalls for longer.
-    private static let watchdog = 2 * second
+    /// The range of time for which a fault of the job lasts.
+    static let shortestJobFault = Span.milliseconds(100)
+    static let longestJobFault = Span.seconds(20)
+    /// systemd kills electd-switch or the guard if it stalls for longer.
+    private static let watchdogTimeout = Span.seconds(2)
 
-    mutating func strikeJob(_ fault: Fault, on host: Int) {
-        let machine = hosts[host].machine
-        let time = faultDice.pickLog(Self.second / 10...Self.second * 20)
-        switch fault {
-        case .helper where setup.has(.livenessProbe) && faultDice.one(in: 2):
-            terminateProgram(on: host)
-        case .helper where setup.has(.program) && faultDice.one(in: 2): deploy()
-        case .helper:
-            let parts = setup.parts.filter { $0 != .daemon && $0 != .systemd }
-            guard let part = faultDice.choose(parts), mayFail(part, on: host) else { return }
-            if part == .electdSwitch, faultDice.one(in: 4) {
-                // `systemctl stop electd-switch`.
-                machine.seen.isSwitchTerminating = true
-                return schedule(part, on: host)
-            }
-            if part != .program, faultDice.one(in: 3) {
-                return stall(part, on: host, for: min(time, Self.watchdog))
-            }
-            if part == .program { abandonAddress(on: host) }
-            end(part, on: host, for: faultDice.one(in: 2) ? Self.second / 5 : time)
-        case .check where setup.has(.twoChecks) && faultDice.one(in: 2):
-            machine.isSecondCheckFailing.toggle()
-        case .check: machine.isCheckFailing = !machine.isCheckFailing && faultDice.one(in: 2)
-        case .systemd where setup.usesUnits && mayFail(.systemd, on: host):
-            stall(.systemd, on: host, for: time)
-        case .fullRun where setup.usesUnits && mayFail(.electdSwitch, on: host):
-            machine.fullUntil = now + time
-        case .unit where setup.usesUnits && installation.isUneven && faultDice.one(in: 4):
-            toggleInstallation(on: host)
-        case .unit where setup.usesUnits: disturbUnits(on: host)
-        default: break
-        }
-    }
-
-    /// The assumption of "at most once": the guard works, or electd-switch and systemd do.
-    func mayFail(_ part: Part, on host: Int) -> Bool {
-        let machine = hosts[host].machine
-        func works(_ part: Part) -> Bool {
-            !machine[part].isDead && machine[part].absentUntil < now
-        }
-        switch part {
-        case .guardian:
-            return works(.electdSwitch) && works(.systemd) && machine.fullUntil < now
-                && !machine.seen.isSwitchTerminating
-        case .electdSwitch, .systemd: return works(.guardian)
-        default: return true
-        }
-    }
-
-    /// Called before each action of a process. Returns whether the process has died or stalled.
-    mutating func isInterrupted(_ fault: Fault, _ part: Part, on host: Int) -> Bool {
-        guard injectsFaults, plan.profile == .jobs, plan.has(fault), jobDice.one(in: 30),
-            mayFail(part, on: host), strikes(fault, on: host, "the \(part), before its next action")
-        else { return false }
-        guard part != .daemon else { return true }
-        if jobDice.one(in: 2) {
-            stall(part, on: host, for: jobDice.pickLog(Self.second / 10...Self.watchdog))
-            // The lease may then end before the next action.
-            if jobDice.one(in: 2), hosts[host].process?.isStarted == true { pause(host) }
+    mutating func disturbJobProcess(on host: Int, for duration: Span) {
+        if setup.has(.livenessProbe), faultDice.one(in: 2) { return terminateProgram(on: host) }
+        if setup.has(.program), faultDice.one(in: 2) { return deployProgram() }
+        let process = faultDice.pick(
+            from: setup.processes.filter { $0 != .daemon && $0 != .systemd }
+        )
+        guard mayFail(process, on: host) else { return }
+        if process == .electdSwitch, faultDice.one(in: 4) {
+            // An administrator runs `systemctl stop electd-switch`.
+            hosts[host].machine.electdSwitch.observation.isSwitchTerminating = true
+            wake(process, on: host)
+        } else if process != .program, faultDice.one(in: 3) {
+            stall(process, on: host, for: min(duration, Self.watchdogTimeout))
         } else {
-            end(part, on: host, for: Self.second / 5)
+            if process == .program { abandonVirtualIP(on: host) }
+            kill(process, on: host, for: faultDice.one(in: 2) ? Self.processRestartDelay : duration)
+        }
+    }
+
+    mutating func silenceSystemd(on host: Int, for duration: Span) {
+        if setup.usesUnits, mayFail(.systemd, on: host) { stall(.systemd, on: host, for: duration) }
+    }
+
+    /// electd promises that the job runs at most once only if the guard works, or else electd-switch
+    /// and systemd do. Returns whether that still holds after a failure of this process.
+    func mayFail(_ process: JobProcess, on host: Int) -> Bool {
+        let machine = hosts[host].machine
+        func works(_ process: JobProcess) -> Bool {
+            !machine[process].isDead && machine[process].absentUntil < now
+        }
+        switch process {
+        case .guardian:
+            return works(.electdSwitch) && works(.systemd) && machine.files.fullUntil < now
+                && !machine.electdSwitch.observation.isSwitchTerminating
+        case .electdSwitch, .systemd: return works(.guardian)
+        case .daemon, .program, .checker, .sidecar: return true
+        }
+    }
+
+    /// Lets a process die or stall before its next action, and returns whether it did. For the daemon,
+    /// the caller carries out the crash.
+    mutating func tryInterrupt(_ process: JobProcess, on host: Int, by fault: Fault) -> Bool {
+        guard injectsFaults, plan.profile == .jobs, plan.has(fault), jobDice.one(in: 30),
+            mayFail(process, on: host),
+            tryInject(fault, on: host, "the \(process), before its next action")
+        else { return false }
+        guard process != .daemon else { return true }
+        if jobDice.one(in: 2) {
+            stall(
+                process,
+                on: host,
+                for: jobDice.pickLog(Self.shortestJobFault...Self.watchdogTimeout)
+            )
+            // If the daemon pauses too, the lease may end before that action.
+            if jobDice.one(in: 2), hosts[host].process?.isStarted == true { pauseDaemon(on: host) }
+        } else {
+            kill(process, on: host, for: Self.processRestartDelay)
         }
         return true
     }
 
-    mutating func stall(_ part: Part, on host: Int, for time: Moment) {
+    mutating func stall(_ process: JobProcess, on host: Int, for duration: Span) {
         let machine = hosts[host].machine
-        trace.record(
-            now,
-            host,
-            .partStalls,
-            UInt64(part.rawValue),
-            "the \(part) is away for \(Span(nanoseconds: time))"
+        log(
+            .processStalls,
+            on: host,
+            detail: process.rawValue,
+            "the \(process) is away for \(duration)"
         )
-        machine[part].absentUntil = max(machine[part].absentUntil, now + time)
-        schedule(part, on: host)
+        machine[process].absentUntil = max(machine[process].absentUntil, now + duration)
+        wake(process, on: host)
     }
 
-    mutating func end(_ part: Part, on host: Int, for time: Moment) {
+    /// Kills a process, which loses its memory and its connections, and starts again after the downtime.
+    mutating func kill(_ process: JobProcess, on host: Int, for downtime: Span) {
         let machine = hosts[host].machine
-        trace.record(now, host, .partDies, UInt64(part.rawValue), "the \(part) DIES")
-        machine[part].isDead = true
-        stall(part, on: host, for: time)
-        switch part {
-        case .program: endProgram(host)
+        log(.processDies, on: host, detail: process.rawValue, "the \(process) DIES")
+        machine[process].isDead = true
+        stall(process, on: host, for: downtime)
+        switch process {
+        case .program: exitProgram(on: host)
         case .sidecar:
-            hosts[host].process?.job.control.close(Self.sidecarConnection)
-            schedule(.daemon, on: host)
+            hosts[host].process?.job.control.close(JobConnection.sidecar)
+            wake(.daemon, on: host)
         case .electdSwitch:
-            machine.supervisor = nil
-            machine.pendingSwitchActions = []
-            machine.seen.isSwitchTerminating = false
-
-            hosts[host].process?.job.control.close(Self.reportConnection)
-            letGo(host)
+            machine.electdSwitch.supervisor = nil
+            machine.electdSwitch.pendingActions = []
+            machine.electdSwitch.observation.isSwitchTerminating = false
+            hosts[host].process?.job.control.close(JobConnection.switchReports)
+            closeHold(on: host)
         case .guardian:
             machine.guardRules = GuardRules()
-            machine.guardRest = []
-        default: break
+            machine.pendingGuardActions = []
+        case .daemon, .checker, .systemd: break
         }
     }
 }

@@ -1,60 +1,78 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
 import JobHost
 import JobRules
 import Paxos
 
-extension World {
-    /// The shortest time between two tolerable faults, so that they do not add up.
-    var tolerableFaultInterval: Moment { min(plan.lease * 6, plan.lease + 5 * Self.second) }
+// The fault `ripple` disturbs the leader for less than the outage that `electctl timing` promises to
+// tolerate. The job must keep running through each such disturbance.
 
-    /// One disturbance that must end no job.
+extension World {
+    private enum TolerableFault: CaseIterable {
+        case networkOutage, stalledHost, daemonCrash, silentSystemd, lostCarrier, helperCrash
+    }
+
+    /// How long a host needs to settle, after its start or after a disturbance.
+    private static let settlingTime = Span.seconds(5)
+    /// After a stall, the checker must run its command before it has a new result.
+    private static let checkDuration = Span.milliseconds(100)
+
+    /// The shortest time between two tolerable faults, so that they do not add up.
+    var tolerableFaultInterval: Span { min(plan.lease * 6, plan.lease + Self.settlingTime) }
+
+    /// The longest outage that the job survives according to `electctl timing`.
+    func toleratedOutage(roundTrip: Span) -> Span {
+        JobMargin(lease: plan.lease, heartbeat: plan.heartbeat, roundTrip: roundTrip).silence
+    }
+
     mutating func injectTolerableFault() {
         guard let host = leader, isJobUp(host), let process = hosts[host].process,
-            now > 5 * Self.second
+            now.elapsed > Self.settlingTime
         else { return }
-        jobWatch.protected = host
-        let trip = Span(nanoseconds: plan.delay.upperBound * 2)
-        // The silence is measured on the host's clock, which may gain a tenth.
-        let silence = self.silence(roundTrip: trip).nanoseconds * 9 / 10
-        let time = faultDice.one(in: 2) ? silence : faultDice.pick(silence / 2...silence)
-        switch faultDice.below(6) {
-        case 0: cut(hosts.indices.flatMap { [host * 256 + $0, $0 * 256 + host] }, for: time)
-        case 1:
-            process.isPaused = true
-            queue.plan(.wake(host: host, run: process.run), at: now + time)
-            for part in setup.parts where part != .daemon {
-                // The checker must run a command before it has news.
-                stall(part, on: host, for: part == .checker ? time + Self.second / 10 : time)
-            }
-        case 2:
-            // The next run needs the rest of the silence for its disk and its sessions.
-            crash(host, power: false)
-            queue.plan(.boot(host: host), at: now + min(time / 4, Self.second / 5))
-        case 3 where setup.usesUnits: stall(.systemd, on: host, for: time)
-        case 4:
-            let loss = min(Span(nanoseconds: time), Readiness.carrierLimit * 9 / 10)
-            process.job.control.readiness
-                .record(
-                    Readiness.addressName,
-                    failure: "no carrier",
-                    for: loss,
-                    from: 0,
-                    at: local(host)
-                )
-            schedule(.daemon, on: host)
-        default:
-            let parts = setup.parts.filter { [.electdSwitch, .guardian, .checker].contains($0) }
-            if let part = faultDice.choose(parts) { end(part, on: host, for: Self.second / 5) }
+        jobWatch.protectedHost = host
+        let longest = toleratedOutage(roundTrip: plan.longestRoundTrip).onFastestClock
+        let duration = faultDice.one(in: 2) ? longest : faultDice.pick(longest / 2...longest)
+        switch faultDice.pick(from: TolerableFault.allCases) {
+        case .networkOutage: cut(NetworkPath.between(host, and: hosts.indices), for: duration)
+        case .stalledHost: stallHost(host, process, for: duration)
+        case .daemonCrash:
+            // The next daemon needs the rest of the time for its disk and its sessions.
+            crash(host, losingPower: false)
+            schedule(.startDaemon(host: host), after: min(duration / 4, Self.processRestartDelay))
+        case .silentSystemd where setup.usesUnits: stall(.systemd, on: host, for: duration)
+        case .lostCarrier: loseCarrier(on: host, process, for: duration)
+        case .helperCrash, .silentSystemd: killHelper(on: host)
         }
     }
 
-    /// The silence that `electctl timing` promises.
-    func silence(roundTrip: Span = .zero) -> Span {
-        let lease = plan.settings.lease
-        let heartbeat = plan.settings.heartbeat
-        return JobMargin(lease: lease, heartbeat: heartbeat, roundTrip: roundTrip).silence
+    private mutating func stallHost(_ host: Int, _ daemon: DaemonProcess, for duration: Span) {
+        daemon.isPaused = true
+        schedule(.resumeDaemon(host: host, run: daemon.run), after: duration)
+        for process in setup.processes where process != .daemon {
+            stall(
+                process,
+                on: host,
+                for: process == .checker ? duration + Self.checkDuration : duration
+            )
+        }
+    }
+
+    /// The interface of the virtual IP loses its carrier, for a little less than the daemon tolerates.
+    private mutating func loseCarrier(on host: Int, _ daemon: DaemonProcess, for duration: Span) {
+        daemon.job.control.readiness.record(
+            Readiness.addressName,
+            failure: "no carrier",
+            for: min(duration, Readiness.carrierLimit.onFastestClock),
+            from: JobConnection.builtIn,
+            at: localTime(on: host)
+        )
+        wake(.daemon, on: host)
+    }
+
+    private mutating func killHelper(on host: Int) {
+        let helpers = setup.processes.filter { [.electdSwitch, .guardian, .checker].contains($0) }
+        guard !helpers.isEmpty else { return }
+        kill(faultDice.pick(from: helpers), on: host, for: Self.processRestartDelay)
     }
 }

@@ -2,69 +2,95 @@
 
 import ElectTypes
 import Election
-import JobHost
 import JobRules
 
+// The fault `unit`: services die, and administrators and timers start and stop units without asking
+// electd.
+
 extension World {
+    private enum UnitDisturbance {
+        case killService, restartPromotion, reloadSystemd, stopByHand, disturbDependency,
+            startAnyUnit
+    }
+
+    private enum DependencyDisturbance: CaseIterable { case start, stop, crash }
+
     mutating func disturbUnits(on host: Int) {
-        let machine = hosts[host].machine
-        let promotion = JobSetup.promotion
-        switch faultDice.below(6) {
-        case 0: kill([JobSetup.service], on: host, by: faultDice.choose(Death.allCases) ?? .crash)
-        case 1 where machine[promotion].active == .active && machine[promotion].queuedJob == nil:
-            request(.restart, of: promotion, on: host)
-        // A reload erases the result of a demotion.
-        case 2 where machine[promotion].lastStart.hasBegun:
-            machine[promotion].lastStart.isUndone = false
-        case 3: stopByHand(on: host)
-        case 4 where setup.definition.relation != nil:
-            guard let job = faultDice.choose([QueuedJob.start, .stop, nil]) ?? nil else {
-                return crashDependency(on: host, failingStarts: faultDice.below(3))
-            }
-            request(job, of: JobSetup.dependency, on: host)
-        default:
-            // Administrators and timers start units on any host.
-            let units = setup.set.leader.units + setup.set.follower.units
-            guard let unit = faultDice.choose(units) else { return }
-            if unit == JobSetup.service { machine.isStoppedByHand = false }
-            request(.start, of: unit, on: host)
+        guard setup.usesUnits else { return }
+        if installation.isUneven, faultDice.one(in: 4) { return toggleInstallation(on: host) }
+        let systemd = hosts[host].machine.systemd
+        let promotion = systemd[JobSetup.promotion]
+        let disturbance: UnitDisturbance = faultDice.pick(from: [
+            .killService, .restartPromotion, .reloadSystemd, .stopByHand, .disturbDependency,
+            .startAnyUnit,
+        ])
+        switch disturbance {
+        case .killService:
+            killUnits([JobSetup.service], on: host, by: faultDice.pick(from: UnitDeath.allCases))
+        case .restartPromotion where promotion.active == .active && promotion.queuedJob == nil:
+            request(.restart, of: JobSetup.promotion, on: host)
+        case .reloadSystemd where promotion.lastStart.hasBegun:
+            // A reload erases the result of a demotion.
+            systemd[JobSetup.promotion].lastStart.isUndone = false
+        case .stopByHand: stopByHand(on: host)
+        case .disturbDependency where setup.definition.relation != nil: disturbDependency(on: host)
+        // This also takes the place of a disturbance that does not apply.
+        default: startAnyUnit(on: host)
         }
     }
-}
 
-// An administrator stops the service, and later starts it again.
-
-extension World {
-    /// `systemctl stop`, when the job runs and electd-switch has seen that.
-    mutating func stopByHand(on host: Int) {
-        let machine = hosts[host].machine
-        let units = [Side.leader.target, JobSetup.service]
-        guard isJobUp(host), systemdAnswers(host), !machine[.electdSwitch].isDead,
-            machine.pendingSwitchActions.isEmpty, machine.seen.isCurrent,
-            machine.seen.files.gates == machine.files.gates,
-            units.allSatisfy({ machine.seen[$0] == machine[$0] && machine[$0].queuedJob == nil }),
-            machine[Side.leader.target].active == .active
-        else { return }
-        trace.record(now, host, .manualStop, 0, "an administrator stops the service")
-        machine.isStoppedByHand = true
-        machine.awaitsStartByHand = true
-        request(.stop, of: JobSetup.service, on: host)
+    private mutating func startAnyUnit(on host: Int) {
+        let unit = faultDice.pick(from: setup.units.leader.units + setup.units.follower.units)
+        if unit == JobSetup.service { hosts[host].machine.systemd.isStoppedByHand = false }
+        request(.start, of: unit, on: host)
     }
 
-    mutating func startByHand(on host: Int) {
-        let machine = hosts[host].machine
-        guard machine.awaitsStartByHand, machine.files.gates[.leader] != nil, hasJob(host) else {
-            return
+    private mutating func disturbDependency(on host: Int) {
+        switch faultDice.pick(from: DependencyDisturbance.allCases) {
+        case .start: request(.start, of: JobSetup.dependency, on: host)
+        case .stop: request(.stop, of: JobSetup.dependency, on: host)
+        case .crash: crashDependency(on: host, failingStarts: faultDice.pick(0...2))
         }
-        machine.isStoppedByHand = false
-        machine.awaitsStartByHand = false
-        machine.queue(.start, for: JobSetup.service)
-        machine.dueAt[JobSetup.service] = machine.dueAt[JobSetup.service] ?? now
-        schedule(.systemd, on: host)
     }
 
     mutating func crashDependency(on host: Int, failingStarts: Int) {
-        hosts[host].machine.dependencyFailures = failingStarts
-        kill([JobSetup.dependency], on: host)
+        hosts[host].machine.systemd.dependencyFailuresLeft = failingStarts
+        killUnits([JobSetup.dependency], on: host)
+    }
+
+    /// Runs `systemctl stop` on the service, but only if the job is up and electd-switch has seen that.
+    mutating func stopByHand(on host: Int) {
+        let machine = hosts[host].machine
+        let systemd = machine.systemd
+        let observation = machine.electdSwitch.observation
+        let isSwitchUpToDate =
+            !machine[.electdSwitch].isDead && machine.electdSwitch.pendingActions.isEmpty
+            && observation.isCurrent && observation.files.gates == machine.files.switchState.gates
+        let areUnitsSettled = [Side.leader.target, JobSetup.service].allSatisfy { unit in
+            observation[unit] == systemd[unit] && systemd[unit].queuedJob == nil
+        }
+        guard isJobUp(host), systemdAnswers(on: host), isSwitchUpToDate, areUnitsSettled,
+            systemd[Side.leader.target].active == .active
+        else { return }
+        log(.manualStop, on: host, "an administrator stops the service")
+        systemd.isStoppedByHand = true
+        systemd.awaitsStartByHand = true
+        request(.stop, of: JobSetup.service, on: host)
+    }
+
+    /// Undoes `stopByHand`, provided that the gate lets the service start.
+    mutating func startByHand(on host: Int) {
+        let systemd = hosts[host].machine.systemd
+        guard systemd.awaitsStartByHand, hosts[host].machine.files.isLeaderGateOpen, hasJob(host)
+        else {
+            return
+        }
+        systemd.isStoppedByHand = false
+        systemd.awaitsStartByHand = false
+        systemd.enqueue(.start, for: JobSetup.service)
+        if systemd.nextStepAt[JobSetup.service] == nil {
+            systemd.nextStepAt[JobSetup.service] = now
+        }
+        wake(.systemd, on: host)
     }
 }

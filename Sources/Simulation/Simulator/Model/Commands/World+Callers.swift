@@ -1,101 +1,87 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
 import Paxos
-import RecordFormat
 
-extension World {
-    mutating func order(_ command: Command, force: Bool = false, on host: Int? = nil) {
-        give(.command(Ask(id: requestID(), command: command, force: force)), to: host ?? victim())
-    }
+// The callers of commands, such as `electctl`. They submit a command to one host, and give up on it
+// if the result takes too long.
+
+/// Something that a caller does later.
+enum CallerStep {
+    case giveUp(RequestID, host: Int)
+    /// A second operator changes a label. A decree names only the last command, so this one hides the
+    /// one before it from every host that misses a message.
+    case submitOverlappingCommand(RequestID, host: Int)
+    /// A script keeps publishing a counter in a label, such as the position of a database replica.
+    case writeLabel(counter: Int, period: Span)
 }
 
-// Callers give commands, repeat them, and give up on them.
-
 extension World {
-    /// Gives a host a command, whose caller waits for a random time. The number of the command
-    /// decides these choices, so they do not change the other faults of a seed.
-    mutating func give(_ request: LocalRequest, to host: Int, mayOverlap: Bool = true) {
-        guard let process = hosts[host].process, process.isStarted, !process.isPaused else {
-            return
-        }
-        let (ask, list): (Ask, [MemberEntry]?)
-        switch request {
-        case .command(let given, _):
-            ask = given
-            list = nil
-        case .members(let members, let id):
-            ask = Ask(id: id, command: .resume, force: true)
-            list = members
-        default: broken("\(request) is no command")
-        }
-        let node = hosts[host].node
-        commands[ask.id] = CommandRecord(
-            ask: ask,
-            members: list,
-            asker: node,
-            floors: commands.reported
-        )
-        if ask.command == .remove(name: node.name) { commands.leavers.insert(node) }
-        var dice = Dice(seed: ask.id.number, 12)
+    /// Submits a command to the given host, or else to a random one.
+    mutating func submit(_ command: Command, force: Bool = false, to host: Int? = nil) {
+        let ask = Ask(id: RequestID(faultDice.next()), command: command, force: force)
+        submit(ask, to: host ?? drawVictim())
+    }
+
+    /// Submits a request, unless the daemon cannot take it now. The request's number seeds the caller's
+    /// choices, so that they do not change the other faults of the world.
+    ///
+    /// - Parameter members: A whole list of members, which is requested in place of the command.
+    mutating func submit(
+        _ ask: Ask,
+        members: [MemberEntry]? = nil,
+        to host: Int,
+        mayOverlap: Bool = true
+    ) {
+        guard hosts[host].process?.isResponsive == true else { return }
+        commands.add(ask, members: members, submittedTo: hosts[host].node)
+        var dice = Dice(seed: ask.id.number, stream: .caller)
         let timeout = dice.pickLog(plan.lease / 2...plan.lease * 8)
         // After the faults, the checks of progress decide how long a command may take.
-        if injectsFaults { queue.plan(.caller(.giveUp(ask.id, host: host)), at: now + timeout) }
-        if mayOverlap, plan.has(.membership) || plan.has(.turnover), injectsFaults {
-            overlapCommand(of: host, &dice)
+        if injectsFaults {
+            schedule(.caller(.giveUp(ask.id, host: host)), after: timeout)
+            if mayOverlap, plan.has(.membership) || plan.has(.turnover) {
+                scheduleOverlappingCommand(firstSubmittedTo: host, &dice)
+            }
         }
-        trace.record(now, host, .command, 0, "is asked: \(request)")
-        let retriesIfPostponed = injectsFaults && dice.one(in: 2)
-        step(
-            host,
-            .asked(list == nil ? .command(ask, retriesIfPostponed: retriesIfPostponed) : request)
-        )
+        let membersRequest = members.map { LocalRequest.members($0, id: ask.id) }
+        log(.command, on: host, "is asked: \(membersRequest ?? .command(ask))")
+        let retries = injectsFaults && dice.one(in: 2)
+        step(host, .asked(membersRequest ?? .command(ask, retriesIfPostponed: retries)))
     }
 
-    /// Plans a second command. Sometimes the first asker also hears nothing until the leader has carried
-    /// out both and restarted, because random faults almost never give that sequence.
-    private mutating func overlapCommand(of asker: Int, _ dice: inout Dice) {
+    /// Sometimes the host with the first command also receives nothing until the leader has carried out
+    /// both commands and restarted, because random faults almost never give that sequence.
+    private mutating func scheduleOverlappingCommand(firstSubmittedTo host: Int, _ dice: inout Dice)
+    {
         let id = RequestID(dice.next())
-        let host = dice.below(plan.hosts)
-        let delay = dice.pickLog(1...plan.lease)
-        guard let leader, leader != asker, plan.has(.cut), plan.has(.crash), dice.one(in: 2) else {
-            return queue.plan(.caller(.overlap(id, host: host)), at: now + delay)
+        let anyHost = dice.below(plan.hostCount)
+        let delay = dice.pickLog(.nanosecond...plan.lease)
+        guard let leader, leader != host, plan.has(.cut), plan.has(.crash), dice.one(in: 2) else {
+            return schedule(.caller(.submitOverlappingCommand(id, host: anyHost)), after: delay)
         }
-        cut(hosts.indices.filter { $0 != asker }.map { $0 * 256 + asker }, for: plan.lease)
-        queue.plan(.caller(.overlap(id, host: leader)), at: now + plan.lease / 4)
-        queue.plan(.turn(host: leader, away: plan.lease / 10), at: now + plan.lease / 2)
+        cut(otherHosts(than: host).map { NetworkPath(from: $0, to: host) }, for: plan.lease)
+        schedule(.caller(.submitOverlappingCommand(id, host: leader)), after: plan.lease / 4)
+        schedule(.killDaemon(host: leader, downtime: plan.lease / 10), after: plan.lease / 2)
     }
 
-    mutating func call(_ step: CallerStep) {
-        switch step {
+    mutating func perform(_ callerStep: CallerStep) {
+        switch callerStep {
         case .giveUp(let id, let host):
             guard let process = hosts[host].process, process.isStarted, commands[id]?.result == nil
             else { return }
-            if process.isPaused { return queue.plan(.caller(step), at: now + plan.lease) }
-            self.step(host, .asked(.abandon(id)))
-        case .writeLabel(let count, let period):
-            guard !isOver else { return }
-            queue.plan(.caller(.writeLabel(count: count + 1, period: period)), at: now + period)
-            guard let leader else { return }
-            let label = Label(key: "position", value: "\(count)")
-            let change = MemberChange(labels: [label], labelKeys: [label.key])
-            order(.set(name: hosts[leader].node.name, change), on: leader)
-        case .overlap(let id, let host):
+            guard !process.isPaused else { return schedule(.caller(callerStep), after: plan.lease) }
+            step(host, .asked(.abandon(id)))
+        case .submitOverlappingCommand(let id, let host):
             guard injectsFaults else { return }
-            let label = Label(key: "o", value: "\(id.number % 10)")
-            let change = MemberChange(labels: [label], labelKeys: [label.key])
-            let ask = Ask(id: id, command: .set(name: hosts[host].node.name, change))
-            give(.command(ask), to: host, mayOverlap: false)
+            let lastDigit = id.number % 10
+            let command = Command.setLabel("o", to: "\(lastDigit)", of: hosts[host].node)
+            submit(Ask(id: id, command: command), to: host, mayOverlap: false)
+        case .writeLabel(let counter, let period):
+            guard !isOver else { return }
+            schedule(.caller(.writeLabel(counter: counter + 1, period: period)), after: period)
+            guard let leader else { return }
+            submit(.setLabel("position", to: "\(counter)", of: hosts[leader].node), to: leader)
         }
     }
-}
-
-enum CallerStep {
-    case giveUp(RequestID, host: Int)
-    /// Another operator changes a label. A decree names only the last command, so this one hides the
-    /// one before it from every host that misses a message.
-    case overlap(RequestID, host: Int)
-    /// A script publishes a counter in a label, such as the position of a replica.
-    case writeLabel(count: Int, period: Moment)
 }

@@ -4,107 +4,125 @@ import Election
 import Paxos
 import RecordFormat
 
-/// The file `record` on one host's disk.
+/// The file `record` on one host's disk, with its two copies of the record.
 ///
 ///     write ──▶ cache ──── sync ───▶ platter        the end of a process changes neither
 ///                 └── power lost ──▶ some sectors   at random
 ///
-/// The simulator has no other copy of the record: the daemon's own reader reads these bytes.
-struct Drive {
-    /// A disk writes a sector completely or not at all.
-    static let sectorLength = 512
-
-    /// One element for each copy of the record, here and below.
-    private var platter: [[UInt8]] = [[], []]
-    private var cache: [[UInt8]?] = [nil, nil]
-    /// The bytes that were last read, and the record in them.
-    private var seen: [(bytes: [UInt8], copy: RecordCopy?)] = [([], nil), ([], nil)]
-
-    init(_ record: Record) { fill(record) }
-
-    mutating func fill(_ record: Record) {
-        let before = RecordID(record.id.number - 1)
-        var slots = RecordSlots<MixDigest>(a: before, b: before)
-        let bytes = slots.next(record).bytes
-        platter = [bytes, bytes]
-        cache = [nil, nil]
+/// The simulator stores only these bytes, and reads them with the daemon's own reader.
+struct SimulatedDisk {
+    /// The bytes of one copy of the record.
+    private struct Region {
+        var platter: [UInt8] = []
+        /// Bytes that are written but not yet synced.
+        var cache: [UInt8]?
+        /// The bytes that `durableRecord` last decoded, and the result.
+        var lastDecoded: (bytes: [UInt8], copy: RecordCopy?) = ([], nil)
     }
 
-    mutating func write(_ write: RecordWrite) { cache[write.side.rawValue] = write.bytes }
+    /// A disk writes a sector completely or not at all.
+    private static let sectorLength = 512
+
+    private var regions = Array(repeating: Region(), count: RecordSide.allCases.count)
+
+    private subscript(side: RecordSide) -> Region {
+        _read { yield regions[side.rawValue] }
+        _modify { yield &regions[side.rawValue] }
+    }
+
+    init(_ record: Record) { overwrite(with: record) }
+
+    /// Puts the record into both copies at once, without any chance of a fault.
+    mutating func overwrite(with record: Record) {
+        let previous = RecordID(record.id.number - 1)
+        var slots = RecordSlots<MixDigest>(a: previous, b: previous)
+        let bytes = slots.next(record).bytes
+        for side in RecordSide.allCases { self[side].platter = bytes }
+        dropCache()
+    }
+
+    // Writing.
+
+    var hasUnsyncedWrites: Bool { regions.contains { $0.cache != nil } }
+
+    mutating func write(_ write: RecordWrite) { self[write.side].cache = write.bytes }
 
     mutating func sync() {
-        for side in RecordSide.allCases where cache[side.rawValue] != nil {
-            platter[side.rawValue] = visible(side)
-            cache[side.rawValue] = nil
+        for side in RecordSide.allCases where self[side].cache != nil {
+            self[side].platter = visibleBytes(of: side)
+            self[side].cache = nil
         }
     }
 
-    var isClean: Bool { cache[0] == nil && cache[1] == nil }
+    // Faults. Unless `tearsWrites` is set, an unsynced write keeps all of its sectors or none.
 
-    /// Without `tears`, a write keeps all of its sectors or none.
-    mutating func losePower(tears: Bool, _ dice: inout Dice) {
-        spill(tears: tears, &dice)
-        cache = [nil, nil]
+    mutating func losePower(tearsWrites: Bool, _ dice: inout Dice) {
+        flushRandomSectors(tearsWrites: tearsWrites, &dice)
+        dropCache()
     }
 
     /// After a failed sync the kernel regards all sectors as clean, and may show the written bytes
     /// or the old ones (fsync(2), "EIO").
-    mutating func failSync(tears: Bool, _ dice: inout Dice) {
-        spill(tears: tears, &dice)
-        if dice.one(in: 2) { cache = [nil, nil] }
+    mutating func failSync(tearsWrites: Bool, _ dice: inout Dice) {
+        flushRandomSectors(tearsWrites: tearsWrites, &dice)
+        if dice.one(in: 2) { dropCache() }
     }
 
-    private mutating func spill(tears: Bool, _ dice: inout Dice) {
-        for side in [0, 1] {
-            guard let written = cache[side] else { continue }
-            let isWhole = dice.one(in: 2)
-            var start = 0
-            while start < written.count {
+    mutating func flipRandomBit(in side: RecordSide, _ dice: inout Dice) {
+        let index = dice.below(self[side].platter.count)
+        self[side].platter[index] ^= 1 << UInt8(dice.below(UInt8.bitWidth))
+    }
+
+    private mutating func dropCache() {
+        for side in RecordSide.allCases { self[side].cache = nil }
+    }
+
+    private mutating func flushRandomSectors(tearsWrites: Bool, _ dice: inout Dice) {
+        for side in RecordSide.allCases {
+            guard let written = self[side].cache else { continue }
+            let keepsWholeWrite = dice.one(in: 2)
+            for start in stride(from: 0, to: written.count, by: Self.sectorLength) {
+                guard tearsWrites ? dice.one(in: 2) : keepsWholeWrite else { continue }
                 let end = min(start + Self.sectorLength, written.count)
-                if tears ? dice.one(in: 2) : isWhole { put(written[start..<end], side, at: start) }
-                start = end
+                // The file was created full of zeros.
+                let missingCount = max(0, end - self[side].platter.count)
+                self[side].platter += repeatElement(0, count: missingCount)
+                self[side].platter.replaceSubrange(start..<end, with: written[start..<end])
             }
         }
     }
 
-    private mutating func put(_ bytes: ArraySlice<UInt8>, _ side: Int, at start: Int) {
-        let missing = start + bytes.count - platter[side].count
-        // The file was created full of zeros.
-        if missing > 0 { platter[side] += [UInt8](repeating: 0, count: missing) }
-        platter[side].replaceSubrange(start..<start + bytes.count, with: bytes)
+    // Reading.
+
+    /// The bytes that a reader sees as long as the kernel keeps running.
+    func visibleBytes(of side: RecordSide) -> [UInt8] {
+        guard let written = self[side].cache else { return self[side].platter }
+        return written + self[side].platter.dropFirst(written.count)
     }
 
-    mutating func rot(_ side: RecordSide, _ dice: inout Dice) {
-        let index = dice.below(platter[side.rawValue].count)
-        platter[side.rawValue][index] ^= 1 << UInt8(dice.below(8))
-    }
-
-    /// The bytes that a reader sees while the kernel runs.
-    func visible(_ side: RecordSide) -> [UInt8] {
-        let below = platter[side.rawValue]
-        guard let written = cache[side.rawValue] else { return below }
-        return written + below.dropFirst(written.count)
-    }
-
-    func recover(_ node: NodeID) -> RecordReading<MixDigest> {
-        RecordReading(a: visible(.a), b: visible(.b), of: node.key)
+    /// What a daemon of this node finds if it starts now.
+    func read(as node: NodeID) -> RecordReading<MixDigest> {
+        RecordReading(a: visibleBytes(of: .a), b: visibleBytes(of: .b), of: node.key)
     }
 
     /// The record that a start would find after a power failure. This runs after every sync, so it
     /// decodes only a copy that has changed.
-    mutating func durable(_ node: NodeID) -> Record? {
-        for side in [0, 1] where seen[side].bytes != platter[side] {
-            seen[side] = (platter[side], RecordCopy(platter[side], MixDigest.self))
+    mutating func durableRecord(of node: NodeID) -> Record? {
+        for side in RecordSide.allCases where self[side].lastDecoded.bytes != self[side].platter {
+            let bytes = self[side].platter
+            self[side].lastDecoded = (bytes, RecordCopy(bytes, MixDigest.self))
         }
-        return record(RecordReading(a: seen[0].copy, b: seen[1].copy, of: node.key))
+        let a = self[.a].lastDecoded.copy
+        let b = self[.b].lastDecoded.copy
+        return Self.record(in: RecordReading(a: a, b: b, of: node.key))
     }
 
-    func number(_ side: RecordSide, of node: NodeID) -> RecordID? {
-        let bytes = platter[side.rawValue]
-        return record(RecordReading(a: bytes, b: [], of: node.key))?.id
+    /// The number of the write in one copy; nil if that copy is damaged.
+    func recordID(in side: RecordSide, of node: NodeID) -> RecordID? {
+        Self.record(in: RecordReading(a: self[side].platter, b: [], of: node.key))?.id
     }
 
-    private func record(_ recovery: RecordReading<MixDigest>) -> Record? {
-        if case .recovered(let record, _) = recovery { record } else { nil }
+    private static func record(in reading: RecordReading<MixDigest>) -> Record? {
+        if case .recovered(let record, _) = reading { record } else { nil }
     }
 }

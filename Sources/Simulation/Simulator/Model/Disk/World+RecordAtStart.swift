@@ -4,72 +4,70 @@ import Election
 import Paxos
 import RecordFormat
 
+// What a starting daemon does with its record. It reads the disk, and writes both copies again
+// before it sends anything. If the record is lost, the host becomes a new node.
+
 extension World {
-    /// Reads the disk, and writes both copies again before the host sends anything.
-    mutating func readRecord(_ host: Int) {
+    mutating func readRecord(on host: Int) {
         guard let process = hosts[host].process else { return }
         let found: Record
-        switch hosts[host].drive.recover(hosts[host].node) {
+        switch hosts[host].disk.read(as: hosts[host].node) {
         case .recovered(let record, let slots):
             found = record
-            process.slots = slots
-            memoryIsKept(host, record)
-        case .lost(let lost):
-            trace.record(now, host, .recordLost, 0, "MEMORY LOST: \(lost.reason)")
-            lostMemoryHasACause(host, lost)
-            found = createIdentity(host)
-            process.slots = RecordSlots(a: found.id, b: found.id)
+            process.recordSlots = slots
+            memoryIsKept(on: host, finding: record)
+        case .lost(let loss):
+            log(.recordLost, on: host, "MEMORY LOST: \(loss.reason)")
+            lostMemoryHasACause(on: host, loss)
+            found = createIdentity(on: host)
+            process.recordSlots = RecordSlots(a: found.id, b: found.id)
         case .unreadable(let reason):
-            return violate("recordsAreReadable", "\(hosts[host].node): \(reason)")
+            return violate(.recordsAreReadable, "\(hosts[host].node): \(reason)")
         }
-        let (record, writes) = process.slots.renew(found)
-        process.record = record
-        begin(host, .renewal(writes), nil)
+        let (record, writes) = process.recordSlots.renew(found)
+        process.recordAtStart = record
+        beginDiskOperation(.start(remainingWrites: writes), writing: nil, on: host)
     }
 
-    mutating func renewed(_ host: Int, _ rest: [RecordWrite], fails: Bool) {
-        if fails {
-            trace.record(
-                now,
-                host,
-                .startFailed,
-                0,
-                "cannot start: the state directory cannot be written"
-            )
-            exit(host)
-            return queue.plan(.boot(host: host), at: now + 20_000_000)
-        }
-        if let next = rest.first {
-            begin(host, .renewal(Array(rest.dropFirst())), next)
+    /// Makes the next write after each sync of a starting daemon, and finally starts its replica.
+    mutating func continueStart(on host: Int, remainingWrites: [RecordWrite], syncFailed: Bool) {
+        if syncFailed {
+            log(.startFailed, on: host, "cannot start: the state directory cannot be written")
+            exitDaemon(on: host)
+            schedule(.startDaemon(host: host), after: Self.restartDelay)
+        } else if let write = remainingWrites.first {
+            let laterWrites = Array(remainingWrites.dropFirst())
+            beginDiskOperation(.start(remainingWrites: laterWrites), writing: write, on: host)
         } else {
-            ready(host)
+            startReplica(on: host)
         }
     }
 
-    /// A host that has lost its disk is a new node (R2, identity), which can only ask to join (R20,
-    /// who may found).
-    mutating func createIdentity(_ host: Int) -> Record {
-        // A copy of this state directory may have a higher incarnation.
-        let stateOwner = hosts[host].stateOwner
-        let last = hosts.filter { $0.stateOwner == stateOwner }.map(\.incarnation).max() ?? 0
-        hosts[host].incarnation = last + 1
-        let node = Self.identity(
-            hosts[host].node.name,
-            host: stateOwner,
-            incarnation: hosts[host].incarnation,
-            isSealed: plan.isSealed
+    /// Gives the host an empty state directory, and returns its first record. The host is then a new
+    /// node (R2, identity), which can only ask to join (R20, who may found).
+    @discardableResult
+    mutating func createIdentity(on host: Int) -> Record {
+        // A copy of this state directory may already have used the next incarnation.
+        let owner = hosts[host].stateOwner
+        let usedIncarnations = hosts.filter { $0.stateOwner == owner }.map(\.incarnation)
+        let incarnation = (usedIncarnations.max() ?? 0) + 1
+        let node = NodeID(
+            name: hosts[host].node.name,
+            secret: SecretKey(host: owner, incarnation: incarnation),
+            usesRealSessions: plan.usesRealSessions
         )
+        let record = Record(node: node, origin: .join)
+        hosts[host].incarnation = incarnation
         hosts[host].node = node
         hosts[host].member.id = node
-        hosts[host].outlived = (nil, [])
-        let record = Record(node: node, origin: .join)
-        hosts[host].drive = Drive(record)
+        hosts[host].outlivedFile = (nil, [])
+        hosts[host].disk = SimulatedDisk(record)
         hosts[host].record = record
-        hosts[host].stored = record.id
+        hosts[host].syncedRecordID = record.id
         hosts[host].hasDamagedCopy = false
-        hosts[host].hasFailed = false
-        hosts[host].page = Page(boot: hosts[host].boot)
-        hosts[host].isRetired = false
+        hosts[host].hasFailedSync = false
+        hosts[host].isRemoved = false
+        hosts[host].clearPage()
         return record
     }
 

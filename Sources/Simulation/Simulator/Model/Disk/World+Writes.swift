@@ -1,125 +1,136 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
-import JobHost
-import JobRules
 import Paxos
-import Placement
 import RecordFormat
 
-// Records on their way to the disk, in the order of the daemon's worker:
+// Records on their way to the disk, in the same order as in the daemon's disk worker:
 //
-//     record #7 ── copy A, sync ── stored #7 ── 15 ms of quiet ── copy B, sync
+//     record #7 ── copy A, sync ── stored #7 ── 15 ms without a write ── copy B, sync
 
+/// A write and its sync. A daemon has only one of these under way at a time.
 struct DiskOperation {
     enum Kind {
-        /// A start syncs what it has found, and then makes these writes.
-        case renewal([RecordWrite])
+        /// A starting daemon syncs what it has found, and then writes both copies again.
+        case start(remainingWrites: [RecordWrite])
         /// The replica waits for this write.
-        case record
-        case mirror
+        case firstCopy
+        case secondCopy
     }
+
     let kind: Kind
     /// Nil for a sync without a write.
     let write: RecordWrite?
-    let ticket: UInt64
-
-    var what: String { write.map { "\($0.id), copy \($0.side)," } ?? "what was found" }
+    /// Unique in the world, so that the end of an earlier operation is not taken for this one's.
+    let number: UInt64
 }
 
 extension World {
-    mutating func write(_ host: Int, _ record: Record) {
-        trace.record(now, host, .write, record.id.number, "writes \(record.id)")
+    /// How long the daemon waits for a newer record before it writes the second copy.
+    private static let secondCopyDelay = Span.milliseconds(15)
+
+    mutating func write(_ record: Record, on host: Int) {
+        log(.write, on: host, detail: record.id.number, "writes \(record.id)")
         guard let process = hosts[host].process else { return }
-        // The worker is busy with the other copy.
-        guard process.operation == nil else { return process.waiting = record }
-        begin(host, .record, process.slots.next(record))
-    }
-
-    mutating func synced(_ host: Int, _ run: UInt64, _ ticket: UInt64, fails: Bool) {
-        guard let process = hosts[host].process, process.run == run,
-            let operation = process.operation, operation.ticket == ticket
-        else { return }
-        process.operation = nil
-        traceWrite(host, operation, fails: fails)
-        let isClean = hosts[host].drive.isClean
-        if fails {
-            diskDice = diskLanes.next(host)
-            hosts[host].drive.failSync(tears: plan.has(.tornWrite), &diskDice)
-            hosts[host].hasFailed = true
+        if process.diskOperation == nil {
+            beginDiskOperation(.firstCopy, writing: process.recordSlots.next(record), on: host)
         } else {
-            hosts[host].drive.sync()
-            if case .mirror = operation.kind { hosts[host].hasDamagedCopy = false }
-        }
-        switch operation.kind {
-        case .mirror where !fails: break
-        case .mirror, .record, .renewal: if !isClean { diskChanged(host) }
-        }
-        switch operation.kind {
-        case .renewal(let rest): renewed(host, rest, fails: fails)
-        case .record, .mirror:
-            guard let write = operation.write else { return }
-            let id = write.id
-            if !fails {
-                process.slots.done(write)
-                hosts[host].stored = max(hosts[host].stored, id)
-            }
-            if fails {
-                deliver(host, id, failed: true)
-            } else if case .record = operation.kind {
-                queue.plan(.mirror(host: host, run: run, number: id), at: now + Self.quiet)
-                deliver(host, id, failed: false)
-            } else if let record = process.waiting {
-                process.waiting = nil
-                begin(host, .record, process.slots.next(record))
-            }
+            process.queuedRecord = record
         }
     }
 
-    private func traceWrite(_ host: Int, _ operation: DiskOperation, fails: Bool) {
-        let number = operation.write?.id.number ?? 0
-        trace.record(
-            now,
-            host,
-            .sync,
-            number,
-            fails ? "the sync fails" : "\(operation.what) is on disk"
+    mutating func writeSecondCopy(of id: RecordID, on host: Int, run: UInt64) {
+        guard let process = hosts[host].process, process.run == run, process.diskOperation == nil,
+            process.recordSlots.stored == id
+        else { return }
+        if process.isPaused {
+            schedule(
+                .writeSecondCopy(host: host, run: run, record: id),
+                after: Self.secondCopyDelay
+            )
+        } else if let write = process.recordSlots.mirror() {
+            beginDiskOperation(.secondCopy, writing: write, on: host)
+        }
+    }
+
+    mutating func beginDiskOperation(
+        _ kind: DiskOperation.Kind,
+        writing write: RecordWrite?,
+        on host: Int
+    ) {
+        guard let process = hosts[host].process else { return }
+        diskOperationCount += 1
+        process.diskOperation = DiskOperation(kind: kind, write: write, number: diskOperationCount)
+        if let write { hosts[host].disk.write(write) }
+        guard let sync = drawSync(on: host) else { return }
+        schedule(
+            .syncEnds(
+                host: host,
+                run: process.run,
+                operation: diskOperationCount,
+                fails: sync.fails
+            ),
+            after: sync.duration
         )
     }
 
-    private mutating func deliver(_ host: Int, _ id: RecordID, failed: Bool) {
+    mutating func endSync(on host: Int, run: UInt64, operation number: UInt64, fails: Bool) {
+        guard let process = hosts[host].process, process.run == run,
+            let operation = process.diskOperation, operation.number == number
+        else { return }
+        process.diskOperation = nil
+        logSync(of: operation.write, on: host, fails: fails)
+        applySync(of: operation, on: host, fails: fails)
+        if case .start(let remainingWrites) = operation.kind {
+            return continueStart(on: host, remainingWrites: remainingWrites, syncFailed: fails)
+        }
+        guard let write = operation.write else { return }
+        guard !fails else { return deliverSyncResult(of: write.id, failed: true, to: host) }
+        process.recordSlots.done(write)
+        hosts[host].syncedRecordID = max(hosts[host].syncedRecordID, write.id)
+        if case .firstCopy = operation.kind {
+            let next = WorldEvent.writeSecondCopy(host: host, run: run, record: write.id)
+            schedule(next, after: Self.secondCopyDelay)
+            deliverSyncResult(of: write.id, failed: false, to: host)
+        } else if let record = process.queuedRecord.take() {
+            beginDiskOperation(.firstCopy, writing: process.recordSlots.next(record), on: host)
+        }
+    }
+
+    /// Changes the bytes on the disk as a finished or a failed sync does.
+    private mutating func applySync(of operation: DiskOperation, on host: Int, fails: Bool) {
+        let hadUnsyncedWrites = hosts[host].disk.hasUnsyncedWrites
+        if fails {
+            diskDice = diskDiceByHost.next(for: host)
+            hosts[host].disk.failSync(tearsWrites: plan.has(.tornWrite), &diskDice)
+            hosts[host].hasFailedSync = true
+        } else {
+            hosts[host].disk.sync()
+        }
+        if case .secondCopy = operation.kind, !fails {
+            // The second copy only repeats the first one, so the durable record stays the same.
+            hosts[host].hasDamagedCopy = false
+        } else if hadUnsyncedWrites {
+            diskDidChange(on: host)
+        }
+    }
+
+    mutating func deliverSyncResult(of id: RecordID, failed: Bool, to host: Int) {
         guard let process = hosts[host].process else { return }
         if process.isPaused {
-            process.inbox.append(.stored(id, failed: failed))
+            process.inbox.append(.syncResult(id, failed: failed))
+        } else if failed {
+            process.knowsOfFailedSync = true
+            step(host, .storageFailed)
         } else {
-            hear(host, stored: id, failed: failed)
+            process.syncedRecordID = id
+            step(host, .stored(id))
         }
     }
 
-    mutating func mirror(_ host: Int, _ run: UInt64, _ number: RecordID) {
-        guard let process = hosts[host].process, process.run == run, process.operation == nil,
-            process.slots.stored == number
-        else { return }
-        if process.isPaused {
-            return queue.plan(.mirror(host: host, run: run, number: number), at: now + Self.quiet)
-        }
-        if let write = process.slots.mirror() { begin(host, .mirror, write) }
+    /// Must be called whenever the durable record may have changed, so that the checks see it.
+    mutating func diskDidChange(on host: Int) {
+        hosts[host].record = hosts[host].disk.durableRecord(of: hosts[host].node)
+        checkRecord(of: host)
     }
-
-    /// Called whenever the contents of the disk may have changed.
-    mutating func diskChanged(_ host: Int) {
-        hosts[host].record = hosts[host].drive.durable(hosts[host].node)
-        checkRecord(host)
-    }
-
-    mutating func hear(_ host: Int, stored id: RecordID, failed: Bool) {
-        if failed {
-            hosts[host].process?.hasHeardOfFailure = true
-            return step(host, .storageFailed)
-        }
-        hosts[host].process?.stored = id
-        step(host, .stored(id))
-    }
-
-    static let pollInterval = second / 10
 }

@@ -8,60 +8,86 @@ import Placement
 import RecordFormat
 import Session
 
-/// A class, so that read access copies nothing.
-final class Process {
-    let run: UInt64
-    var replica: Replica<MixDigest, JobPolicy>
-    /// False until both copies of the record are written.
-    var isStarted = false
-    var isPaused = false
-    var isStopping = false
-    /// The readiness that the replica knows.
-    var isReady = true
-    var job = JobHost(JobControl(holdLimit: .zero))
-    var isFollowingJobs = false
-    var jobFiles = JobFiles()
-    /// Whether it exits as soon as the replica allows it, and leaves its page as it is.
-    var isRestarting = false
-    /// The newest write that the process knows to be on disk.
-    var stored = RecordID(0)
-    var slots = RecordSlots<MixDigest>(a: nil, b: nil)
-    /// The state that watchers were last told.
-    var told = Snapshot(Page())
-    /// When the last grant from each node ends.
-    var grants = NodeTable<Instant>()
-    var reports = NodeTable<Report>()
-    /// The last value that it has proposed as its own.
-    var made: DecreeID?
-    /// The end of its list of members, as last checked.
-    var membersUntil = Instant.zero
-    /// The end of the lease that the previous process has left.
-    var inherited: Instant?
-    /// The real sessions; nil with sketched ones.
-    var sessionLayer: SessionLayer?
-    var observedAddresses = ObservedAddresses<NodeID, Place>()
-    var met: [KnownRuns] = []
-    /// Whether the process was informed of an older image or a copy (R23, copies and old images).
-    var mustNotVote = false
-    /// The present write, and the record that waits for it.
-    var operation: DiskOperation?
-    var waiting: Record?
-    /// The record at the start.
-    var record: Record?
-    var hasHeardOfFailure = false
-    /// The effects that a pause has held back.
-    var rest: Slice<Effects>?
-    /// The input that has come during a pause.
-    var inbox: [Waiting] = []
-    var timer: Moment?
-    var links: [Link]
+/// One run of a host's daemon, from its start until it exits or is killed.
+///
+/// This is a class, so that reading one field does not copy the replica.
+final class DaemonProcess {
+    typealias SimulatedReplica = Replica<MixDigest, JobPolicy>
 
-    init(run: UInt64, seed: UInt64, hosts: Int) {
+    /// An input that has arrived while the process was paused.
+    enum PendingInput {
+        case packet(Packet)
+        case syncResult(RecordID, failed: Bool)
+        case timer
+    }
+
+    /// A random number that distinguishes this process from the host's earlier ones.
+    let run: UInt64
+    var replica: SimulatedReplica
+    /// When the replica's timer fires, if it is set.
+    var timerAt: Moment?
+
+    // Start and end.
+    /// False until both copies of the record are written, after which the replica starts.
+    var isStarted = false
+    var recordAtStart: Record?
+    /// The end of the lease that the previous process has left on the page.
+    var inheritedLeaseEnd: Instant?
+    var isStopping = false
+    /// Whether the process exits as soon as the replica allows it, and leaves its page as it is.
+    var isRestarting = false
+
+    // Pauses.
+    var isPaused = false
+    /// The effects of the last step that a pause has held back.
+    var pendingEffects: Slice<Effects>?
+    var inbox: [PendingInput] = []
+
+    // The disk.
+    var recordSlots = RecordSlots<MixDigest>(a: nil, b: nil)
+    /// The write that is under way, and the record that waits for it to finish.
+    var diskOperation: DiskOperation?
+    var queuedRecord: Record?
+    /// The newest write that the replica knows to be on disk.
+    var syncedRecordID = RecordID(0)
+    var knowsOfFailedSync = false
+
+    // The network.
+    /// The real sessions; nil in a world with sketched ones.
+    var sessionLayer: SessionLayer?
+    /// One entry for each host of the world.
+    var peers: [PeerLink]
+    var observedAddresses = ObservedAddresses<NodeID, HostAddress>()
+
+    // The job.
+    var job = JobHost(JobControl(holdLimit: .zero))
+    var jobFiles = JobFiles()
+    /// Prevents recursion, because the job's rules and the replica give inputs to each other.
+    var isSteppingJob = false
+    /// The value of `Host.isReady` that the replica was last given.
+    var isReady = true
+
+    // What the checks have seen of this process.
+    var lastSummaryForWatchers = Page().summary
+    /// When the last grant from each node ends.
+    var grantEnds = NodeTable<Instant>()
+    var slotReports = NodeTable<SlotReport>()
+    var lastProposal: DecreeID?
+    /// The value of the replica's `membersUntil` that was last checked.
+    var checkedMembersUntil = Instant.zero
+    var knownRuns: [KnownRuns] = []
+    /// Whether the process was told of an older image or a copy (R23, copies and old images).
+    var mustNotVote = false
+
+    init(run: UInt64, seed: UInt64, hostCount: Int) {
         self.run = run
         replica = Replica(seed: seed)
-        links = Array(repeating: Link(), count: hosts)
+        peers = Array(repeating: PeerLink(), count: hostCount)
         replica.transcript = Effects()
     }
+
+    /// Whether the replica can take an input now.
+    var isResponsive: Bool { isStarted && !isPaused }
 
     var renewedAt: Instant { inspect { $0.renewedAt } }
 
@@ -69,14 +95,6 @@ final class Process {
 
     func answer(at now: Instant) -> Answer { inspect { $0.answer(at: now) } }
 
-    /// Reads the replica in place. It is large, and a property of a class is copied before a call.
-    func inspect<Value>(_ read: (inout Replica<MixDigest, JobPolicy>) -> Value) -> Value {
-        read(&replica)
-    }
-}
-
-enum Waiting {
-    case packet(Packet)
-    case stored(RecordID, failed: Bool)
-    case timer
+    /// Reads the replica in place. It is large, and Swift copies a property of a class before a call.
+    func inspect<Value>(_ read: (inout SimulatedReplica) -> Value) -> Value { read(&replica) }
 }

@@ -10,6 +10,7 @@ struct HistoryFile {
     private(set) var leaderChanges: [PlannedStops.LeaderChange] = []
     private var newest: (epoch: UInt64, leader: String)?
 
+    /// Notes a decree that the host has learned. It is a change of leader if its epoch is new.
     mutating func append(_ decree: Decree, unixTime: Int) {
         if let newest, newest.epoch != decree.epoch {
             leaderChanges.append((newest.leader, decree.leader.name, decree.state.reason, unixTime))

@@ -8,70 +8,110 @@ import Placement
 import RecordFormat
 import Session
 
+/// A simulated host, with everything that outlasts a process of its daemon.
 struct Host {
+    /// The position in `World.hosts`.
     let index: Int
-    /// A lost disk makes a new one.
+    var clock = HostClock(at: .zero, reading: .zero, ppm: 0)
+    /// The number of power failures so far. A lease page from an earlier boot is void.
+    var bootCount = 0
+    /// Which of its addresses the host has at present; see `HostAddress`.
+    var addressNumber = HostAddress.firstNumber
+    /// The daemon; nil while it is down.
+    var process: DaemonProcess?
+    var machine = Machine()
+
+    // Identity and release.
+    /// The identity in the state directory. A host that loses its disk gets a new one.
     var node: NodeID
+    /// How many identities the host has had before this one.
     var incarnation: UInt64 = 0
-    /// The entry for the founding decree.
+    /// The host whose state directory this is: the host itself, or the original of a copied disk.
+    var stateOwner: Int
+    /// The entry with which the host bootstraps or joins a cluster.
     var member: MemberEntry
-    var clock: HostClock
-    /// Counts power failures. A page of an earlier boot is void.
-    var boot = 0
-    var drive: Drive
+    var protocolVersions: ClosedRange<UInt8> = 1...1
+    /// Whether the host behaves like release 0.1.0, which allows only for the clock error in the
+    /// setting `drift`. It therefore counts its lease for too long while its clock is slewed.
+    var runsFirstRelease = false
+
+    // The record.
+    var disk: SimulatedDisk
     /// The record that a start after a power failure would find; nil if it is lost.
     var record: Record? {
-        get { memory?.record }
-        set { memory = newValue.map { StoredRecord($0) } }
+        get { recordBox?.record }
+        set { recordBox = newValue.map(RecordBox.init) }
     }
-    /// The record in an object, so that read access copies nothing.
-    private(set) var memory: StoredRecord?
-    /// The newest synced write of this node.
-    var stored = RecordID(1)
-    /// Whether a copy was damaged since both were written.
+    private(set) var recordBox: RecordBox?
+    /// The newest write of this identity that has been synced.
+    var syncedRecordID = RecordID(1)
+    /// Whether a copy of the record was damaged since both were last written.
     var hasDamagedCopy = false
-    /// Whether a sync has failed, so that the disk may hold anything.
-    var hasFailed = false
+    /// Whether a sync has failed, after which the disk may hold anything.
+    var hasFailedSync = false
+
+    // The daemon's other files.
     var page = Page()
-    var machine = Machine()
-    var process: Process?
-    /// Removed from the cluster. It does not start again.
-    var isRetired = false
-    /// The host whose state directory this is: itself or, for a copied disk, the original.
-    var stateOwner: Int
-    var image: DiskImage?
-    var holdups: [Holdup] = []
-    var idle = Traffic()
-    /// Whether its release counts a lease by the `drift` setting, as 0.1.0 does.
-    var countsByDrift = false
-    var versions: ClosedRange<UInt8> = 1...1
-    /// The number of its present address (`Place`).
-    var move = 0
-    var staysDown = false
-    var isReady = true
-    /// The file `outlived` of the state directory (R25, recovery).
-    var outlived: (cluster: ClusterID?, survivors: [NodeID]) = (nil, [])
-    /// The file `leaving`, which names an identity.
-    var leaving: NodeID?
-    /// The file `placement` of the runtime directory, and the boot in which it was written.
-    var jobMemory = (text: "", boot: 0)
+    /// The survivors of recoveries that this cluster has outlived (R25, recovery).
+    var outlivedFile: (cluster: ClusterID?, survivors: [NodeID]) = (nil, [])
+    /// The identity that has asked to leave the cluster.
+    var leavingFile: NodeID?
+    /// What the job's policy has saved in the runtime directory, and during which boot.
+    var placementFile = (text: "", bootCount: 0)
     var historyFile = HistoryFile()
 
+    // What faults and the checks note about the host.
+    /// Whether the host was removed from the cluster, so that its daemon does not start again.
+    var isRemoved = false
+    var staysDown = false
+    /// False while the fault `readiness` makes the host unready.
+    var isReady = true
+    /// The image that the fault `rollback` will restore.
+    var diskImage: DiskImage?
+    var reorderBuffers: [ReorderBuffer] = []
+    var idleTraffic = Traffic()
+
+    /// Creates a host whose daemon has never run.
+    init(index: Int, plan: Plan) {
+        let isFounder = index < plan.founderCount
+        self.index = index
+        stateOwner = index
+        node = NodeID(
+            name: hostLabel(index),
+            secret: SecretKey(host: index, incarnation: 0),
+            usesRealSessions: plan.usesRealSessions
+        )
+        member = isFounder ? plan.founderEntries[index] : MemberEntry(id: node)
+        member.id = node
+        member.addresses = [HostAddress(host: index).text]
+        let record = Record(node: node, origin: isFounder ? .bootstrap(plan.initialList) : .join)
+        disk = SimulatedDisk(record)
+        recordBox = RecordBox(record)
+    }
+
+    var address: HostAddress { HostAddress(host: index, number: addressNumber) }
+
+    var hasFirstAddress: Bool { addressNumber == HostAddress.firstNumber }
+
+    /// Whether the daemon is still writing its record at the start, and so has no replica yet.
+    var isStarting: Bool { process?.isStarted == false }
+
+    /// Ends the daemon. The real one keeps its files up to date; here they are written only now.
     mutating func endProcess() {
-        if let memory = process?.inspect({ $0.policy.memory }), memory.epoch > 0 {
-            jobMemory = (memory.text, boot)
-        }
-        if let survivors = process?.inspect({ $0.outlived }), !survivors.isEmpty {
-            outlived = (record?.cluster, survivors)
-        }
-        if let process, process.isStarted {
-            leaving = process.inspect { $0.hasAskedToLeave } ? node : nil
-        }
+        guard let ending = process else { return }
+        let memory = ending.inspect { $0.policy.memory }
+        if memory.epoch > 0 { placementFile = (memory.text, bootCount) }
+        let survivors = ending.inspect { $0.outlived }
+        if !survivors.isEmpty { outlivedFile = (record?.cluster, survivors) }
+        if ending.isStarted { leavingFile = ending.inspect { $0.hasAskedToLeave } ? node : nil }
         process = nil
     }
+
+    mutating func clearPage() { page = Page(bootCount: bootCount) }
 }
 
-final class StoredRecord {
+/// Holds a record in an object, so that the checks of each message can read it without a copy.
+final class RecordBox {
     let record: Record
 
     init(_ record: Record) { self.record = record }

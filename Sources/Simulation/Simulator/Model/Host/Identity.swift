@@ -1,25 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
-import JobHost
-import JobRules
 import Paxos
 import Session
-import Wire
 
-// The shells of `JobHost` and `Tenure`: the daemon, `electctl run`, and the checker.
+/// The name by which traces call a host: `n1` for the first one. It is also the name of the host's
+/// first identity.
+func hostLabel(_ host: Int) -> String { "n\(host + 1)" }
 
-extension World {
-    static let holdConnection: UInt64 = 1
+/// The private key of one identity of a host. It is the same in every world.
+struct SecretKey {
+    static let length = 32
 
-    static let reportConnection: UInt64 = 2
+    private(set) var bytes: [UInt8] = []
 
-    static let sidecarConnection: UInt64 = 3
+    init(host: Int, incarnation: UInt64) {
+        var state = UInt64(host) << UInt32.bitWidth | incarnation
+        while bytes.count < Self.length {
+            state = MixDigest.mix(state)
+            bytes.appendBigEndian(state)
+        }
+    }
 }
 
 extension NodeID {
-    init(_ peer: PeerIdentity) {
-        self.init(name: peer.name, key: peer.key)
+    /// Derives an identity from its private key. Sketched sessions need no cryptography, so without
+    /// real sessions the same bytes serve as the public key.
+    init(name: String, secret: SecretKey, usesRealSessions: Bool) {
+        let bytes =
+            usesRealSessions ? StaticKey(bytes: secret.bytes)?.publicKey.bytes : secret.bytes
+        guard let bytes, let key = PublicKey(bytes) else { broken("\(name) has no valid key") }
+        self.init(name: name, key: key)
     }
 }

@@ -1,43 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
-import JobHost
-import JobRules
 import Paxos
-import Placement
-import RecordFormat
-import Session
 
-struct Snapshot: Hashable, CustomStringConvertible {
-    let standing: Standing
-    let slot: Slot
-
-    init(_ page: Page) {
-        standing = page.standing
-        slot = page.decree?.slot ?? 0
-    }
-
-    var description: String { "\(standing) in slot \(slot)" }
-}
-
-extension World {
-    /// Whether a reader of the host's page concludes that the host leads.
-    func leads(_ host: Int) -> Bool {
-        let page = hosts[host].page
-        return page.standing == .leader && page.boot == hosts[host].boot
-            && local(host) < page.validUntil
-    }
-}
-
-/// The lease page of a host. It stays as it is when the process is killed.
+/// The lease page of a host, from which applications learn who leads. It stays as it is when the
+/// daemon is killed.
 struct Page: Hashable {
     var standing = Standing.unsure
     var decree: Decree?
     var validUntil = Instant.zero
-    var boot = 0
+    /// The host's `bootCount` when the page was written.
+    var bootCount = 0
+
+    /// The epoch and the slot of the decree, or zero without one.
+    var epoch: UInt64 { decree?.epoch ?? 0 }
+    var slot: Slot { decree?.slot ?? 0 }
+
+    var summary: Summary { Summary(standing: standing, slot: slot) }
+
+    /// The part of a page whose changes a daemon reports to watchers. A renewal does not change it.
+    struct Summary: Hashable, CustomStringConvertible {
+        let standing: Standing
+        let slot: Slot
+
+        var description: String { "\(standing) in slot \(slot)" }
+    }
 }
 
 extension World {
+    /// Whether an application that reads the host's page now concludes that the host leads.
+    func leads(_ host: Int) -> Bool {
+        let page = hosts[host].page
+        return page.standing == .leader && page.bootCount == hosts[host].bootCount
+            && localTime(on: host) < page.validUntil
+    }
+
+    /// The first host that leads according to its page.
     var leader: Int? { hosts.indices.first { leads($0) } }
 }

@@ -3,98 +3,119 @@
 import Election
 import Paxos
 
+// How a daemon starts and ends:
+//
+//     startDaemon ── the record is read and written again ──▶ startReplica ──▶ exitDaemon or crash
+
 extension World {
-    mutating func boot(_ host: Int) {
-        guard hosts[host].process == nil, !hosts[host].isRetired, !hosts[host].staysDown else {
+    /// How long the service manager waits before it restarts a daemon that has failed.
+    static let restartDelay = Span.milliseconds(20)
+
+    mutating func startDaemon(on host: Int) {
+        guard hosts[host].process == nil, !hosts[host].isRemoved, !hosts[host].staysDown else {
             return
         }
         let run = faultDice.next()
-        hosts[host].process = Process(run: run, seed: faultDice.next(), hosts: plan.hosts)
-        trace.record(now, host, .start, run, "process begins")
-        readRecord(host)
+        let seed = faultDice.next()
+        hosts[host].process = DaemonProcess(run: run, seed: seed, hostCount: plan.hostCount)
+        log(.start, on: host, detail: run, "process begins")
+        readRecord(on: host)
     }
 
-    /// Both copies of the record are written, so the replica starts.
-    mutating func ready(_ host: Int) {
-        guard let process = hosts[host].process, let record = process.record else { return }
+    /// Finishes the start, once both copies of the record are written.
+    mutating func startReplica(on host: Int) {
+        guard let process = hosts[host].process, let record = process.recordAtStart else { return }
         process.isStarted = true
+        process.syncedRecordID = record.id
+        hosts[host].syncedRecordID = record.id
         hosts[host].hasDamagedCopy = false
-        hosts[host].hasFailed = false
-        process.stored = record.id
-        hosts[host].stored = record.id
-        let run = process.run
-        let page = hosts[host].page
-        var inherited: Instant?
-        if page.standing == .leader, page.boot == hosts[host].boot, let decided = record.decided,
-            page.decree == decided, page.validUntil > local(host)
-        {
-            inherited = page.validUntil
+        hosts[host].hasFailedSync = false
+        if leads(host), let decided = record.decided, hosts[host].page.decree == decided {
+            process.inheritedLeaseEnd = hosts[host].page.validUntil
         } else {
-            hosts[host].page = Page(boot: hosts[host].boot)
+            hosts[host].clearPage()
         }
-        process.told = Snapshot(hosts[host].page)
-        process.inherited = inherited
-        if plan.isSealed { openSessions(host) }
+        process.lastSummaryForWatchers = hosts[host].page.summary
+        if plan.usesRealSessions { createSessionLayer(on: host) }
+        let recovered = recoveredState(of: hosts[host], process, record)
+        startJobControl(on: host, process, record)
+        step(host, .started(recovered))
+        if plan.usesRealSessions {
+            updateContacts(of: host)
+        } else {
+            for peer in hosts.indices where peer != host { beginHandshake(from: host, to: peer) }
+        }
+    }
+
+    /// What a starting daemon gathers for its replica from its configuration and its files.
+    private func recoveredState(of host: Host, _ process: DaemonProcess, _ record: Record)
+        -> Recovered
+    {
         var recovered = Recovered(
             record: record,
-            member: hosts[host].member,
+            member: host.member,
             clusterName: "world",
             settings: plan.settings,
-            run: run,
-            inherited: inherited
+            run: process.run,
+            inherited: process.inheritedLeaseEnd
         )
-        recovered.own.versions = hosts[host].versions
+        recovered.own.versions = host.protocolVersions
         recovered.own.limits = plan.limits
-        if hosts[host].outlived.cluster == record.cluster {
-            recovered.outlived = hosts[host].outlived.survivors
-        }
-        recovered.hasAskedToLeave = hosts[host].leaving == record.node
-        if hosts[host].jobMemory.boot == hosts[host].boot {
-            recovered.savedPolicy = hosts[host].jobMemory.text
-        }
-        recovered.own.abilities = abilities(of: host)
-        if hosts[host].countsByDrift {
+        recovered.own.abilities = abilities(of: host.index)
+        if host.runsFirstRelease {
             recovered.own.clocks = ClockBound(ppm: Int64(plan.settings.driftPPM))
         }
-        beginJobs(host, process, from: record)
-        step(host, .started(recovered))
-        if plan.isSealed { return reach(host) }
-        for other in hosts.indices where other != host { beginHandshake(host, other) }
-    }
-
-    /// The kernel keeps unsynced writes unless the power fails.
-    mutating func crash(_ host: Int, power: Bool) {
-        if hosts[host].process != nil {
-            trace.record(now, host, .crash, power ? 1 : 0, power ? "POWER LOST" : "KILLED")
-            if power { countPowerLoss(host) }
-            // The profile `canary` forgets what was promised and accepted.
-            if plan.isForgetful, var record = hosts[host].record {
-                record.promised = .zero
-                record.accepted = nil
-                hosts[host].drive.fill(record)
-                diskChanged(host)
-            }
-            hosts[host].endProcess()
-            disconnect(host)
+        if host.outlivedFile.cluster == record.cluster {
+            recovered.outlived = host.outlivedFile.survivors
         }
-        if power { losePower(host) }
+        recovered.hasAskedToLeave = host.leavingFile == record.node
+        if host.placementFile.bootCount == host.bootCount {
+            recovered.savedPolicy = host.placementFile.text
+        }
+        return recovered
     }
 
-    /// The page was in memory, and the clock starts again.
-    mutating func losePower(_ host: Int) {
-        hosts[host].boot += 1
-        diskDice = diskLanes.next(host)
-        hosts[host].drive.losePower(tears: plan.has(.tornWrite), &diskDice)
-        diskChanged(host)
-        hosts[host].page = Page(boot: hosts[host].boot)
-        hosts[host].machine = Machine()
-        startClock(of: host)
-    }
-
-    mutating func exit(_ host: Int) {
-        trace.record(now, host, .exit, 0, "process ends")
+    /// Ends the daemon in an orderly way, which includes clearing its page.
+    mutating func exitDaemon(on host: Int) {
+        log(.exit, on: host, "process ends")
         hosts[host].endProcess()
-        hosts[host].page = Page(boot: hosts[host].boot)
-        disconnect(host)
+        hosts[host].clearPage()
+        disconnectJob(on: host)
+    }
+
+    /// Kills the daemon. Its page and its unsynced writes stay, unless the host loses power too.
+    mutating func crash(_ host: Int, losingPower: Bool) {
+        if hosts[host].process != nil {
+            if losingPower {
+                log(.powerLost, on: host, "POWER LOST")
+                countPowerLoss(on: host)
+            } else {
+                log(.killed, on: host, "KILLED")
+            }
+            if plan.profile == .canary { forgetPromises(on: host) }
+            hosts[host].endProcess()
+            disconnectJob(on: host)
+        }
+        if losingPower { reboot(host) }
+    }
+
+    /// Breaks the protocol on purpose, so that the profile `canary` can show that the checks notice.
+    private mutating func forgetPromises(on host: Int) {
+        guard var record = hosts[host].record else { return }
+        record.promised = .zero
+        record.accepted = nil
+        hosts[host].disk.overwrite(with: record)
+        diskDidChange(on: host)
+    }
+
+    /// Discards everything that the host had only in memory.
+    private mutating func reboot(_ host: Int) {
+        hosts[host].bootCount += 1
+        diskDice = diskDiceByHost.next(for: host)
+        hosts[host].disk.losePower(tearsWrites: plan.has(.tornWrite), &diskDice)
+        diskDidChange(on: host)
+        hosts[host].clearPage()
+        hosts[host].machine = Machine()
+        restartClock(of: host)
     }
 }

@@ -3,122 +3,127 @@
 import Election
 import Paxos
 
+// The shell around a replica. Like the daemon, it gives the replica one input and carries out the
+// effects in their order. Unlike the daemon, it may crash or pause between any two of them.
+
 extension World {
     mutating func step(_ host: Int, _ input: Input) {
-        let clock = local(host)
-        steps += 1
-        stepDice = stepLanes.next(host)
+        stepCount += 1
+        stepDice = stepDiceByHost.next(for: host)
         guard let process = hosts[host].process else { return }
-        countSituations(host, process, input)
-        let effects = process.replica.step(input, at: clock)
-        traceWriter?.step(host, input, effects, in: self)
-        copiesAreNoticed(host, effects)
-        if let said = process.replica.transcript {
-            newVotersAnswer(host, said)
-            otherClustersGetNoWord(host, said)
-            copiesAreNotCounted(host, said)
-            checkInvariant(host, process, input, said)
-        }
-        let count = effects.count
-        if injectsFaults, count > 1 {
-            if plan.has(.halfStep), stepDice.one(in: 400),
-                strikes(.halfStep, on: host, "of \(count) effects not all are carried out")
-            {
-                perform(host, effects[..<stepDice.below(count)])
-                return fall(host, power: plan.has(.power) && stepDice.one(in: 3))
-            }
-            if plan.has(.halfPause), stepDice.one(in: 400),
-                strikes(.halfPause, on: host, "of \(count) effects not all are carried out")
-            {
-                let done = stepDice.below(count)
-                perform(host, effects[..<done])
-                process.rest = effects[done...]
-                return pause(host)
-            }
-        }
-        perform(host, effects[...])
-        if hosts[host].process != nil {
-            if !process.replica.holdsEvents { watchHasNoGap(host) }
-            toldHostsLetGo(host)
-            currentListsAreFresh(host)
-            setTimer(host)
-            endForRestart(host)
-            passReadiness(host)
-            stepJobControl(host)
-        }
+        countSituations(on: host, process, before: input)
+        let effects = process.replica.step(input, at: localTime(on: host))
+        tlaWriter?.recordStep(of: host, input, effects, in: self)
+        checkStep(of: host, process, input, effects)
+        if interruptStep(of: host, process, effects) { return }
+        perform(effects[...], on: host)
+        guard hosts[host].process != nil else { return }
+        checkAfterEffects(on: host, process)
+        setReplicaTimer(on: host)
+        exitIfReadyToRestart(host)
+        reportReadinessChange(on: host)
+        stepJobControl(on: host)
     }
 
-    mutating func perform(_ host: Int, _ effects: Slice<Effects>) {
+    /// Lets the faults `halfStep` and `halfPause` strike after only some of the effects. Returns
+    /// whether one of them did.
+    private mutating func interruptStep(
+        of host: Int,
+        _ process: DaemonProcess,
+        _ effects: Effects
+    ) -> Bool {
+        let count = effects.count
+        guard injectsFaults, count > 1 else { return false }
+        if isStepInterrupted(by: .halfStep, on: host, effectCount: count) {
+            perform(effects[..<stepDice.below(count)], on: host)
+            crashAndRestart(host, losingPower: plan.has(.power) && stepDice.one(in: 3))
+            return true
+        }
+        if isStepInterrupted(by: .halfPause, on: host, effectCount: count) {
+            let performedCount = stepDice.below(count)
+            perform(effects[..<performedCount], on: host)
+            process.pendingEffects = effects[performedCount...]
+            pauseDaemon(on: host)
+            return true
+        }
+        return false
+    }
+
+    private mutating func isStepInterrupted(by fault: Fault, on host: Int, effectCount: Int) -> Bool
+    {
+        plan.has(fault) && stepDice.one(in: 400)
+            && tryInject(fault, on: host, "of \(effectCount) effects not all are carried out")
+    }
+
+    mutating func perform(_ effects: Slice<Effects>, on host: Int) {
         guard let run = hosts[host].process?.run else { return }
         for effect in effects {
-            // Some events end the process.
+            // An earlier effect may have ended the process.
             guard hosts[host].process?.run == run, violation == nil else { return }
             switch effect {
             case .withdraw:
-                publish(host)
-                hosts[host].process?.told = Snapshot(hosts[host].page)
-            case .write(let record): write(host, record)
+                publishPage(on: host)
+                notifyWatchers(on: host)
+            case .write(let record): write(record, on: host)
             case .send(let envelope):
-                send(host, envelope)
-                disturb(envelope, of: host)
-            case .publish: publish(host)
-            case .emit(let event): handleEvent(host, event)
+                send(envelope, from: host)
+                disturbRound(after: envelope, from: host)
+            case .publish: publishPage(on: host)
+            case .emit(let event): handle(event, on: host)
             }
         }
     }
 
-    /// The page gets the answer of this moment (R16, no cached answer).
-    private mutating func publish(_ host: Int) {
-        guard let answer = hosts[host].process?.answer(at: local(host)) else { return }
+    /// Writes the replica's answer of this very moment to the lease page (R16, no cached answer).
+    private mutating func publishPage(on host: Int) {
+        guard let answer = hosts[host].process?.answer(at: localTime(on: host)) else { return }
         let page = Page(
             standing: answer.standing,
             decree: answer.decree,
             validUntil: answer.validUntil,
-            boot: hosts[host].boot
+            bootCount: hosts[host].bootCount
         )
-        writePage(page, on: host)
+        prepareJob(for: page, on: host)
         guard page != hosts[host].page else { return }
-        let before = hosts[host].page.decree
+        let previousDecree = hosts[host].page.decree
         hosts[host].page = page
-        trace.record(
-            now,
-            host,
-            .page,
-            UInt64(bitPattern: page.validUntil.nanoseconds),
-            "page: \(page.standing) epoch=\(page.decree?.epoch ?? 0) "
-                + "slot=\(page.decree?.slot ?? 0) until \(page.validUntil.nanoseconds)"
-        )
-        traceWriter?.claim(host, page, in: self)
-        recordPublished(page.decree)
-        checkPage(host)
+        logPage(of: host)
+        tlaWriter?.recordPage(page, of: host, in: self)
+        recordPublication(of: page.slot)
+        checkPage(of: host)
         detectAgreement()
-        if plan.has(.move) { lookElsewhere(host, than: before) }
-        if plan.isSealed { reach(host) }
+        if plan.has(.move) { adoptNewAddresses(on: host, since: previousDecree) }
+        if plan.usesRealSessions { updateContacts(of: host) }
     }
 
-    private mutating func handleEvent(_ host: Int, _ event: Event) {
-        trace.record(now, host, .event, 0, "\(event)")
-        hosts[host].process?.told = Snapshot(hosts[host].page)
-        checkEvent(host, event)
+    private func notifyWatchers(on host: Int) {
+        hosts[host].process?.lastSummaryForWatchers = hosts[host].page.summary
+    }
+
+    private mutating func handle(_ event: Event, on host: Int) {
+        log(.event, on: host, "\(event)")
+        notifyWatchers(on: host)
+        checkEvent(event, on: host)
         switch event {
-        case .decided(let decree): hosts[host].historyFile.append(decree, unixTime: unixTime)
+        case .decided(let decree): hosts[host].historyFile.append(decree, unixTime: now.unixTime)
         case .stopped:
-            exit(host)
-            queue.plan(.boot(host: host), at: now + faultDice.pickLog(1_000_000...plan.lease * 3))
+            exitDaemon(on: host)
+            let downtime = faultDice.pickLog(.milliseconds(1)...plan.lease * 3)
+            schedule(.startDaemon(host: host), after: downtime)
         case .storageFailed:
-            exit(host)
-            queue.plan(.boot(host: host), at: now + 20_000_000)
+            exitDaemon(on: host)
+            schedule(.startDaemon(host: host), after: Self.restartDelay)
         case .removed:
-            exit(host)
-            hosts[host].isRetired = true
+            exitDaemon(on: host)
+            hosts[host].isRemoved = true
         case .superseded:
-            exit(host)
+            exitDaemon(on: host)
             hosts[host].staysDown = true
         case .olderImage:
             // The host continues as if its disk were lost (R23a).
-            exit(host)
-            _ = createIdentity(host)
-            queue.plan(.boot(host: host), at: now + 20_000_000)
+            exitDaemon(on: host)
+            createIdentity(on: host)
+            schedule(.startDaemon(host: host), after: Self.restartDelay)
         default: break
         }
     }

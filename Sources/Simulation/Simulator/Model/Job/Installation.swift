@@ -4,71 +4,86 @@ import Election
 import JobRules
 import Paxos
 
-/// The hosts that have the job. In a third of the worlds with units, some lack it.
+/// Which hosts have which of the job's units. Operators forget hosts, and electd must still find one
+/// that can run the job.
 struct Installation {
+    private enum MissingUnit { case virtualIP, service, none }
+
+    /// Whether hosts may lack the whole job, as in a third of the worlds of the profile `jobs`.
     let isUneven: Bool
-    fileprivate var lacking: Set<Int> = []
-    /// With `JobFeature.differentUnits`, the hosts that lack one part of the job.
-    fileprivate var withoutAddress: Set<Int> = []
-    fileprivate var withoutService: Set<Int> = []
+    fileprivate var hostsWithoutJob: Set<Int> = []
+    /// These two matter only with `JobFeature.differentUnits`.
+    fileprivate var hostsWithoutVirtualIP: Set<Int> = []
+    fileprivate var hostsWithoutService: Set<Int> = []
+    /// Whether the job was installed or removed anywhere while the world ran.
     fileprivate(set) var hasChanged = false
-    var epoch: UInt64 = 0
-    /// Whether an operator has named the leader of that epoch.
-    var isNamed = false
-    /// How many epochs in a row have begun with a hand-over by an unready leader.
-    var unreadyMoves = 0
 
     init(_ plan: Plan) {
-        var dice = Dice(seed: plan.seed, 21)
+        var dice = Dice(seed: plan.seed, stream: .installation)
         isUneven = plan.profile == .jobs && !plan.hasOnlyTolerableFaults && dice.one(in: 3)
-        if isUneven { lacking = Set((0..<plan.hosts).filter { _ in dice.one(in: 3) }) }
-        for host in 0..<plan.hosts where !plan.hasOnlyTolerableFaults {
-            switch dice.below(6) {
-            case 0, 1: withoutAddress.insert(host)
-            case 2 where host > 0 && !isUneven: withoutService.insert(host)
-            default: break
+        guard !plan.hasOnlyTolerableFaults else { return }
+        let hosts = 0..<plan.hostCount
+        if isUneven { hostsWithoutJob = Set(hosts.filter { _ in dice.one(in: 3) }) }
+        for host in hosts {
+            switch dice.pick(weighted: [MissingUnit.virtualIP: 2, .service: 1, .none: 3]) {
+            case .virtualIP: hostsWithoutVirtualIP.insert(host)
+            case .service: if host != hosts.first, !isUneven { hostsWithoutService.insert(host) }
+            case .none: break
             }
         }
     }
 }
 
 extension World {
-    func hasJob(_ host: Int) -> Bool { setup.usesUnits && !installation.lacking.contains(host) }
+    /// Whether the host has any units for the leader.
+    func hasJob(_ host: Int) -> Bool {
+        setup.usesUnits && !installation.hostsWithoutJob.contains(host)
+    }
 
     func hasService(_ host: Int) -> Bool {
-        hasJob(host) && !(setup.has(.differentUnits) && installation.withoutService.contains(host))
+        hasJob(host)
+            && !(setup.has(.differentUnits) && installation.hostsWithoutService.contains(host))
     }
 
-    /// Whether the host has a virtual IP whenever the job is installed there.
-    func hasAddress(_ host: Int) -> Bool {
-        setup.members.contains(JobSetup.address) && !installation.withoutAddress.contains(host)
-    }
-
-    func unitSet(of host: Int) -> UnitSet {
-        guard hasJob(host) else { return setup.setWithoutJob }
-        guard hasService(host) else { return setup.setWithoutService }
-        return installation.withoutAddress.contains(host) ? setup.setWithoutAddress : setup.set
-    }
-
-    /// Installs or removes the job while electd-switch does not act for a leader.
-    mutating func toggleInstallation(on host: Int) {
-        let machine = hosts[host].machine
-        guard machine.files.listed == nil, machine.pendingSwitchActions.isEmpty else { return }
-        // A unit that starts after its removal is an ordinary unit, which electd need not stop.
-        guard setup.set.leader.units.allSatisfy({ machine[$0].queuedJob != .start }) else { return }
-        installation.lacking.formSymmetricDifference([host])
-        trace.record(
-            now,
-            host,
-            .jobChange,
-            0,
-            hasJob(host) ? "the job is installed" : "the job is removed"
-        )
-        installation.hasChanged = true
-        wakeParts(of: host)
+    /// Whether the host has the virtual IP whenever the job is installed there.
+    func hasVirtualIP(_ host: Int) -> Bool {
+        setup.leaderUnits.contains(JobSetup.virtualIP)
+            && !installation.hostsWithoutVirtualIP.contains(host)
     }
 
     func hasAllUnits(_ host: Int) -> Bool {
-        unitSet(of: host).leader.members.count == setup.members.count
+        unitSet(of: host).leader.members.count == setup.leaderUnits.count
+    }
+
+    /// Units that do not belong to the leader exist on every host.
+    func isInstalled(_ unit: UnitName, on host: Int) -> Bool {
+        !setup.units.leader.units.contains(unit)
+            || (hasJob(host) && unitSet(of: host).leader.units.contains(unit))
+    }
+
+    /// The units as electd-switch finds them on this host.
+    func unitSet(of host: Int) -> UnitSet {
+        guard hasJob(host) else { return setup.unitsWithoutJob }
+        guard hasService(host) else { return setup.unitsWithoutService }
+        let lacksVirtualIP = installation.hostsWithoutVirtualIP.contains(host)
+        return lacksVirtualIP ? setup.unitsWithoutVirtualIP : setup.units
+    }
+
+    /// Installs or removes the job, unless electd-switch is acting for a leader on that host.
+    mutating func toggleInstallation(on host: Int) {
+        let machine = hosts[host].machine
+        guard machine.files.switchState.listed == nil, machine.electdSwitch.pendingActions.isEmpty
+        else {
+            return
+        }
+        // A unit that starts after its removal is an ordinary unit, which electd need not stop.
+        guard setup.units.leader.units.allSatisfy({ machine.systemd[$0].queuedJob != .start })
+        else {
+            return
+        }
+        installation.hostsWithoutJob.formSymmetricDifference([host])
+        installation.hasChanged = true
+        log(.jobChange, on: host, hasJob(host) ? "the job is installed" : "the job is removed")
+        wakeAllProcesses(on: host)
     }
 }

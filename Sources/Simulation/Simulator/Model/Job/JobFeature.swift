@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A variation of the job that reaches further rules for the choice of a host. The plan lists them,
-/// so that a new one does not change the saved worlds. `JobSetup` ignores those that do not fit
-/// its job.
+/// A variation of the job that reaches further rules for the choice of a host. `JobSetup` ignores
+/// those that do not fit its job.
+///
+/// Saved plans list the features by the names of these cases, so a new one changes no saved world.
 enum JobFeature: CaseIterable {
     /// The units include a virtual IP. Some hosts lack it, and some lack the service instead.
     case differentUnits
+    /// The units include a timer with `Persistent=yes`, whose last run the next leader must know.
     case persistentTimer
     /// There are two checks. Without `Strict=yes`, the second one may fail everywhere for good.
     case twoChecks
@@ -26,23 +28,25 @@ enum JobFeature: CaseIterable {
     /// last for half an hour, so it is rare.
     case livenessProbe
 
-    static func some(seed: UInt64) -> [JobFeature] {
-        var dice = Dice(seed: seed, 23)
-        var features = ofJob(seed: seed)
-        if dice.one(in: 4), !features.contains(.program) { features.append(.badRelease) }
+    /// Draws the features of a world.
+    static func random(seed: UInt64) -> [JobFeature] {
+        var features = randomComposition(seed: seed)
+        let isProgram = features.contains(.program)
+        var dice = Dice(seed: seed, stream: .jobCircumstances)
+        if dice.one(in: 4), !isProgram { features.append(.badRelease) }
         if dice.one(in: 3) { features.append(.createdSettings) }
         if dice.one(in: 8) { features.append(.labelWriter) }
-        if dice.one(in: 6), features.contains(.program) { features.append(.livenessProbe) }
+        if dice.one(in: 6), isProgram { features.append(.livenessProbe) }
         return features
     }
 
-    /// Half of the worlds keep the plain job.
-    private static func ofJob(seed: UInt64) -> [JobFeature] {
-        var dice = Dice(seed: seed, 22)
+    /// Draws what the job consists of. Half of the worlds keep the plain job.
+    private static func randomComposition(seed: UInt64) -> [JobFeature] {
+        var dice = Dice(seed: seed, stream: .jobComposition)
         if dice.one(in: 2) { return [] }
         if dice.one(in: 2) {
-            return [.differentUnits]
-                + [.persistentTimer, .twoChecks].filter { _ in dice.one(in: 2) }
+            let options: [JobFeature] = [.persistentTimer, .twoChecks]
+            return [.differentUnits] + options.filter { _ in dice.one(in: 2) }
         }
         let options: [JobFeature] = [.twoChecks, .sidecar, .badRelease, .heldAddress]
         return [.program] + options.filter { _ in dice.one(in: 3) }

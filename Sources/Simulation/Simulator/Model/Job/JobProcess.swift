@@ -1,68 +1,98 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
-import JobHost
 import JobRules
 import Paxos
 
+/// A process on a host that takes part in running the job. Traces show the names of the cases.
+enum JobProcess: Int, CaseIterable {
+    /// The job's rules inside electd.
+    case daemon
+    /// `electctl run` with its command.
+    case program
+    case electdSwitch
+    /// The guard, which ends the job if electd-switch does not.
+    case guardian
+    /// Runs the readiness checks.
+    case checker
+    case systemd
+    /// A second program that reports its readiness, but holds no leadership.
+    case sidecar
+
+    struct State {
+        /// When the process runs next; nil if it waits for nothing.
+        var wakesAt: Moment?
+        /// The process is dead or stalled until this moment.
+        var absentUntil = Moment.zero
+        var isDead = false
+    }
+}
+
+// The scheduler of these processes. Each one sleeps until its next deadline, or until another process
+// changes something that it watches.
 extension World {
-    mutating func schedule(_ part: Part, on host: Int, at moment: Moment? = nil) {
-        guard plan.hasJobs, setup.parts.contains(part) else { return }
+    /// The time that a process needs to react to a change.
+    static let reactionTime = Span.microseconds(50)
+    /// How long systemd waits before it restarts one of these processes.
+    static let processRestartDelay = Span.milliseconds(200)
+
+    /// Lets the process run at the given moment, or else as soon as it can react. An earlier wake-up
+    /// stays, and a process that is absent runs when it is back.
+    mutating func wake(_ process: JobProcess, on host: Int, at requested: Moment? = nil) {
+        guard plan.hasJobs, setup.processes.contains(process) else { return }
         let machine = hosts[host].machine
-        let moment = max(moment ?? now + Self.reaction, now, machine[part].absentUntil)
-        guard moment < machine[part].next ?? .max else { return }
-        machine[part].next = moment
-        queue.plan(.job(part, host: host), at: moment)
+        let moment = max(requested ?? now + Self.reactionTime, now, machine[process].absentUntil)
+        if let earlier = machine[process].wakesAt, earlier <= moment { return }
+        machine[process].wakesAt = moment
+        queue.schedule(.runJobProcess(process, host: host), at: moment)
     }
 
-    mutating func schedule(_ part: Part, on host: Int, by deadline: Instant) {
-        if deadline != .never {
-            schedule(part, on: host, at: hosts[host].clock.moment(of: deadline))
+    mutating func wakeAllProcesses(on host: Int) {
+        for process in setup.processes { wake(process, on: host, at: now) }
+    }
+
+    /// Lets the process sleep until a time on its host's clock. A deadline in the past is a violation,
+    /// because the real process would spin.
+    mutating func sleep(_ process: JobProcess, on host: Int, until deadline: Instant) {
+        if deadline <= localTime(on: host) {
+            let node = hosts[host].node
+            violate(.hostsComeToRest, "the \(process) of \(node) has a deadline in the past")
+        } else if deadline != .never {
+            wake(process, on: host, at: hosts[host].clock.moment(of: deadline))
         }
     }
 
-    mutating func wakeParts(of host: Int) {
-        for part in setup.parts { schedule(part, on: host, at: now) }
-    }
-
-    mutating func turn(of part: Part, on host: Int) {
+    /// Runs the process if this is still the moment of its wake-up, and restarts it if it was dead.
+    mutating func run(_ process: JobProcess, on host: Int) {
         let machine = hosts[host].machine
-        guard machine[part].next == now else { return }
-        machine[part].next = nil
-        guard machine[part].absentUntil <= now else { return schedule(part, on: host) }
-        if machine[part].isDead {
-            guard mayStart(part, on: host) else {
-                return schedule(part, on: host, at: now + Self.second / 5)
+        guard machine[process].wakesAt == now else { return }
+        machine[process].wakesAt = nil
+        guard machine[process].absentUntil <= now else { return wake(process, on: host) }
+        if machine[process].isDead {
+            guard canStart(process, on: host) else {
+                return wake(process, on: host, at: now + Self.processRestartDelay)
             }
-            machine[part].isDead = false
-            trace.record(now, host, .partStarts, UInt64(part.rawValue), "the \(part) starts")
+            machine[process].isDead = false
+            log(.processStarts, on: host, detail: process.rawValue, "the \(process) starts")
         }
-        switch part {
-        case .daemon: stepJobControl(host)
-        case .program: runProgram(host)
-        case .electdSwitch: runSwitch(host)
-        case .guardian: runGuard(host)
-        case .checker: runChecker(host)
-        case .systemd: runSystemd(host)
-        case .sidecar: runSidecar(host)
+        switch process {
+        case .daemon: stepJobControl(on: host)
+        case .program: runProgram(on: host)
+        case .electdSwitch: runSwitch(on: host)
+        case .guardian: runGuard(on: host)
+        case .checker: runChecker(on: host)
+        case .systemd: runSystemd(on: host)
+        case .sidecar: reportReady(JobSetup.sidecar, on: host, over: JobConnection.sidecar)
         }
     }
 
-    private func mayStart(_ part: Part, on host: Int) -> Bool {
-        guard systemdAnswers(host) else { return false }
-        guard part == .electdSwitch else { return true }
-        // It begins by writing a file, and `After=electd.service` puts a stop of electd first.
-        return hosts[host].machine.defect != .noSwitch && hosts[host].machine.fullUntil <= now
+    private func canStart(_ process: JobProcess, on host: Int) -> Bool {
+        guard systemdAnswers(on: host) else { return false }
+        guard process == .electdSwitch else { return true }
+        // electd-switch begins by writing a file, and `After=electd.service` makes its start wait for
+        // a stop of electd.
+        let machine = hosts[host].machine
+        return machine.defect != .noSwitch && machine.files.fullUntil <= now
             && hosts[host].process?.isStopping != true
-    }
-
-    mutating func rest(_ part: Part, on host: Int, until deadline: Instant) {
-        guard deadline <= local(host) else { return schedule(part, on: host, by: deadline) }
-        violate("hostsComeToRest", "the \(part) of \(hosts[host].node) has a deadline in the past")
-    }
-
-    mutating func runSidecar(_ host: Int) {
-        reportReady(JobSetup.sidecar, on: host, Self.sidecarConnection)
     }
 }

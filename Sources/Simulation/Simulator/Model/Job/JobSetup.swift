@@ -3,144 +3,127 @@
 import Election
 import JobRules
 
-/// The configuration of the job. `Installation` says which parts of it each host has.
+/// The configuration of a world's job, which is either a command under `electctl run` or a set of
+/// systemd units. `Installation` says which of the units each host has.
 struct JobSetup {
+    // The units that a job may have.
     static let service: UnitName = "job.service"
     static let mount: UnitName = "data.mount"
     static let promotion: UnitName = "promote.service"
-    /// A timer starts it at any time, and it leaves processes behind.
-    static let timed: UnitName = "timed.service"
-    static let follower: UnitName = "follow.service"
+    static let virtualIP: UnitName = "electd-address@192.0.2.1-24.service"
+    static let timer: UnitName = "timed.timer"
+    /// The timer starts it at any time, and it leaves processes behind.
+    static let timedService: UnitName = "timed.service"
+    static let followerService: UnitName = "follow.service"
+    /// It runs on every host, with `Restart=on-failure`, and the service may depend on it.
+    static let dependency: UnitName = "db.service"
+    private static let fencedService: UnitName = "store.service"
+
+    // The conditions of readiness that a job may have.
     static let check = ReadySettings.Condition(kind: .command, value: "check")
     static let secondCheck = ReadySettings.Condition(kind: .command, value: "ping")
     static let program = ReadySettings.Condition(kind: .program, value: "app")
     static let sidecar = ReadySettings.Condition(kind: .program, value: "sidecar")
-    static let address: UnitName = "electd-address@192.0.2.1-24.service"
-    static let timer: UnitName = "timed.timer"
 
-    /// It runs on every host, with `Restart=on-failure`, and the service may depend on it.
-    static let dependency: UnitName = "db.service"
+    /// The units that the leader's target names. Without any, the job is a command.
+    private(set) var leaderUnits: [UnitName] = []
+    private(set) var definition = ServiceDefinition()
+    /// What electd-switch finds on a host with the whole job, and on hosts that lack some of it.
+    private(set) var units = UnitSet([:])
+    private(set) var unitsWithoutVirtualIP = UnitSet([:])
+    private(set) var unitsWithoutService = UnitSet([:])
+    private(set) var unitsWithoutJob = UnitSet([:])
 
-    /// The definition of the job's main service.
-    struct Service {
-        enum Kind {
-            case daemon
-            /// systemd keeps it active without processes.
-            case script
-            /// A oneshot, which is `activating` while it works.
-            case task
-        }
-
-        enum Relation: String, CaseIterable {
-            case wants = "Wants", requires = "Requires", requisite = "Requisite"
-            case bindsTo = "BindsTo", partOf = "PartOf"
-
-            var passesStopsOn: Bool { self != .wants }
-            var startsDependency: Bool { self != .requisite && self != .partOf }
-            var needsDependency: Bool { self != .wants && self != .partOf }
-        }
-
-        var kind = Kind.daemon
-        /// Nil if no file has `Restart=`, as for an instance.
-        var restart: RestartPolicy?
-        var relation: Relation?
-
-        var facts: UnitFacts {
-            var facts = UnitFacts()
-            facts.dependents = [timed]
-            facts.restart = restart
-            facts.isForking = kind == .script
-            facts.isOneshot = kind == .task
-            if relation?.passesStopsOn == true { facts.dependsOn = [dependency] }
-            if relation?.needsDependency == true { facts.requires = [dependency] }
-            if relation == .bindsTo { facts.boundTo = [dependency] }
-            return facts
-        }
-    }
-
-    /// The members of the leader's target. Without any, the job is a command of `electctl run`.
-    var members: [UnitName] = []
-    var set = UnitSet([:])
-    /// The set of a host that lacks the job.
-    var setWithoutJob = UnitSet([:])
-    /// The sets of hosts that have only a part of the job.
-    var setWithoutAddress = UnitSet([:])
-    var setWithoutService = UnitSet([:])
+    private(set) var holdLimit = Span.seconds(90)
+    private(set) var moveAfter = Span.zero
+    private(set) var ready = ReadySettings()
+    private(set) var processes: [JobProcess] = [.daemon, .program]
     private var features: [JobFeature] = []
-    var holdLimit = Span.seconds(90)
-    var moveAfter = Span.zero
-    var ready = ReadySettings()
-    var definition = Service()
-    var parts = [Part.daemon, .program]
 
+    /// Draws the job of a world. Outside the profile `jobs`, it is always a plain command.
     init(_ plan: Plan) {
         guard plan.profile == .jobs else { return }
-        var dice = Dice(seed: plan.seed, 10)
-        holdLimit = .seconds(dice.choose([0, 2, 5, 5, 20]) ?? 0)
+        var dice = Dice(seed: plan.seed, stream: .jobSetup)
+        features = plan.jobFeatures
+        holdLimit = .seconds(dice.pick(from: [0, 2, 5, 5, 20]))
         if dice.one(in: 2) {
             ready.conditions = [Self.check]
             ready.isStrict = dice.one(in: 2)
         }
-        features = plan.jobFeatures
-        if !dice.one(in: 6), !has(.program) { addUnits(&dice) }
-        if has(.createdSettings) {
-            holdLimit = .seconds(120)
-            moveAfter = .seconds(30)
-        }
-        // Without `Program=` or `MoveAfter=`, a job that fails does not move.
-        if !has(.program), !usesUnits || moveAfter == .zero {
-            features.removeAll { $0 == .badRelease }
-        }
-        if has(.twoChecks) { ready.conditions = [Self.check, Self.secondCheck] }
-        if !ready.conditions.isEmpty { parts.append(.checker) }
-        if has(.program) { ready.conditions.append(Self.program) }
-        if has(.sidecar) {
-            ready.conditions.append(Self.sidecar)
-            parts.append(.sidecar)
-        }
+        if !dice.one(in: 6), !has(.program) { drawUnits(&dice) }
+        applyFeatures()
+    }
+
+    /// A job of this one service, for tests.
+    init(_ definition: ServiceDefinition, moveAfter: Span) {
+        self.definition = definition
+        self.moveAfter = moveAfter
+        leaderUnits = [Self.service]
+        defineUnits(hasFollowerService: false, hasFence: false)
     }
 
     func has(_ feature: JobFeature) -> Bool { features.contains(feature) }
 
-    /// A job of this one service.
-    init(_ definition: Service, moveAfter: Span) {
-        self.definition = definition
-        self.moveAfter = moveAfter
-        members = [Self.service]
-        define(hasFollower: false, hasFence: false)
-    }
+    var usesUnits: Bool { !leaderUnits.isEmpty }
+    var hasFence: Bool { !units.fence.isEmpty }
+    var hasPromotion: Bool { leaderUnits.contains(Self.promotion) }
 
-    private mutating func addUnits(_ dice: inout Dice) {
-        members = [Self.service] + [Self.mount, Self.promotion].filter { _ in dice.one(in: 2) }
-        if has(.differentUnits) { members.append(Self.address) }
-        moveAfter = .seconds(dice.one(in: 4) ? 0 : 3)
-        let daemons = [.always, .onFailure, .no, nil].map { Service(restart: $0) }
-        definition = dice.choose(daemons + [Service(kind: .script)]) ?? definition
-        let hasFollower = dice.one(in: 2)
+    /// The process that holds the leadership for the job.
+    var holder: JobProcess { usesUnits ? .electdSwitch : .program }
+
+    /// Whether a job that keeps failing moves to another host, which needs `MoveAfter=` or `Program=`.
+    var movesFailingJob: Bool { usesUnits ? moveAfter > .zero : has(.program) }
+
+    private mutating func drawUnits(_ dice: inout Dice) {
+        leaderUnits = [Self.service] + [Self.mount, Self.promotion].filter { _ in dice.one(in: 2) }
+        if has(.differentUnits) { leaderUnits.append(Self.virtualIP) }
+        moveAfter = dice.one(in: 4) ? .zero : .seconds(3)
+        let daemons = [.always, .onFailure, .no, nil].map { ServiceDefinition(restart: $0) }
+        definition = dice.pick(from: daemons + [ServiceDefinition(kind: .script)])
+        let hasFollowerService = dice.one(in: 2)
         let hasFence = dice.one(in: 2)
-        if dice.one(in: 3) { definition.relation = dice.choose(Service.Relation.allCases) }
-        define(hasFollower: hasFollower, hasFence: hasFence)
+        if dice.one(in: 3) {
+            definition.relation = dice.pick(from: ServiceDefinition.Relation.allCases)
+        }
+        defineUnits(hasFollowerService: hasFollowerService, hasFence: hasFence)
     }
 
-    private mutating func define(hasFollower: Bool, hasFence: Bool) {
-        parts = [.daemon, .electdSwitch, .guardian, .systemd]
-        var facts: [UnitName: UnitFacts] = [:]
-        facts[Side.leader.target, default: .init()].needs = members
-        facts[Side.follower.target, default: .init()].needs = hasFollower ? [Self.follower] : []
-        facts[Self.service] = definition.facts
+    private mutating func applyFeatures() {
+        if has(.createdSettings) {
+            holdLimit = .seconds(120)
+            moveAfter = .seconds(30)
+        }
+        if !movesFailingJob { features.removeAll { $0 == .badRelease } }
+        if has(.twoChecks) { ready.conditions = [Self.check, Self.secondCheck] }
+        if !ready.conditions.isEmpty { processes.append(.checker) }
+        if has(.program) { ready.conditions.append(Self.program) }
+        if has(.sidecar) {
+            ready.conditions.append(Self.sidecar)
+            processes.append(.sidecar)
+        }
+    }
+
+    private mutating func defineUnits(hasFollowerService: Bool, hasFence: Bool) {
+        processes = [.daemon, .electdSwitch, .guardian, .systemd]
+        let leaderTarget = Side.leader.target
+        let followerTarget = Side.follower.target
+        let fence = hasFence ? [Self.fencedService] : []
         var promotion = UnitFacts()
         promotion.isOneshot = true
         promotion.remainsAfterExit = true
         promotion.hasStopCommand = true
-        facts[Self.promotion] = promotion
-        set = UnitSet(facts, fence: hasFence ? ["store.service"] : [])
-        setWithoutJob = UnitSet(facts.filter { $0.key == Side.follower.target })
-        facts[Side.leader.target]?.needs = members.filter { $0 != Self.address }
-        setWithoutAddress = UnitSet(facts, fence: hasFence ? ["store.service"] : [])
-        facts[Side.leader.target]?.needs = members.filter { $0 == Self.address || $0 == Self.mount }
-        setWithoutService = UnitSet(facts.filter { $0.key.isTarget })
-    }
 
-    var usesUnits: Bool { !members.isEmpty }
-    var holder: Part { usesUnits ? .electdSwitch : .program }
+        var facts = [Self.service: definition.facts, Self.promotion: promotion]
+        facts[leaderTarget, default: UnitFacts()].needs = leaderUnits
+        facts[followerTarget, default: UnitFacts()].needs =
+            hasFollowerService ? [Self.followerService] : []
+        units = UnitSet(facts, fence: fence)
+        unitsWithoutJob = UnitSet(facts.filter { $0.key == followerTarget })
+
+        facts[leaderTarget]?.needs = leaderUnits.filter { $0 != Self.virtualIP }
+        unitsWithoutVirtualIP = UnitSet(facts, fence: fence)
+
+        facts[leaderTarget]?.needs = leaderUnits.filter { $0 == Self.virtualIP || $0 == Self.mount }
+        unitsWithoutService = UnitSet(facts.filter { $0.key.isTarget })
+    }
 }

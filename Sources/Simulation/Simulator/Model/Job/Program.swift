@@ -5,93 +5,120 @@ import JobHost
 import JobRules
 import Paxos
 
+/// `electctl run` and its command. The product's `Tenure` decides when the command runs.
+final class Program {
+    /// Nil unless the program holds the leadership.
+    var tenure: Tenure?
+    var isCommandRunning = false
+    /// When the command exits, once it has got SIGTERM.
+    var exitsAt: Instant?
+    /// When the command of a bad release fails.
+    var crashesAt = Instant.never
+    /// The request whose result the stopping command waits for, and the daemon's run that has it.
+    var lastRequest: (id: RequestID, run: UInt64)?
+    /// Whether the process that holds the virtual IP is connected to the daemon.
+    var holdsVirtualIP = false
+    /// The virtual IP of a holder that was killed, which stays on the interface until it expires.
+    var abandonedVirtualIP: (epoch: UInt64, expiresAt: Instant)?
+}
+
 extension World {
-    mutating func runProgram(_ host: Int) {
-        let machine = hosts[host].machine
-        let clock = local(host)
-        for news in readHold(host) {
-            if news.state == .held, machine.tenure == nil {
-                machine.tenure = Tenure(epoch: news.epoch, grace: nil)
+    /// How long the command of a bad release runs, and how long it then stays down.
+    private static let timeToCrash = Span.milliseconds(50)
+    private static let downtimeAfterCrash = Span.seconds(1)
+
+    /// How long a well-behaved command needs to exit.
+    private var timeToExit: Span { plan.lease / 6 }
+
+    mutating func runProgram(on host: Int) {
+        let program = hosts[host].machine.program
+        let time = localTime(on: host)
+        for update in readHoldUpdates(on: host) {
+            if update.state == .held, program.tenure == nil {
+                program.tenure = Tenure(epoch: update.epoch, grace: nil)
             }
-            if news.state == .letGo { machine.tenure?.letGoBy = news.letGoBy }
-            if news.state == .lost, news.epoch == machine.tenure?.epoch {
-                machine.tenure?.lose(at: clock)
+            if update.state == .letGo { program.tenure?.letGoBy = update.letGoBy }
+            if update.state == .lost, update.epoch == program.tenure?.epoch {
+                program.tenure?.lose(at: time)
             }
         }
-        let lease = leaseOnPage(host)
-        machine.tenure?.recordLease(
-            leaderEpoch: lease?.epoch,
-            writtenAt: machine.writtenAt,
+        let leaderEpoch = leaseOnPage(of: host)?.epoch
+        program.tenure?.recordLease(
+            leaderEpoch: leaderEpoch,
+            writtenAt: hosts[host].machine.files.pageWrittenAt,
             validUntil: hosts[host].page.validUntil,
-            at: clock
+            at: time
         )
-        switch machine.tenure?.decide(at: clock) {
+        switch program.tenure?.decide(at: time) {
+        case .run(let until): keepCommandRunning(on: host, until: until)
+        case .end(let killAt): stopCommand(on: host, killAt: killAt)
         case nil: break
-        case .run(let until):
-            if !machine.isCommandRunning {
-                guard machine.block == nil else { return endProgram(host) }
-                jobsStayOff(host)
-                machine.isCommandRunning = true
-                jobStarts(host)
-                machine.crashAt = .never
-            }
-            planCrash(of: machine, at: clock)
-            guard clock < machine.crashAt else { return end(.program, on: host, for: Self.second) }
-            holdAddress(on: host)
-            rest(.program, on: host, until: min(until, machine.crashAt))
-        case .end(let killAt):
-            if machine.isCommandRunning, machine.exitAt == nil {
-                jobIsAskedToEnd(host)
-                // With the faults of jobs, a command may ignore SIGTERM.
-                let ignores = plan.has(.unit) && jobDice.one(in: 2)
-                machine.exitAt = ignores ? .never : clock + plan.settings.lease / 6
-                if plan.stopsWithCommand { sendLastRequest(on: host) }
-            }
-            if awaitsLastRequest(on: host) {
-                machine.exitAt = clock + plan.settings.lease / 6
-            }
-            planCrash(of: machine, at: clock)
-            let end = min(killAt, machine.exitAt ?? clock, machine.crashAt)
-            if clock < end { return rest(.program, on: host, until: end) }
-            endProgram(host)
         }
+    }
+
+    private mutating func keepCommandRunning(on host: Int, until deadline: Instant) {
+        let program = hosts[host].machine.program
+        if !program.isCommandRunning {
+            guard hosts[host].machine.files.block == nil else { return exitProgram(on: host) }
+            jobsStayOff(on: host)
+            program.isCommandRunning = true
+            program.crashesAt = .never
+            recordJobStart(on: host)
+        }
+        scheduleCrashOfBadRelease(on: host)
+        guard localTime(on: host) < program.crashesAt else {
+            return kill(.program, on: host, for: Self.downtimeAfterCrash)
+        }
+        holdVirtualIP(on: host)
+        sleep(.program, on: host, until: min(deadline, program.crashesAt))
+    }
+
+    private mutating func stopCommand(on host: Int, killAt: Instant) {
+        let program = hosts[host].machine.program
+        let time = localTime(on: host)
+        if program.isCommandRunning, program.exitsAt == nil {
+            recordJobStop(on: host)
+            let ignoresSIGTERM = plan.has(.unit) && jobDice.one(in: 2)
+            program.exitsAt = ignoresSIGTERM ? .never : time + timeToExit
+            if plan.jobSubmitsCommandWhenStopping { submitLastRequest(on: host) }
+        }
+        if awaitsLastRequest(on: host) { program.exitsAt = time + timeToExit }
+        scheduleCrashOfBadRelease(on: host)
+        let end = min(killAt, program.exitsAt ?? time, program.crashesAt)
+        if time < end { sleep(.program, on: host, until: end) } else { exitProgram(on: host) }
     }
 
     /// The stopping command changes a label, as it would to release a lock.
-    private mutating func sendLastRequest(on host: Int) {
-        guard let process = hosts[host].process, process.isStarted, !process.isPaused else {
-            return
-        }
-        let label = Label(key: "stops", value: "\(startedJobs.count)")
-        let change = MemberChange(labels: [label], labelKeys: [label.key])
-        let ask = Ask(
-            id: RequestID(jobDice.next()),
-            command: .set(name: hosts[host].node.name, change)
-        )
-        hosts[host].machine.lastRequest = (ask.id, process.run)
-        give(.command(ask), to: host)
+    private mutating func submitLastRequest(on host: Int) {
+        guard let process = hosts[host].process, process.isResponsive else { return }
+        let command = Command.setLabel("stops", to: "\(startedJobs.count)", of: hosts[host].node)
+        let ask = Ask(id: RequestID(jobDice.next()), command: command)
+        hosts[host].machine.program.lastRequest = (ask.id, process.run)
+        submit(ask, to: host)
     }
 
     private func awaitsLastRequest(on host: Int) -> Bool {
-        guard let (id, run) = hosts[host].machine.lastRequest else { return false }
+        guard let (id, run) = hosts[host].machine.program.lastRequest else { return false }
         return hosts[host].process?.run == run && commands[id]?.result == nil
     }
 
     /// The command of a bad release soon exits, even if it ignores SIGTERM. Otherwise the first move
     /// could come so late that `fruitlessMovesAreRare` would count back-offs that are still growing.
-    private func planCrash(of machine: Machine, at clock: Instant) {
+    private func scheduleCrashOfBadRelease(on host: Int) {
+        let machine = hosts[host].machine
         guard machine.defect == .failingService else { return }
-        machine.crashAt = min(machine.crashAt, clock + .milliseconds(50))
+        let crashTime = localTime(on: host) + Self.timeToCrash
+        machine.program.crashesAt = min(machine.program.crashesAt, crashTime)
     }
 
-    /// Its service manager starts it again.
-    mutating func endProgram(_ host: Int) {
-        let machine = hosts[host].machine
-        machine.tenure = nil
-        machine.isCommandRunning = false
-        machine.exitAt = nil
-        releaseAddress(on: host)
-        letGo(host)
-        schedule(.program, on: host, at: now + plan.lease / 10)
+    /// Ends the program and its command. Its service manager soon starts it again.
+    mutating func exitProgram(on host: Int) {
+        let program = hosts[host].machine.program
+        program.tenure = nil
+        program.isCommandRunning = false
+        program.exitsAt = nil
+        releaseVirtualIP(on: host)
+        closeHold(on: host)
+        wake(.program, on: host, at: now + plan.lease / 10)
     }
 }

@@ -1,43 +1,95 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
 import JobRules
+import Paxos
 
-// How systemd passes starts, stops and restarts between the service and its dependency.
+/// What systemd and the kernel know about the units of one host.
+///
+/// In this file, a *job* is systemd's queued start, stop or restart of a unit.
+final class Systemd {
+    private var units = [JobSetup.dependency: UnitState.running]
+    /// The number of each unit's queued job.
+    private var jobNumbers: [UnitName: UInt64] = [:]
+    private var jobCount: UInt64 = 0
+    /// When each busy unit takes its next step.
+    var nextStepAt: [UnitName: Moment] = [:]
+    /// The environment with which each unit was last started.
+    var environments: [UnitName: String] = [:]
+    /// The part of electd-switch that follows systemd's signals.
+    var stopTracker = StopTracker()
 
-extension UnitState {
-    static var running: UnitState {
-        var state = UnitState(active: .active, sub: .running)
-        state.hasProcesses = true
-        return state
+    // The service.
+    /// Whether the only process of the service is its stop command, because it was killed before.
+    var runsOnlyStopCommand = false
+    /// Whether the service has exited or was killed, and its `Restart=` keeps it down.
+    var isServiceLeftDown = false
+    /// Whether an administrator has stopped the service since the gate opened.
+    var isStoppedByHand = false
+    /// The same even after the gate has closed, because the stop may outlast an aborted hand-over.
+    var awaitsStartByHand = false
+    /// When the persistent timer last fired on this host.
+    var timerFiredAt = Moment.zero
+
+    // The promotion.
+    var promotionCount = 0
+    /// Whether the promoted database accepts writes.
+    var isPrimary = false
+
+    // The dependency.
+    /// How many more starts of the dependency will fail.
+    var dependencyFailuresLeft = 0
+    /// Whether the queued start of the service has already tried to start the dependency.
+    var hasPulledDependency = false
+    /// The `startAttemptedAt` of the service if a stop of its dependency has both begun and ended while
+    /// electd-switch was dead. systemd keeps no record of a finished job.
+    var startBeforeMissedStop: UInt64?
+
+    subscript(unit: UnitName) -> UnitState {
+        get { units[unit] ?? UnitState() }
+        set { units[unit] = newValue }
     }
-}
 
-extension Machine {
-    func queue(_ job: QueuedJob, for unit: UnitName) {
-        if self[unit].queuedJob != job || jobs[unit] == nil {
-            lastJob += 1
-            jobs[unit] = lastJob
+    /// The states of all units, with the stops that electd-switch has seen them go through.
+    func readUnits() -> [UnitName: UnitState] {
+        stopTracker.addHistories(to: &units)
+        return units
+    }
+
+    /// Replaces the unit's queued job, unless that is of the same kind.
+    func enqueue(_ job: QueuedJob, for unit: UnitName) {
+        if self[unit].queuedJob != job || jobNumbers[unit] == nil {
+            jobCount += 1
+            jobNumbers[unit] = jobCount
         }
         self[unit].queuedJob = job
-        announce(unit)
+        signalState(of: unit)
     }
 
     func endJob(of unit: UnitName, result: QueuedJobResult) {
-        guard let job = jobs.removeValue(forKey: unit) else { return }
-        stopTracker.recordEnd(of: job, for: unit, result: result)
+        guard let number = jobNumbers.removeValue(forKey: unit) else { return }
+        stopTracker.recordEnd(of: number, for: unit, result: result)
     }
 
-    /// Gives a new electd-switch what systemd can still tell it about earlier jobs.
-    func resetStopTracker() {
-        let stops = jobs.filter { self[$0.key].queuedJob == .stop }.map { (id: $1, unit: $0) }
+    /// As on D-Bus, the job number 0 means that the unit has no job.
+    func signalState(of unit: UnitName) {
+        stopTracker.observeState(of: unit, isDown: self[unit].isDown, job: jobNumbers[unit] ?? 0)
+    }
+
+    /// Tells a new electd-switch about the stops that are still queued, which is all that it can learn
+    /// about earlier jobs.
+    func acceptNewSwitch() {
+        let stops = jobNumbers.filter { self[$0.key].queuedJob == .stop }.map { (id: $1, unit: $0) }
         stopTracker = StopTracker()
         stopTracker.recordConnection(stops: stops.sorted { $0.id < $1.id })
-        if self[JobSetup.dependency].queuedJob == .stop { runWithMissedStop = nil }
+        if self[JobSetup.dependency].queuedJob == .stop { startBeforeMissedStop = nil }
     }
+}
 
-    func announce(_ unit: UnitName) {
-        stopTracker.observeState(of: unit, isDown: self[unit].isDown, job: jobs[unit] ?? 0)
+extension UnitState {
+    fileprivate static var running: UnitState {
+        var state = UnitState(active: .active, sub: .running)
+        state.hasProcesses = true
+        return state
     }
 }

@@ -3,40 +3,65 @@
 import ElectTypes
 import JobRules
 
+// How systemd propagates starts, stops and restarts between the service and its dependency, according
+// to their `ServiceDefinition.Relation`.
+
 extension World {
-    /// Called when the dependency has got a job, or is restarted automatically.
-    mutating func passOn(_ job: QueuedJob, on host: Int) {
-        let service = hosts[host].machine[JobSetup.service]
-        guard setup.definition.relation?.passesStopsOn == true,
-            job == .stop
-                || (job == .restart && service.sub == .running && service.queuedJob != .stop)
-        else { return }
-        request(job, of: JobSetup.service, on: host)
+    /// How often a waiting start of the service looks whether the dependency has finished its own.
+    private static let dependencyPollInterval = Span.milliseconds(50)
+
+    /// Must be called when a job is queued for the dependency, and when it restarts automatically.
+    mutating func propagateToService(_ job: QueuedJob, on host: Int) {
+        guard setup.definition.relation?.propagatesStops == true else { return }
+        let service = hosts[host].machine.systemd[JobSetup.service]
+        let keepsRunning = service.sub == .running && service.queuedJob != .stop
+        if job == .stop || (job == .restart && keepsRunning) {
+            request(job, of: JobSetup.service, on: host)
+        }
     }
 
-    /// Returns false if the start of the service must wait, or has failed for lack of the dependency.
-    mutating func isDependencyMet(on host: Int) -> Bool {
-        guard let relation = setup.definition.relation else { return true }
+    /// With `BindsTo=`, the service also stops if its dependency exits by itself.
+    mutating func stopBoundService(on host: Int) {
+        let isServiceDown = hosts[host].machine.systemd[JobSetup.service].isDown
+        if setup.definition.relation == .bindsTo, !isServiceDown {
+            propagateToService(.stop, on: host)
+        }
+    }
+
+    /// Notes if the dependency takes the service down while no electd-switch is there to see it.
+    func recordStopOfDependency(on host: Int) {
         let machine = hosts[host].machine
-        let service = JobSetup.service
-        if relation.startsDependency, !machine.hasPulledDependency {
+        let service = machine.systemd[JobSetup.service]
+        guard service.queuedJob == .stop, machine.electdSwitch.supervisor == nil else { return }
+        machine.systemd.startBeforeMissedStop = service.startAttemptedAt
+    }
+
+    /// Starts the dependency if the relation demands that, and returns whether the service may start
+    /// now. Otherwise the start of the service waits, or fails for lack of the dependency.
+    mutating func pullDependency(on host: Int) -> Bool {
+        guard let relation = setup.definition.relation else { return true }
+        let systemd = hosts[host].machine.systemd
+        if relation.startsDependency, !systemd.hasPulledDependency {
             request(.start, of: JobSetup.dependency, on: host)
         }
-        let dependency = machine[JobSetup.dependency]
-        machine.hasPulledDependency = dependency.queuedJob != nil
-        if dependency.queuedJob == nil, dependency.active == .active || !relation.needsDependency {
+        let dependency = systemd[JobSetup.dependency]
+        let isDependencyBusy = dependency.queuedJob != nil
+        systemd.hasPulledDependency = isDependencyBusy
+        if !isDependencyBusy, dependency.active == .active || !relation.needsDependency {
             return true
         }
-        if !machine[service].isDown {
-            machine[service].active = .inactive
-            machine[service].sub = .dead
+
+        let service = JobSetup.service
+        if !systemd[service].isDown {
+            systemd[service].active = .inactive
+            systemd[service].sub = .dead
         }
-        if machine[service].queuedJob != .start { machine.queue(.start, for: service) }
-        if dependency.queuedJob == nil {
-            machine[service].queuedJob = nil
-            machine.endJob(of: service, result: .dependency)
+        if systemd[service].queuedJob != .start { systemd.enqueue(.start, for: service) }
+        if isDependencyBusy {
+            systemd.nextStepAt[service] = now + Self.dependencyPollInterval
         } else {
-            machine.dueAt[service] = now + Self.second / 20
+            systemd[service].queuedJob = nil
+            systemd.endJob(of: service, result: .dependency)
         }
         return false
     }

@@ -5,81 +5,100 @@ import JobHost
 import JobRules
 import Paxos
 
+// The shell around `GuardRules`. The guard ends the job when the lease runs out, even if electd-switch
+// is dead or stalled.
+
 extension World {
-    mutating func runGuard(_ host: Int) {
+    mutating func runGuard(on host: Int) {
         let machine = hosts[host].machine
-        if machine.guardRest.isEmpty {
-            machine.guardRest = machine.guardRules.step(
-                hasListedUnits: machine.files.listed != nil,
-                lease: leaseTimes(host),
+        if machine.pendingGuardActions.isEmpty {
+            let hasListedUnits = machine.files.switchState.listed != nil
+            machine.pendingGuardActions = machine.guardRules.step(
+                hasListedUnits: hasListedUnits,
+                lease: leaseTimes(on: host),
                 getsNotifications: true,
-                isUnattended: machine.files.listed != nil && machine.stopRequest == .unattended,
-                at: local(host)
+                isUnattended: hasListedUnits && machine.files.stopRequest == .unattended,
+                at: localTime(on: host)
             )
-            rest(.guardian, on: host, until: machine.guardRules.deadline)
+            sleep(.guardian, on: host, until: machine.guardRules.deadline)
         } else {
-            schedule(.guardian, on: host)
+            // The guard continues after a stall, so it takes a fresh look once these actions are done.
+            wake(.guardian, on: host)
         }
-        while !machine.guardRest.isEmpty {
-            if isInterrupted(.halfAction, .guardian, on: host) { return }
-            perform(machine.guardRest.removeFirst(), on: host)
+        while !machine.pendingGuardActions.isEmpty {
+            if tryInterrupt(.guardian, on: host, by: .halfAction) { return }
+            performNextGuardAction(on: host)
         }
     }
 
-    mutating func perform(_ action: GuardRules.Action, on host: Int) {
+    private mutating func performNextGuardAction(on host: Int) {
         let machine = hosts[host].machine
-        trace.record(now, host, .guardAction, 0, "guard: \(action)")
-        schedule(.daemon, on: host)
+        let action = machine.pendingGuardActions.removeFirst()
+        log(.guardAction, on: host, "guard: \(action)")
+        wake(.daemon, on: host)
         switch action {
-        case .close: closeGate(host)
-        case .readFiles: machine.guardRest += machine.guardRules.end(readFiles(machine))
-        case .kill(let units, _): kill(units, on: host)
+        case .close: closeLeaderGate(on: host)
+        case .readFiles:
+            machine.pendingGuardActions += machine.guardRules.end(readSwitchState(on: host))
+        case .kill(let units, _): killUnits(units, on: host)
         case .removeAddresses: break
-        case .fence: fence(machine)
+        case .fence: fence(host)
         case .stop(let units):
-            if stop(units, on: host) { return machine.guardRules.recordStop() }
-            // It may have stalled after it checked the gate. It does not also die before it ends.
-            guard machine.files.gates[.leader] != nil, jobDice.one(in: 2) else { return }
-            for unit in units { request(.stop, of: unit, on: host) }
-            while !machine.guardRest.isEmpty { perform(machine.guardRest.removeFirst(), on: host) }
+            if stopIfGateIsClosed(units, on: host) {
+                machine.guardRules.recordStop()
+            } else if machine.files.isLeaderGateOpen, jobDice.one(in: 2) {
+                stopAfterStall(units, on: host)
+            }
         case .stopInPlaceOfSwitch(let sparesPromotion):
-            if sparesPromotion, systemdAnswers(host), machine[JobSetup.promotion].isStarting {
-                return
-            }
-            stopInPlaceOfSwitch(host)
-        case .retract: machine.verdicts = [:]
+            let isPromoting =
+                systemdAnswers(on: host) && machine.systemd[JobSetup.promotion].isStarting
+            if !(sparesPromotion && isPromoting) { stopInPlaceOfSwitch(on: host) }
+        case .retract: machine.files.verdicts = [:]
         }
     }
 
-    private mutating func stopInPlaceOfSwitch(_ host: Int) {
-        let machine = hosts[host].machine
-        let units = machine.files.listed ?? []
-        var states: [UnitName: UnitState]?
-        if stop(units, on: host) {
-            // The guard does not look for processes that a unit has left.
-            states = units.reduce(into: [:]) {
-                $0[$1] = UnitState(active: machine[$1].active, queuedJob: machine[$1].queuedJob)
-            }
-        }
-        let hasFence = !setup.set.fence.isEmpty
-        switch GuardRules.progress(
-            machine.files,
-            hasFence: hasFence,
-            report: machine.unitReport,
-            states: states
-        ) {
-        case .undemoted:
-            if machine.fullUntil <= now { machine.files.hasReportedFailedDemotion = true }
-        case .verdict(let verdict): machine.verdicts[verdict] = Int(now)
-        case nil: break
-        }
-    }
-
-    mutating func stop(_ units: [UnitName], on host: Int) -> Bool {
-        guard systemdAnswers(host), hosts[host].machine.files.gates[.leader] == nil else {
+    /// Returns whether systemd has taken the requests.
+    private mutating func stopIfGateIsClosed(_ units: [UnitName], on host: Int) -> Bool {
+        guard systemdAnswers(on: host), !hosts[host].machine.files.isLeaderGateOpen else {
             return false
         }
         for unit in units { request(.stop, of: unit, on: host) }
         return true
+    }
+
+    /// The guard saw a closed gate, but stalled, and the gate has opened since. That is one fault
+    /// already, so no further one interrupts its remaining actions.
+    private mutating func stopAfterStall(_ units: [UnitName], on host: Int) {
+        for unit in units { request(.stop, of: unit, on: host) }
+        while !hosts[host].machine.pendingGuardActions.isEmpty { performNextGuardAction(on: host) }
+    }
+
+    /// Stops the listed units, and tells the daemon through a file how far that has come.
+    private mutating func stopInPlaceOfSwitch(on host: Int) {
+        let files = hosts[host].machine.files
+        let systemd = hosts[host].machine.systemd
+        let units = files.switchState.listed ?? []
+        var states: [UnitName: UnitState]?
+        if stopIfGateIsClosed(units, on: host) {
+            // The guard does not look for processes that a unit has left behind.
+            states = units.reduce(into: [:]) { states, unit in
+                states[unit] = UnitState(
+                    active: systemd[unit].active,
+                    queuedJob: systemd[unit].queuedJob
+                )
+            }
+        }
+        let progress = GuardRules.progress(
+            files.switchState,
+            hasFence: setup.hasFence,
+            report: files.unitReport,
+            states: states
+        )
+        switch progress {
+        case .undemoted:
+            if files.fullUntil <= now { files.switchState.hasReportedFailedDemotion = true }
+        case .verdict(let verdict): files.verdicts[verdict] = Int(now.timestamp)
+        case nil: break
+        }
     }
 }

@@ -5,62 +5,82 @@ import JobHost
 import JobRules
 import Paxos
 
+// What the job's processes tell the daemon over its socket: that they hold the leadership, and whether
+// the host is ready.
+
+/// The numbers by which the daemon tells its connections apart.
+enum JobConnection {
+    /// The results of the daemon's own checks, which come over no connection.
+    static let builtIn: UInt64 = 0
+    static let hold: UInt64 = 1
+    static let switchReports: UInt64 = 2
+    static let sidecar: UInt64 = 3
+    static let virtualIP: UInt64 = 4
+}
+
 extension World {
-    /// The daemon has ended.
-    mutating func disconnect(_ host: Int) {
+    /// Returns the replies to the holder's call of `Hold`, and makes a new call if none is open.
+    mutating func readHoldUpdates(on host: Int) -> [HoldUpdate] {
         let machine = hosts[host].machine
-        machine.isConnected = false
-        machine.news = []
-        machine.seen.hold = .none
-        machine.isAddressHeld = false
-        for part in [setup.holder, .guardian] { schedule(part, on: host) }
-    }
-
-    /// Calls Hold unless a call is open. Returns the replies that have arrived.
-    mutating func readHold(_ host: Int) -> [HoldUpdate] {
-        let machine = hosts[host].machine
-        let news = machine.news
-        machine.news = []
-        if !machine.isConnected || news.last?.state == .lost, let process = hosts[host].process,
-            process.isStarted
-        {
-            machine.isConnected = true
-            process.job.control.hold(Self.holdConnection)
-            if setup.has(.program) { reportReady(JobSetup.program, on: host, Self.holdConnection) }
-            schedule(.daemon, on: host)
+        let updates = machine.unreadHoldUpdates
+        machine.unreadHoldUpdates = []
+        let needsNewCall = !machine.isHoldOpen || updates.last?.state == .lost
+        if needsNewCall, let process = hosts[host].process, process.isStarted {
+            machine.isHoldOpen = true
+            process.job.control.hold(JobConnection.hold)
+            if setup.has(.program) {
+                reportReady(JobSetup.program, on: host, over: JobConnection.hold)
+            }
+            wake(.daemon, on: host)
         }
-        return news
+        return updates
     }
 
-    mutating func letGo(_ host: Int) {
-        hosts[host].machine.isConnected = false
-        hosts[host].machine.news = []
-        hosts[host].process?.job.control.close(Self.holdConnection)
-        schedule(.daemon, on: host)
+    /// The holder closes its connection, which tells the daemon that the job has ended.
+    mutating func closeHold(on host: Int) {
+        hosts[host].machine.isHoldOpen = false
+        hosts[host].machine.unreadHoldUpdates = []
+        hosts[host].process?.job.control.close(JobConnection.hold)
+        wake(.daemon, on: host)
     }
 
-    mutating func runChecker(_ host: Int) {
+    /// Closes all connections, because the daemon has ended.
+    mutating func disconnectJob(on host: Int) {
         let machine = hosts[host].machine
-        let clock = local(host)
-        for check in setup.ready.checks {
-            let fails =
-                check == JobSetup.check ? machine.isCheckFailing : machine.isSecondCheckFailing
-            let failure = fails ? "it fails" : nil
-            hosts[host].process?.job.control.readiness
-                .record(check.name, failure: failure, for: setup.ready.validity, from: 0, at: clock)
-        }
-        schedule(.daemon, on: host)
-        schedule(.checker, on: host, by: clock + setup.ready.interval)
+        machine.isHoldOpen = false
+        machine.unreadHoldUpdates = []
+        machine.electdSwitch.observation.hold = .none
+        machine.program.holdsVirtualIP = false
+        for process in [setup.holder, .guardian] { wake(process, on: host) }
     }
 
+    /// A program that `Program=` names says that it is ready, for as long as its connection is open.
     mutating func reportReady(
         _ program: ReadySettings.Condition,
         on host: Int,
-        _ connection: UInt64
+        over connection: UInt64
     ) {
-        let clock = local(host)
+        let time = localTime(on: host)
         hosts[host].process?.job.control.readiness
-            .record(program.name, failure: nil, from: connection, at: clock)
-        schedule(.daemon, on: host)
+            .record(program.name, failure: nil, from: connection, at: time)
+        wake(.daemon, on: host)
+    }
+
+    mutating func runChecker(on host: Int) {
+        let machine = hosts[host].machine
+        let time = localTime(on: host)
+        for check in setup.ready.checks {
+            let fails =
+                check == JobSetup.check ? machine.isCheckFailing : machine.isSecondCheckFailing
+            hosts[host].process?.job.control.readiness.record(
+                check.name,
+                failure: fails ? "it fails" : nil,
+                for: setup.ready.validity,
+                from: JobConnection.builtIn,
+                at: time
+            )
+        }
+        wake(.daemon, on: host)
+        sleep(.checker, on: host, until: time + setup.ready.interval)
     }
 }

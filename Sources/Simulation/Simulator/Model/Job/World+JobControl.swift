@@ -5,138 +5,150 @@ import JobHost
 import JobRules
 import Paxos
 
+// The shell around `JobHost`, which holds the job's rules inside the daemon.
+
 extension World {
-    mutating func beginJobs(_ host: Int, _ process: Process, from record: Record) {
-        let machine = hosts[host].machine
-        let clock = local(host)
-        let control = JobControl(holdLimit: setup.holdLimit, block: machine.block)
-        process.job = JobHost(control, timerRuns: machine.timerRuns)
+    /// If the rules still have effects after so many steps in a row, they would never stop.
+    private static let jobControlStepsMax = 50
+
+    /// Sets up the rules of a starting daemon from what its predecessor has left in /run.
+    mutating func startJobControl(on host: Int, _ process: DaemonProcess, _ record: Record) {
+        let files = hosts[host].machine.files
+        let time = localTime(on: host)
+        let control = JobControl(holdLimit: setup.holdLimit, block: files.block)
+        process.job = JobHost(control, timerRuns: files.timerRuns)
         process.job.moveAfter = setup.moveAfter
-        process.job.control.configure(setup.ready, leads: process.inherited != nil, at: clock)
-        if machine.promisedUntil == nil {
-            machine.promisedUntil = .zero
-            machine.lostPageEndsBy = record.longestOwnLease.map { clock + $0 } ?? .zero
+        process.job.control.configure(
+            setup.ready,
+            leads: process.inheritedLeaseEnd != nil,
+            at: time
+        )
+        if files.promisedUntil == nil {
+            files.promisedUntil = .zero
+            files.lostPageEndsBy = record.longestOwnLease.map { time + $0 } ?? .zero
         }
-        if plan.hasJobs, let longest = record.longestOwnLease {
-            // The worlds of the other profiles may last for less than the real limit.
-            let limit = plan.profile == .jobs ? JobTimeout.reconnect : plan.settings.heartbeat
-            let run = PreviousProcess(
-                leaseEnd: process.inherited,
-                promisedUntil: machine.promisedUntil ?? .zero,
-                lostPageEndsBy: machine.lostPageEndsBy,
-                addresses: machine.addressNote,
-                holderCount: machine.holderCount
+        if plan.hasJobs, let longestLease = record.longestOwnLease {
+            let previous = PreviousProcess(
+                leaseEnd: process.inheritedLeaseEnd,
+                promisedUntil: files.promisedUntil ?? .zero,
+                lostPageEndsBy: files.lostPageEndsBy,
+                addresses: files.addressNote,
+                holderCount: files.holderCount
             )
-            process.job.control.resume(
-                run,
-                longestLease: longest,
-                reconnectTimeout: limit,
-                at: clock
-            )
+            // The worlds of the other profiles may be shorter than the real timeout.
+            let timeout = plan.profile == .jobs ? JobTimeout.reconnect : plan.heartbeat
+            process.job.control
+                .resume(previous, longestLease: longestLease, reconnectTimeout: timeout, at: time)
         }
         process.job.control.readiness.plannedStops.restore(
             from: hosts[host].historyFile.leaderChanges,
             host: record.node.name,
-            unixTime: unixTime,
-            at: clock
+            unixTime: now.unixTime,
+            at: time
         )
-        wakeParts(of: host)
+        wakeAllProcesses(on: host)
     }
 
-    /// Called before a page is published. As in the daemon, a renewal writes the page even if its
-    /// contents stay the same.
-    mutating func writePage(_ page: Page, on host: Int) {
+    /// Must be called before a page is published. As in the daemon, a renewal counts as a write even
+    /// if the contents of the page stay the same.
+    mutating func prepareJob(for page: Page, on host: Int) {
         guard plan.hasJobs, let process = hosts[host].process else { return }
-        let machine = hosts[host].machine
-        let old = hosts[host].page
+        let files = hosts[host].machine.files
+        let previous = hosts[host].page
         if page.standing != .leader {
             process.job.control.withdraw()
-        } else if page != old || process.renewedAt > machine.renewedAt {
-            machine.writtenAt = local(host)
-            machine.renewedAt = process.renewedAt
+        } else if page != previous || process.renewedAt > files.leaseRenewedAt {
+            files.pageWrittenAt = localTime(on: host)
+            files.leaseRenewedAt = process.renewedAt
         }
-        if page.standing != old.standing || page.validUntil < old.validUntil {
-            for part in [setup.holder, .guardian] { schedule(part, on: host) }
+        if page.standing != previous.standing || page.validUntil < previous.validUntil {
+            for reader in [setup.holder, .guardian] { wake(reader, on: host) }
         }
     }
 
-    mutating func stepJobControl(_ host: Int) {
+    /// Steps the rules and carries out their effects, until they have no more.
+    mutating func stepJobControl(on host: Int) {
         guard plan.hasJobs, let process = hosts[host].process, process.isStarted,
-            !process.isFollowingJobs
+            !process.isSteppingJob
         else { return }
-        process.isFollowingJobs = true
-        defer { process.isFollowingJobs = false }
-        for _ in 0..<50 {
+        process.isSteppingJob = true
+        defer { process.isSteppingJob = false }
+        for _ in 0..<Self.jobControlStepsMax {
             guard hosts[host].process === process, !process.isPaused else { return }
-            recordEpoch()
-            let surroundings = surroundings(host, process)
-            let effects = process.inspect { process.job.step($0, surroundings, at: local(host)) }
-            hosts[host].machine.timerRuns = process.job.timerRuns
-            hosts[host].machine.holderCount = process.job.control.holderCount
+            recordLeaderChange()
+            let surroundings = readSurroundings(on: host, process)
+            let time = localTime(on: host)
+            let effects = process.inspect { process.job.step($0, surroundings, at: time) }
+            let files = hosts[host].machine.files
+            files.timerRuns = process.job.timerRuns
+            files.holderCount = process.job.control.holderCount
             if effects.isEmpty {
-                if !process.job.control.local.isHeld { handOverWaitsForJob(host) }
-                return rest(.daemon, on: host, until: process.job.control.deadline)
+                if !process.job.control.local.isHeld { handOverWaitsForJob(on: host) }
+                return sleep(.daemon, on: host, until: process.job.control.deadline)
             }
             for effect in effects where hosts[host].process === process {
-                if isInterrupted(.halfStep, .daemon, on: host) { return fall(host, power: false) }
+                if tryInterrupt(.daemon, on: host, by: .halfStep) {
+                    return crashAndRestart(host, losingPower: false)
+                }
                 perform(effect, on: host)
             }
         }
-        violate("hostsComeToRest", "the job rules of \(hosts[host].node) never rest")
+        violate(.hostsComeToRest, "the job rules of \(hosts[host].node) never rest")
     }
 
-    private func surroundings(_ host: Int, _ process: Process) -> JobHost.Surroundings {
-        let machine = hosts[host].machine
+    private func readSurroundings(on host: Int, _ process: DaemonProcess) -> JobHost.Surroundings {
+        let files = hosts[host].machine.files
         process.jobFiles.updateUnits(
-            listed: machine.files.listed,
-            isGateOpen: machine.files.gates[.leader] != nil,
-            undemoted: machine.files.hasReportedFailedDemotion ? [JobSetup.promotion] : nil,
-            version: { machine.verdicts[$0] },
-            at: local(host)
+            listed: files.switchState.listed,
+            isGateOpen: files.isLeaderGateOpen,
+            undemoted: files.switchState.hasReportedFailedDemotion ? [JobSetup.promotion] : nil,
+            version: { files.verdicts[$0] },
+            at: localTime(on: host)
         )
         var surroundings = JobHost.Surroundings()
-        surroundings.pageWrittenAt = machine.writtenAt
+        surroundings.pageWrittenAt = files.pageWrittenAt
         surroundings.files = process.jobFiles
         surroundings.files.hasJob = hasJob(host)
-        surroundings.files.report = machine.unitReport
-        surroundings.switchConnection = setup.usesUnits ? Self.holdConnection : nil
-        surroundings.wallClock = UInt64(now / 1000)
+        surroundings.files.report = files.unitReport
+        surroundings.switchConnection = setup.usesUnits ? JobConnection.hold : nil
+        surroundings.wallClock = now.unixMicroseconds
         return surroundings
     }
 
     private mutating func perform(_ effect: JobControl.Effect, on host: Int) {
         let machine = hosts[host].machine
-        trace.record(now, host, .jobEffect, 0, "job rules: \(effect)")
+        let files = machine.files
+        log(.jobEffect, on: host, "job rules: \(effect)")
         switch effect {
         case .write(let block, let stopRequest):
-            if stopRequest != machine.stopRequest { jobWatch.announcedAt = now }
-            // The text of `stopping` needs space.
-            machine.block = now < machine.fullUntil ? block.map { _ in .stopped } : block
-            machine.stopRequest = stopRequest
-            schedule(.guardian, on: host)
-        case .noteAddresses(let note): machine.addressNote = note
-        case .promise(let end): machine.promisedUntil = max(machine.promisedUntil ?? .zero, end)
+            if stopRequest != files.stopRequest { jobWatch.stopRequestChangedAt = now }
+            // A full /run can take the empty file, but not its text.
+            files.block = now < files.fullUntil && block != nil ? .stopped : block
+            files.stopRequest = stopRequest
+            wake(.guardian, on: host)
+        case .noteAddresses(let note): files.addressNote = note
+        case .promise(let end): files.promisedUntil = max(files.promisedUntil ?? .zero, end)
         case .log, .warn: break
-        case .reply(let news, _):
-            machine.news.append(news)
-            schedule(setup.holder, on: host)
-        case .ask(.update(let local)):
-            if !local.isHeld { handOverWaitsForJob(host) }
-            pass(local, to: host)
-        case .ask(.abort(let why)):
-            handOverReachesUnits(host)
-            busyMountIsNamed(host)
-            recordAbort()
-            step(host, .asked(.abortHandover(why)))
-        case .ask(.stepDown(let why)):
-            handOverReachesUnits(host)
-            killsEndTheJob(host)
-            step(host, .asked(.stepDown(why)))
+        case .reply(let update, _):
+            machine.unreadHoldUpdates.append(update)
+            wake(setup.holder, on: host)
+        case .ask(.update(let localJob)):
+            if !localJob.isHeld { handOverWaitsForJob(on: host) }
+            report(localJob, to: host)
+        case .ask(.abort(let reason)):
+            handOverReachesUnits(on: host)
+            checkBusyMountIsReported(of: host)
+            recordAbortedHandover()
+            step(host, .asked(.abortHandover(reason)))
+        case .ask(.stepDown(let reason)):
+            handOverReachesUnits(on: host)
+            checkUnitsBeforeStepDown(on: host)
+            step(host, .asked(.stepDown(reason)))
         case .ask(.stop):
-            handOverReachesUnits(host)
-            let isHeld = hosts[host].process?.job.control.local.isHeld == true
+            handOverReachesUnits(on: host)
+            let isStillHeld = hosts[host].process?.job.control.local.isHeld == true
             step(host, .asked(.stop))
-            if isHeld { stopGivesUpLease(host) }
+            if isStillHeld { stopGivesUpLease(on: host) }
         }
     }
 }

@@ -1,15 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
 import JobHost
 import JobRules
 import Paxos
-import Placement
+
+// Whether and where the job runs, as seen from outside all hosts.
+
+struct JobStart {
+    let host: Int
+    let epoch: UInt64
+    let moment: Moment
+}
 
 extension World {
-    /// The hosts that can run the job.
-    var ableHosts: [Host] { possibleLeaders.filter { $0.machine.defect == nil } }
+    /// Whether any part of the job is active on the host, even if it is only starting or stopping.
+    /// Without `Fence=`, electd promises nothing about a primary whose demotion fails or is late.
+    func runsJob(_ host: Int) -> Bool {
+        guard setup.usesUnits else { return hosts[host].machine.program.isCommandRunning }
+        let systemd = hosts[host].machine.systemd
+        return (systemd[JobSetup.service].hasProcesses && !systemd.runsOnlyStopCommand)
+            || systemd[JobSetup.timedService].hasProcesses
+            || (systemd.isPrimary && setup.hasFence)
+    }
+
+    /// Whether all of the job works on the host, and has not been asked to stop.
+    func isJobUp(_ host: Int) -> Bool {
+        let machine = hosts[host].machine
+        guard setup.usesUnits else {
+            return machine.program.isCommandRunning && machine.program.exitsAt == nil
+        }
+        return machine.files.isLeaderGateOpen && machine.systemd[JobSetup.service].hasProcesses
+            && unitSet(of: host).leader.members.allSatisfy { machine.systemd[$0].active == .active }
+    }
+
+    /// Whether the host's daemon has a reason to call the host unready.
+    func hasUnreadyReason(_ host: Int) -> Bool {
+        hosts[host].process?.job.control.readiness.reasons.isEmpty == false
+    }
 
     /// The hosts that may lead and have the job, even if it is broken there.
     var possibleLeaders: [Host] {
@@ -19,56 +47,31 @@ extension World {
         }
     }
 
-    // At most once.
-
-    /// Without `Fence=`, electd promises nothing about a primary whose demotion fails or is late.
-    func runsJob(_ host: Int) -> Bool {
-        let machine = hosts[host].machine
-        guard setup.usesUnits else { return machine.isCommandRunning }
-        return (machine[JobSetup.service].hasProcesses && !machine.runsOnlyStop)
-            || machine[JobSetup.timed].hasProcesses
-            || (machine.isPrimary && !setup.set.fence.isEmpty)
-    }
+    /// The possible leaders on which the job would work.
+    var ableHosts: [Host] { possibleLeaders.filter { $0.machine.defect == nil } }
 
     /// The lease of this host as its page shows it, even if it has expired.
-    func leaseOnPage(_ host: Int) -> JobControl.Lease? {
+    func leaseOnPage(of host: Int) -> JobControl.Lease? {
         let page = hosts[host].page
         guard page.standing == .leader, let epoch = page.decree?.epoch else { return nil }
-        return .init(
-            epoch: epoch,
-            writtenAt: hosts[host].machine.writtenAt,
-            validUntil: page.validUntil
-        )
-    }
-}
-
-struct JobStart {
-    let host: Int
-    let epoch: UInt64
-    let time: Moment
-}
-
-extension World {
-    mutating func jobStarts(_ host: Int) {
-        let machine = hosts[host].machine
-        guard let decree = hosts[host].page.decree ?? machine.decree else { return }
-        trace.record(
-            now,
-            host,
-            .jobStart,
-            decree.epoch,
-            "the job starts under epoch \(decree.epoch)"
-        )
-        if !setup.usesUnits, machine.decree?.epoch == decree.epoch { jobsEnded += 1 }
-        startedJobs.append(JobStart(host: host, epoch: decree.epoch, time: now))
-        machine.decree = decree
-        jobsNeverOverlap(host)
+        let writtenAt = hosts[host].machine.files.pageWrittenAt
+        return JobControl.Lease(epoch: epoch, writtenAt: writtenAt, validUntil: page.validUntil)
     }
 
-    func isJobUp(_ host: Int) -> Bool {
+    /// Must be called whenever the command or one of the leader's units starts.
+    mutating func recordJobStart(on host: Int) {
         let machine = hosts[host].machine
-        guard setup.usesUnits else { return machine.isCommandRunning && machine.exitAt == nil }
-        return machine.files.gates[.leader] != nil && machine[JobSetup.service].hasProcesses
-            && unitSet(of: host).leader.members.allSatisfy { machine[$0].active == .active }
+        guard let decree = hosts[host].page.decree ?? machine.jobDecree else { return }
+        log(.jobStart, on: host, detail: decree.epoch, "the job starts under epoch \(decree.epoch)")
+        if !setup.usesUnits, machine.jobDecree?.epoch == decree.epoch { jobsEnded += 1 }
+        startedJobs.append(JobStart(host: host, epoch: decree.epoch, moment: now))
+        machine.jobDecree = decree
+        jobsNeverOverlap(startingOn: host)
+    }
+
+    /// Must be called whenever the command gets SIGTERM, or the leader's gate is closed.
+    func recordJobStop(on host: Int) {
+        log(.jobStop, on: host, "the job is asked to stop")
+        jobSurvivesRipples(stoppingOn: host)
     }
 }

@@ -5,126 +5,151 @@ import JobHost
 import JobRules
 import Paxos
 
-extension World {
-    /// Returns false if the report has changed, and /run is full.
-    mutating func writeUnitReport(_ host: Int) -> Bool {
-        let machine = hosts[host].machine
-        guard machine.seen.isCurrent else { return true }
-        let hasTimer = setup.has(.persistentTimer) && hasService(host)
-        let lastRuns = hasTimer ? [JobSetup.timer: machine.timerFiredAt] : [:]
-        let report = UnitReport(
-            machine.seen.targetLine + machine.seen.states
-                + machine.seen.memberLines(lastRuns: lastRuns) + machine.failures.lines
-        )
-        guard report != machine.unitReport else { return true }
-        guard machine.fullUntil <= now else { return false }
-        machine.unitReport = report
-        schedule(.daemon, on: host)
-        return true
-    }
-}
-
-// The shells of `Supervisor` and `GuardRules`: electd-switch and the guard.
+// The main loop of electd-switch: it observes the host, lets the `Supervisor` decide, and acts. Once
+// there is nothing left to do, it reports to the daemon and sleeps.
 
 extension World {
-    func leaseTimes(_ host: Int) -> LeaseTimes? {
-        leaseOnPage(host).flatMap {
-            let end = JobEnd(writtenAt: $0.writtenAt, validUntil: $0.validUntil)
-            return LeaseTimes(end, epoch: $0.epoch, at: local(host))
-        }
-    }
+    /// If the supervisor still has actions after so many steps in a row, it would never stop.
+    private static let supervisorStepsMax = 20
+    private static let switchReportInterval = Span.seconds(1)
+    /// The longest sleep while the supervisor waits for a unit, and at other times.
+    private static let busyPollInterval = Span.milliseconds(10)
+    private static let idlePollInterval = Span.milliseconds(250)
 
-    func readFiles(_ machine: Machine) -> SwitchState {
-        var files = machine.files
-        let start = machine[JobSetup.promotion].lastStart
-        files.invocations[JobSetup.promotion] = start.isOver ? nil : start.id
-        return files
-    }
-
-    mutating func runSwitch(_ host: Int) {
+    mutating func runSwitch(on host: Int) {
         let machine = hosts[host].machine
-        if machine.supervisor == nil {
-            machine.supervisor = Supervisor(holdLimit: setup.holdLimit)
-            machine.failures = UnitFailures(moveAfter: setup.moveAfter)
-            machine.seen = .init()
-            machine.systemdWatch = SystemdWatch()
-            machine.report = ([], nil, .zero)
-            machine.obstacles = StartObstacles()
-            machine.resetStopTracker()
-            machine.seen.receivesEventsSince = UInt64(now)
+        let electdSwitch = machine.electdSwitch
+        if electdSwitch.supervisor == nil {
+            electdSwitch.start(with: setup, at: now)
+            machine.systemd.acceptNewSwitch()
         }
-        for _ in 0..<20 {
-            while !machine.pendingSwitchActions.isEmpty {
-                if isInterrupted(.halfAction, .electdSwitch, on: host) { return }
-                perform(machine.pendingSwitchActions.removeFirst(), on: host)
+        for _ in 0..<Self.supervisorStepsMax {
+            while !electdSwitch.pendingActions.isEmpty {
+                if tryInterrupt(.electdSwitch, on: host, by: .halfAction) { return }
+                perform(electdSwitch.pendingActions.removeFirst(), on: host)
                 if machine[.electdSwitch].isDead { return }
             }
-            observe(machine, on: host)
-            machine.pendingSwitchActions =
-                machine.supervisor?.step(machine.seen, at: local(host)) ?? []
-            if machine.pendingSwitchActions.isEmpty { return pauseSwitch(host) }
-            for case .open(.leader) in machine.pendingSwitchActions { jobsStayOff(host) }
+            updateObservation(on: host)
+            let time = localTime(on: host)
+            let actions = electdSwitch.supervisor?.step(electdSwitch.observation, at: time) ?? []
+            if actions.isEmpty { return reportAndSleep(on: host) }
+            electdSwitch.pendingActions = actions
+            for case .open(.leader) in actions { jobsStayOff(on: host) }
         }
-        violate("hostsComeToRest", "the supervisor of \(hosts[host].node) never rests")
+        violate(.hostsComeToRest, "the supervisor of \(hosts[host].node) never rests")
     }
 
-    private mutating func observe(_ machine: Machine, on host: Int) {
-        machine.seen.files = readFiles(machine)
-        machine.seen.isCurrent = systemdAnswers(host)
-        if machine.seen.isCurrent {
-            machine.stopTracker.addHistories(to: &machine.units)
-            machine.seen.set = unitSet(of: host)
-            machine.seen.units = machine.units
+    /// When the job must be stopped and killed according to the page; nil without a lease.
+    func leaseTimes(on host: Int) -> LeaseTimes? {
+        guard let lease = leaseOnPage(of: host) else { return nil }
+        let end = JobEnd(writtenAt: lease.writtenAt, validUntil: lease.validUntil)
+        return LeaseTimes(end, epoch: lease.epoch, at: localTime(on: host))
+    }
+
+    /// The files of electd-switch, and the file in which systemd names the promotion's invocation.
+    func readSwitchState(on host: Int) -> SwitchState {
+        var state = hosts[host].machine.files.switchState
+        let start = hosts[host].machine.systemd[JobSetup.promotion].lastStart
+        state.invocations[JobSetup.promotion] = start.isOver ? nil : start.id
+        return state
+    }
+
+    private mutating func updateObservation(on host: Int) {
+        let machine = hosts[host].machine
+        let electdSwitch = machine.electdSwitch
+        electdSwitch.observation.files = readSwitchState(on: host)
+        electdSwitch.observation.isCurrent = systemdAnswers(on: host)
+        if electdSwitch.observation.isCurrent {
+            electdSwitch.observation.set = unitSet(of: host)
+            electdSwitch.observation.units = machine.systemd.readUnits()
         }
-        for news in readHold(host) {
-            machine.seen.hold = news.state == .held ? .held : news.state == .lost ? .lost : .letGo
+        switch readHoldUpdates(on: host).last?.state {
+        case nil: break
+        case .held: electdSwitch.observation.hold = .held
+        case .lost: electdSwitch.observation.hold = .lost
+        case .letGo: electdSwitch.observation.hold = .letGo
         }
-        machine.seen.stopRequest = machine.stopRequest
-        machine.seen.isJobAllowed = machine.block == nil
-        machine.seen.lease = leaseTimes(host)
+        let lease = leaseTimes(on: host)
+        electdSwitch.observation.stopRequest = machine.files.stopRequest
+        electdSwitch.observation.isJobAllowed = machine.files.block == nil
+        electdSwitch.observation.lease = lease
+        electdSwitch.observation.environments = environments(on: host, lease: lease)
+    }
+
+    /// Stands for the units' environment files, which change with the epoch or with the leader.
+    private func environments(on host: Int, lease: LeaseTimes?) -> [Side: String] {
+        if let lease { return [.leader: "\(lease.epoch)"] }
         let page = hosts[host].page
-        if let lease = machine.seen.lease {
-            machine.seen.environments = [.leader: "\(lease.epoch)"]
-        } else if page.standing == .follower, local(host) < page.validUntil,
+        guard page.standing == .follower, localTime(on: host) < page.validUntil,
             let decree = page.decree
-        {
-            machine.seen.environments = [.follower: decree.leader.name]
-        } else {
-            machine.seen.environments = [:]
-        }
+        else { return [:] }
+        return [.follower: decree.leader.name]
     }
 
-    mutating func report(_ unitFailure: String?, on host: Int) {
-        let machine = hosts[host].machine
-        let clock = local(host)
-        let own = machine.systemdWatch.failure(isSilent: !systemdAnswers(host), at: clock)
-        let failures = [own, unitFailure, machine.obstacles.step(machine.seen, at: clock)]
-        let backoff = machine.failures.backoffLeft
-        let last = machine.report
-        guard failures != last.failures || backoff != last.backoff || last.due <= clock else {
-            return
+    private mutating func reportAndSleep(on host: Int) {
+        let electdSwitch = hosts[host].machine.electdSwitch
+        let time = localTime(on: host)
+        reportReadiness(on: host)
+        guard writeUnitReport(on: host) else {
+            return kill(.electdSwitch, on: host, for: Self.processRestartDelay)
         }
-        machine.report = (failures, backoff, clock + .seconds(1))
-        let names = [SwitchLiveness.name, Readiness.unitsName, ReadySettings.ownPrefix + "start"]
-        for (name, failure) in zip(names, failures) {
-            let time = name == Readiness.unitsName ? backoff : nil
-            hosts[host].process?.job.control.readiness
-                .record(name, failure: failure, for: time, from: Self.reportConnection, at: clock)
+        let isBusy = electdSwitch.supervisor?.isPolling == true
+        var deadline = time + (isBusy ? Self.busyPollInterval : Self.idlePollInterval)
+        if let lease = electdSwitch.observation.lease {
+            deadline = min(deadline, time < lease.stopAt ? lease.stopAt : lease.killAt)
         }
-        schedule(.daemon, on: host)
+        sleep(.electdSwitch, on: host, until: deadline)
     }
 
-    private mutating func pauseSwitch(_ host: Int) {
+    private mutating func reportReadiness(on host: Int) {
+        let electdSwitch = hosts[host].machine.electdSwitch
+        let time = localTime(on: host)
+        let isSystemdSilent = !systemdAnswers(on: host)
+        var report = SwitchProcess.Report()
+        report.unitFailure = electdSwitch.unitFailures.step(electdSwitch.observation, at: time)
+        report.systemdFailure = electdSwitch.systemdWatch.failure(
+            isSilent: isSystemdSilent,
+            at: time
+        )
+        report.startObstacle = electdSwitch.startObstacles.step(electdSwitch.observation, at: time)
+        report.backoff = electdSwitch.unitFailures.backoffLeft
+        guard report != electdSwitch.lastReport || electdSwitch.nextReportAt <= time else { return }
+        electdSwitch.lastReport = report
+        electdSwitch.nextReportAt = time + Self.switchReportInterval
+        let daemon = hosts[host].process
+        func send(_ name: String, _ failure: String?, for duration: Span? = nil) {
+            daemon?.job.control.readiness
+                .record(
+                    name,
+                    failure: failure,
+                    for: duration,
+                    from: JobConnection.switchReports,
+                    at: time
+                )
+        }
+        send(SwitchLiveness.name, report.systemdFailure)
+        send(Readiness.unitsName, report.unitFailure, for: report.backoff)
+        send(ReadySettings.ownPrefix + "start", report.startObstacle)
+        wake(.daemon, on: host)
+    }
+
+    /// Returns false if the report has changed, but /run is too full to take it.
+    private mutating func writeUnitReport(on host: Int) -> Bool {
         let machine = hosts[host].machine
-        let clock = local(host)
-        report(machine.failures.step(machine.seen, at: clock), on: host)
-        guard writeUnitReport(host) else {
-            return end(.electdSwitch, on: host, for: Self.second / 5)
-        }
-        var next = clock + .milliseconds(machine.supervisor?.isPolling == true ? 10 : 250)
-        if let lease = machine.seen.lease {
-            next = min(next, clock < lease.stopAt ? lease.stopAt : lease.killAt)
-        }
-        rest(.electdSwitch, on: host, until: next)
+        let observation = machine.electdSwitch.observation
+        guard observation.isCurrent else { return true }
+        let hasTimer = setup.has(.persistentTimer) && hasService(host)
+        let lastRuns =
+            hasTimer ? [JobSetup.timer: machine.systemd.timerFiredAt.unixMicroseconds] : [:]
+        let report = UnitReport(
+            observation.targetLine + observation.states
+                + observation.memberLines(lastRuns: lastRuns)
+                + machine.electdSwitch.unitFailures.lines
+        )
+        guard report != machine.files.unitReport else { return true }
+        guard machine.files.fullUntil <= now else { return false }
+        machine.files.unitReport = report
+        wake(.daemon, on: host)
+        return true
     }
 }

@@ -5,76 +5,98 @@ import JobHost
 import JobRules
 import Paxos
 
+// What the actions of electd-switch do to the files in /run and to systemd.
+
 extension World {
+    /// How long an administrator leaves electd-switch stopped, as long as there are faults.
+    private static let switchStopDuration = Span.seconds(5)
+
     mutating func perform(_ action: Supervisor.Action, on host: Int) {
         let machine = hosts[host].machine
-        trace.record(now, host, .switchAction, 0, "electd-switch: \(action.traceText)")
-        if now < machine.fullUntil, action.needsSpace {
-            return end(.electdSwitch, on: host, for: Self.second / 5)
+        let files = machine.files
+        log(.switchAction, on: host, "electd-switch: \(action.traceText)")
+        if now < files.fullUntil, action.needsSpace {
+            return kill(.electdSwitch, on: host, for: Self.processRestartDelay)
         }
         unitsKeepTheirOrder(before: action, on: host)
         // The daemon watches the directory.
-        schedule(.daemon, on: host)
+        wake(.daemon, on: host)
         switch action {
-        case .list(let names):
-            machine.files.listed = names
-            schedule(.guardian, on: host)
-        case .setEnvironment(let side, let text): machine.files.environments[side] = text
-        case .prepare(let epoch): machine.files.opening = OpenGate(epoch: epoch, since: UInt64(now))
-        case .open(let side):
-            guard
-                let gate = side == .leader
-                    ? machine.files.opening.take() : OpenGate(epoch: 0, since: UInt64(now))
-            else { return }
-            if side == .leader { gateOpensWithinLease(host, hasLease: leaseTimes(host) != nil) }
-            machine.files.gates[side] = gate
-            machine.stopTracker.keepOnly([])
-            schedule(.guardian, on: host)
-        case .close(.leader): closeGate(host)
-        case .close(.follower): machine.files.gates[.follower] = nil
-        case .note(let notes): machine.files.notes = notes
+        case .list(let units):
+            files.switchState.listed = units
+            wake(.guardian, on: host)
+        case .setEnvironment(let side, let text): files.switchState.environments[side] = text
+        case .prepare(let epoch):
+            files.switchState.opening = OpenGate(epoch: epoch, since: now.timestamp)
+        case .open(let side): openGate(of: side, on: host)
+        case .close(.leader): closeLeaderGate(on: host)
+        case .close(.follower): files.switchState.gates[.follower] = nil
+        case .note(let notes): files.switchState.notes = notes
         case .start(let unit):
-            stopIsRespected(host, against: unit)
+            stopIsRespected(on: host, startOf: unit)
             request(.start, of: unit, on: host)
         case .startAlone(let unit):
-            request(.start, of: unit, on: host, alone: true)
-            // The administrator's start had to wait for the gate.
+            request(.start, of: unit, on: host, ignoringDependencies: true)
+            // The administrator's start has had to wait for the gate.
             if !injectsFaults { startByHand(on: host) }
         case .restart(let unit): request(.restart, of: unit, on: host)
         case .stop(let unit, _): request(.stop, of: unit, on: host)
-        case .terminate(let unit): if jobDice.one(in: 2) { kill([unit], on: host) }
-        case .kill(let units): kill(units, on: host)
-        case .fence: fence(machine)
-        case .mark(let unit, let marker): machine.files.markers[unit] = marker
-        case .reportFailedDemotion: machine.files.hasReportedFailedDemotion = true
+        case .terminate(let unit):
+            let obeysSIGTERM = jobDice.one(in: 2)
+            if obeysSIGTERM { killUnits([unit], on: host) }
+        case .kill(let units): killUnits(units, on: host)
+        case .fence: fence(host)
+        case .mark(let unit, let marker): files.switchState.markers[unit] = marker
+        case .reportFailedDemotion: files.switchState.hasReportedFailedDemotion = true
         case .clearDemotion:
-            if machine.files.isFenced { machine.files.markers = [:] }
-            machine.files.isFenced = false
-            machine.files.hasReportedFailedDemotion = false
-            machine.verdicts = [:]
+            if files.switchState.isFenced { files.switchState.markers = [:] }
+            files.switchState.isFenced = false
+            files.switchState.hasReportedFailedDemotion = false
+            files.verdicts = [:]
         case .letGo:
-            machine.seen.hold = .none
-            letGo(host)
-        case .exit: end(.electdSwitch, on: host, for: injectsFaults ? Self.second * 5 : 0)
+            machine.electdSwitch.observation.hold = .none
+            closeHold(on: host)
+        case .exit:
+            kill(.electdSwitch, on: host, for: injectsFaults ? Self.switchStopDuration : .zero)
         case .thaw, .inherit, .log, .warn: break
         }
     }
 
-    mutating func closeGate(_ host: Int) {
+    /// The leader's gate opens only if its file has been prepared, and the guard has not removed it.
+    private mutating func openGate(of side: Side, on host: Int) {
         let machine = hosts[host].machine
-        machine.files.opening = nil
-        machine.isStoppedByHand = false
-        if machine.files.gates.removeValue(forKey: .leader) != nil { jobIsAskedToEnd(host) }
+        switch side {
+        case .leader:
+            guard let gate = machine.files.switchState.opening.take() else { return }
+            gateOpensWithinLease(on: host)
+            machine.files.switchState.gates[.leader] = gate
+        case .follower:
+            machine.files.switchState.gates[.follower] = OpenGate(epoch: 0, since: now.timestamp)
+        }
+        machine.systemd.stopTracker.keepOnly([])
+        wake(.guardian, on: host)
     }
 
-    func fence(_ machine: Machine) {
-        guard !setup.set.fence.isEmpty, !machine.files.isFenced else { return }
-        machine.isPrimary = false
-        machine.files.isFenced = true
+    func closeLeaderGate(on host: Int) {
+        let machine = hosts[host].machine
+        machine.files.switchState.opening = nil
+        machine.systemd.isStoppedByHand = false
+        if machine.files.switchState.gates.removeValue(forKey: .leader) != nil {
+            recordJobStop(on: host)
+        }
+    }
+
+    /// Kills the units that `Fence=` names, which ends a primary without its demotion.
+    func fence(_ host: Int) {
+        let machine = hosts[host].machine
+        guard setup.hasFence, !machine.files.switchState.isFenced else { return }
+        machine.systemd.isPrimary = false
+        machine.files.switchState.isFenced = true
     }
 }
 
 extension Supervisor.Action {
+    /// Whether the action fails if /run is full.
     fileprivate var needsSpace: Bool {
         switch self {
         case .list(.some), .setEnvironment, .prepare, .open(.follower), .note,
@@ -84,9 +106,7 @@ extension Supervisor.Action {
         default: false
         }
     }
-}
 
-extension Supervisor.Action {
     /// The notes are sorted, so that two runs of a seed print the same trace.
     fileprivate var traceText: String {
         guard case .note(let notes) = self else { return "\(self)" }

@@ -2,104 +2,110 @@
 
 import Election
 import JobRules
+import Paxos
 
-// systemd, and the control groups of the kernel. Jobs run late and in any order.
-//
-//      inactive, failed ── start, if the gate is open ──▶ activating ──▶ active
-//             ▲                                               ▲            │ dies
-//             └───────── deactivating ◀── stop                └─ auto-restart, or see `endUnasked`
+// The requests that systemd takes, and its main loop. Each step of a unit takes a random time, so the
+// queued starts and stops finish in any order.
 
 extension SubState {
     /// The model's own state for a unit whose processes have died before systemd has noticed.
     static let killed = other("killed")
 }
 
+/// How the processes of a unit end although nobody has asked systemd to stop it.
+enum UnitDeath: CaseIterable {
+    case crash
+    case cleanExit
+    /// systemd counts a daemon's death by SIGTERM or SIGHUP as a success.
+    case signal
+}
+
 extension World {
-    /// How the processes of a unit end without a stop job.
-    enum Death: CaseIterable {
-        case crash, cleanExit
-        /// systemd calls a daemon's death by SIGTERM or SIGHUP a success.
-        case signal
-    }
+    func systemdAnswers(on host: Int) -> Bool { hosts[host].machine[.systemd].absentUntil <= now }
 
-    func systemdAnswers(_ host: Int) -> Bool { hosts[host].machine[.systemd].absentUntil <= now }
-
-    /// A silent systemd reads the request later, or loses it with the connection.
-    mutating func request(_ job: QueuedJob, of unit: UnitName, on host: Int, alone: Bool = false) {
-        guard systemdAnswers(host) || jobDice.one(in: 2) else { return }
-        let machine = hosts[host].machine
-        let installed = unitSet(of: host).leader.units
-        for one in [unit] + (alone ? [] : setup.set[unit].needs)
-        where (hasJob(host) && installed.contains(one)) || !setup.set.leader.units.contains(one) {
-            let state = machine[one]
-            if state.queuedJob == nil,
-                job == .start ? state.active == .active : state.isDown
-            {
-                continue
-            }
-            machine.queue(job, for: one)
-            if one == JobSetup.dependency {
-                passOn(job, on: host)
-                let service = machine[JobSetup.service]
-                if job == .stop, service.queuedJob == .stop, machine.supervisor == nil {
-                    machine.runWithMissedStop = service.startAttemptedAt
-                }
-            }
-            let isBusy = state.active == .deactivating || (job == .start && !state.isDown)
-            if !isBusy || machine.dueAt[one] == nil {
-                machine.dueAt[one] = now + duration(on: host)
-            }
+    /// Asks systemd to start, stop or restart a unit together with the units that it needs.
+    mutating func request(
+        _ job: QueuedJob,
+        of unit: UnitName,
+        on host: Int,
+        ignoringDependencies: Bool = false
+    ) {
+        // A silent systemd either reads the request later, or loses it with the connection.
+        guard systemdAnswers(on: host) || jobDice.one(in: 2) else { return }
+        let dependencies = ignoringDependencies ? [] : setup.units[unit].needs
+        for affected in [unit] + dependencies where isInstalled(affected, on: host) {
+            enqueue(job, for: affected, on: host)
         }
-        schedule(.systemd, on: host)
+        wake(.systemd, on: host)
     }
 
-    /// The kernel does this at once, and systemd notices it later.
-    mutating func kill(_ units: [UnitName], on host: Int, by death: Death = .crash) {
-        let machine = hosts[host].machine
-        for unit in units where machine[unit].hasProcesses {
-            machine[unit].hasProcesses = false
-            schedule(.electdSwitch, on: host)
-            guard !machine[unit].isDown else { continue }
-            trace.record(now, host, .unitDies, 0, "\(unit) has lost its processes")
-            let isSuccess = death == .cleanExit || (death == .signal && !setup.set[unit].isOneshot)
-            machine[unit].result = isSuccess ? .success : .signal
-            machine[unit].mainExit = death == .cleanExit ? .clean : .signal
-            machine[unit].sub = .killed
-            machine.dueAt[unit] = now
-            schedule(.systemd, on: host)
+    private mutating func enqueue(_ job: QueuedJob, for unit: UnitName, on host: Int) {
+        let systemd = hosts[host].machine.systemd
+        let state = systemd[unit]
+        let hasNothingToDo = job == .start ? state.active == .active : state.isDown
+        if hasNothingToDo, state.queuedJob == nil { return }
+        systemd.enqueue(job, for: unit)
+        if unit == JobSetup.dependency {
+            propagateToService(job, on: host)
+            if job == .stop { recordStopOfDependency(on: host) }
+        }
+        let isBusy = state.active == .deactivating || (job == .start && !state.isDown)
+        if !isBusy || systemd.nextStepAt[unit] == nil { scheduleNextStep(of: unit, on: host) }
+    }
+
+    /// The kernel ends the processes at once, and systemd notices that in its next step.
+    mutating func killUnits(_ units: [UnitName], on host: Int, by death: UnitDeath = .crash) {
+        let systemd = hosts[host].machine.systemd
+        for unit in units where systemd[unit].hasProcesses {
+            systemd[unit].hasProcesses = false
+            wake(.electdSwitch, on: host)
+            guard !systemd[unit].isDown else { continue }
+            log(.unitDies, on: host, "\(unit) has lost its processes")
+            let isSuccess =
+                death == .cleanExit || (death == .signal && !setup.units[unit].isOneshot)
+            systemd[unit].result = isSuccess ? .success : .signal
+            systemd[unit].mainExit = death == .cleanExit ? .clean : .signal
+            systemd[unit].sub = .killed
+            systemd.nextStepAt[unit] = now
+            wake(.systemd, on: host)
         }
     }
 
-    mutating func runSystemd(_ host: Int) {
-        let machine = hosts[host].machine
-        for unit in machine.dueAt.filter({ $1 <= now }).keys.sorted() {
-            machine.dueAt[unit] = nil
-            let before = machine[unit]
-            advance(unit, on: host)
-            let state = machine[unit]
-            if before.active == .active, state.active != .active {
-                machine[unit].leftAt = UInt64(now)
+    mutating func runSystemd(on host: Int) {
+        let systemd = hosts[host].machine.systemd
+        let dueUnits = systemd.nextStepAt.filter { $0.value <= now }.keys.sorted()
+        for unit in dueUnits {
+            systemd.nextStepAt[unit] = nil
+            let previous = systemd[unit]
+            takeNextStep(of: unit, on: host)
+            announceChange(of: unit, from: previous, on: host)
+            if systemd.nextStepAt[unit] == nil, systemd[unit].queuedJob != nil {
+                systemd.nextStepAt[unit] = now + .nanosecond
             }
-            if !before.isDown, state.isDown { machine[unit].downAt = UInt64(now) }
-            machine.announce(unit)
-            if state.queuedJob == nil {
-                machine.endJob(
-                    of: unit,
-                    result: before.queuedJob == .stop || !state.isDown ? .done : .failed
-                )
-            }
-            machine[unit].lastStart.isComplete = state.sub == .exited
-            machine[unit].lastStart.isOver = state.isDown
-            trace.record(
-                now,
-                host,
-                .unitState,
-                0,
-                "\(unit) is \(state.active) \(state.sub) \(state.queuedJob?.rawValue ?? "")"
-            )
-            if machine.dueAt[unit] == nil, state.queuedJob != nil { machine.dueAt[unit] = now + 1 }
-            schedule(.electdSwitch, on: host)
+            wake(.electdSwitch, on: host)
         }
-        if let next = machine.dueAt.values.min() { schedule(.systemd, on: host, at: next) }
+        if let next = systemd.nextStepAt.values.min() { wake(.systemd, on: host, at: next) }
+    }
+
+    /// Updates the timestamps of a unit after a step, and sends the signals for it.
+    private func announceChange(of unit: UnitName, from previous: UnitState, on host: Int) {
+        let systemd = hosts[host].machine.systemd
+        let state = systemd[unit]
+        if previous.active == .active, state.active != .active {
+            systemd[unit].leftAt = now.timestamp
+        }
+        if !previous.isDown, state.isDown { systemd[unit].downAt = now.timestamp }
+        systemd.signalState(of: unit)
+        if state.queuedJob == nil {
+            let hasSucceeded = previous.queuedJob == .stop || !state.isDown
+            systemd.endJob(of: unit, result: hasSucceeded ? .done : .failed)
+        }
+        systemd[unit].lastStart.isComplete = state.sub == .exited
+        systemd[unit].lastStart.isOver = state.isDown
+        log(
+            .unitState,
+            on: host,
+            "\(unit) is \(state.active) \(state.sub) \(state.queuedJob?.rawValue ?? "")"
+        )
     }
 }

@@ -2,157 +2,191 @@
 
 import Election
 import JobRules
+import Paxos
+
+// The states through which systemd takes a unit:
+//
+//      inactive, failed ── start, if the gate is open ──▶ activating ──▶ active
+//             ▲                                               ▲            │ dies
+//             └───────── deactivating ◀── stop                └─ auto-restart, if `Restart=` says so
 
 extension World {
-    /// `TimeoutStopSec=`, and the longest start.
-    static let unitTimeout = 12 * second
+    /// `TimeoutStopSec=`, and the longest time that a start takes.
+    static let unitTimeout = Span.seconds(12)
+    /// `RestartSec=`.
+    private static let unitRestartDelay = Span.seconds(1)
 
-    mutating func advance(_ unit: UnitName, on host: Int) {
-        let machine = hosts[host].machine
-        let state = machine[unit]
+    mutating func takeNextStep(of unit: UnitName, on host: Int) {
+        let systemd = hosts[host].machine.systemd
+        let state = systemd[unit]
+        let mustStop = state.queuedJob == .stop || state.queuedJob == .restart
         if state.sub == .killed {
-            endUnasked(unit, on: host)
+            handleExit(of: unit, on: host)
         } else if state.active == .deactivating {
             finishStop(of: unit, on: host)
-        } else if state.queuedJob == .stop || state.queuedJob == .restart,
-            state.active == .active || state.sub == .running
-        {
-            machine[unit].active = .deactivating
-            machine[unit].sub = .other("stop")
-            if unit == JobSetup.service { machine.runsOnlyStop = !state.hasProcesses }
-            machine[unit].hasProcesses = unit.isService
-            machine.dueAt[unit] = now + duration(on: host)
+        } else if mustStop, state.active == .active || state.sub == .running {
+            beginStop(of: unit, on: host)
         } else if state.queuedJob == .stop {
-            // No stop command runs for an interrupted start.
-            if !state.isDown {
-                machine[unit].active = .inactive
-                machine[unit].hasProcesses = false
-            }
-            machine[unit].sub = .dead
-            machine[unit].queuedJob = nil
+            cancelStart(of: unit, in: systemd)
         } else if state.awaitsRestart || (state.isDown && state.queuedJob != nil) {
-            if unit != JobSetup.service || isDependencyMet(on: host) { begin(unit, on: host) }
+            if unit != JobSetup.service || pullDependency(on: host) {
+                beginStart(of: unit, on: host)
+            }
         } else if state.active == .activating {
             finishStart(of: unit, on: host)
         } else {
-            machine[unit].queuedJob = nil
+            systemd[unit].queuedJob = nil
         }
     }
 
-    private mutating func begin(_ unit: UnitName, on host: Int) {
-        let machine = hosts[host].machine
-        let side: Side =
-            unit == JobSetup.follower || unit == Side.follower.target ? .follower : .leader
-        let isRestart = machine[unit].awaitsRestart
-        machine[unit].startAttemptedAt = UInt64(now)
-        machine[unit].sub = .dead
-        machine[unit].queuedJob = nil
-        guard machine.files.gates[side] != nil || unit == JobSetup.dependency else {
-            if isRestart { machine[unit].active = .failed }
+    /// Lets a command of the unit take a random time, which the fault `unit` may make much longer.
+    mutating func scheduleNextStep(of unit: UnitName, on host: Int) {
+        var duration = jobDice.pickLog(Span.microseconds(100)...Span.milliseconds(50))
+        if injectsFaults, plan.has(.unit), jobDice.one(in: 8),
+            tryInject(.unit, on: host, "the next step of a unit is late")
+        {
+            duration = jobDice.pickLog(.milliseconds(100)...Self.unitTimeout)
+        }
+        hosts[host].machine.systemd.nextStepAt[unit] = now + duration
+    }
+
+    /// Returns whether the fault `unit` makes the unit's start or stop command fail.
+    private mutating func tryFailCommand(of unit: UnitName, on host: Int) -> Bool {
+        injectsFaults && plan.has(.unit) && !unit.isTarget && jobDice.one(in: 8)
+            && tryInject(.unit, on: host, "a command of \(unit) fails")
+    }
+
+    // Starting.
+
+    private mutating func beginStart(of unit: UnitName, on host: Int) {
+        let systemd = hosts[host].machine.systemd
+        let files = hosts[host].machine.files
+        let isForFollower = unit == JobSetup.followerService || unit == Side.follower.target
+        let side: Side = isForFollower ? .follower : .leader
+        let isRestart = systemd[unit].awaitsRestart
+        systemd[unit].startAttemptedAt = now.timestamp
+        systemd[unit].sub = .dead
+        systemd[unit].queuedJob = nil
+        // The dependency is the only unit without a gate.
+        guard files.switchState.gates[side] != nil || unit == JobSetup.dependency else {
+            if isRestart { systemd[unit].active = .failed }
             return
         }
-        if isRestart { machine[unit].restarts += 1 }
-        if isRestart, unit == JobSetup.dependency { passOn(.restart, on: host) }
-        machine[unit].mainExit = nil
-        machine[unit].hasEndedItself = false
-        machine[unit].active = .activating
-        machine[unit].queuedJob = .start
-        machine[unit].hasProcesses = unit.isService
-        machine[unit].result = .success
-        machine.environments[unit] = machine.files.environments[side]
-        machine.dueAt[unit] = now + duration(on: host)
-        if unit == JobSetup.promotion {
-            require(machine.files.markers[unit] != nil, host, "a promotion starts without a marker")
-            machine.isPrimary = true
-            machine.starts = machine.starts + 1
-            machine[unit].lastStart.id = "\(machine.starts)"
-            machine[unit].lastStart.hasBegun = true
-            machine[unit].lastStart.isUndone = false
-        }
+        if isRestart { systemd[unit].restarts += 1 }
+        if isRestart, unit == JobSetup.dependency { propagateToService(.restart, on: host) }
+        systemd[unit].mainExit = nil
+        systemd[unit].hasEndedItself = false
+        systemd[unit].active = .activating
+        systemd[unit].queuedJob = .start
+        systemd[unit].hasProcesses = unit.isService
+        systemd[unit].result = .success
+        systemd.environments[unit] = files.switchState.environments[side]
+        scheduleNextStep(of: unit, on: host)
+        if unit == JobSetup.promotion { promote(host) }
         if unit == JobSetup.service {
-            machine.isLeftDown = false
-            machine.awaitsStartByHand = false
-            machine.runsOnlyStop = false
-            machine.timerFiredAt = UInt64(now / 1000)
+            systemd.isServiceLeftDown = false
+            systemd.awaitsStartByHand = false
+            systemd.runsOnlyStopCommand = false
+            systemd.timerFiredAt = now
         }
-        if side == .leader, unit != JobSetup.dependency, runsJob(host) { jobStarts(host) }
+        if side == .leader, unit != JobSetup.dependency, runsJob(host) { recordJobStart(on: host) }
+    }
+
+    private func promote(_ host: Int) {
+        let systemd = hosts[host].machine.systemd
+        checkMarkerBeforePromotion(on: host)
+        systemd.isPrimary = true
+        systemd.promotionCount += 1
+        systemd[JobSetup.promotion].lastStart.id = "\(systemd.promotionCount)"
+        systemd[JobSetup.promotion].lastStart.hasBegun = true
+        systemd[JobSetup.promotion].lastStart.isUndone = false
     }
 
     private mutating func finishStart(of unit: UnitName, on host: Int) {
-        let machine = hosts[host].machine
-        machine[unit].queuedJob = nil
-        let isBroken = unit == JobSetup.dependency && machine.dependencyFailures > 0
-        if isBroken { machine.dependencyFailures -= 1 }
-        if isBroken || (unit == JobSetup.service && machine.defect == .failingService)
-            || fails(unit, on: host)
-        {
-            machine[unit].hasProcesses = false
-            machine[unit].result = .exitCode
-            return endUnasked(unit, on: host)
+        let systemd = hosts[host].machine.systemd
+        systemd[unit].queuedJob = nil
+        let isFailingDependency = unit == JobSetup.dependency && systemd.dependencyFailuresLeft > 0
+        let isFailingService =
+            unit == JobSetup.service && hosts[host].machine.defect == .failingService
+        if isFailingDependency { systemd.dependencyFailuresLeft -= 1 }
+        if isFailingDependency || isFailingService || tryFailCommand(of: unit, on: host) {
+            systemd[unit].hasProcesses = false
+            systemd[unit].result = .exitCode
+            return handleExit(of: unit, on: host)
         }
-        machine[unit].active = setup.set[unit].isTask ? .activating : .active
-        machine[unit].sub = .running
-        machine[unit].hadProcesses = unit == JobSetup.service
+        systemd[unit].active = setup.units[unit].isTask ? .activating : .active
+        systemd[unit].sub = .running
+        systemd[unit].hadProcesses = unit == JobSetup.service
         if unit == JobSetup.promotion {
-            machine[unit].sub = .exited
-            machine[unit].hasProcesses = false
+            systemd[unit].sub = .exited
+            systemd[unit].hasProcesses = false
         }
+    }
+
+    /// No stop command runs for a start that is interrupted.
+    private func cancelStart(of unit: UnitName, in systemd: Systemd) {
+        if !systemd[unit].isDown {
+            systemd[unit].active = .inactive
+            systemd[unit].hasProcesses = false
+        }
+        systemd[unit].sub = .dead
+        systemd[unit].queuedJob = nil
+    }
+
+    // Stopping.
+
+    private mutating func beginStop(of unit: UnitName, on host: Int) {
+        let systemd = hosts[host].machine.systemd
+        if unit == JobSetup.service { systemd.runsOnlyStopCommand = !systemd[unit].hasProcesses }
+        systemd[unit].active = .deactivating
+        systemd[unit].sub = .other("stop")
+        systemd[unit].hasProcesses = unit.isService
+        scheduleNextStep(of: unit, on: host)
     }
 
     private mutating func finishStop(of unit: UnitName, on host: Int) {
-        let machine = hosts[host].machine
-        let fails = (unit.isMount && machine.defect == .busyMount) || fails(unit, on: host)
-        machine[unit].active = fails ? (unit.isMount ? .active : .failed) : .inactive
-        machine[unit].sub = .dead
-        machine[unit].hasProcesses = unit == JobSetup.timed
-        machine[unit].queuedJob = machine[unit].queuedJob == .stop ? nil : .start
-        machine[unit].mainExit = .clean
-        if fails { machine[unit].result = .exitCode }
-        if unit == JobSetup.promotion, !fails {
-            machine.isPrimary = false
-            machine[unit].lastStart.isUndone = true
+        let systemd = hosts[host].machine.systemd
+        let isBusyMount = unit.isMount && hosts[host].machine.defect == .busyMount
+        if isBusyMount || tryFailCommand(of: unit, on: host) {
+            // A mount that cannot be unmounted stays in use.
+            systemd[unit].active = unit.isMount ? .active : .failed
+            systemd[unit].result = .exitCode
+        } else {
+            systemd[unit].active = .inactive
+            if unit == JobSetup.promotion {
+                systemd.isPrimary = false
+                systemd[unit].lastStart.isUndone = true
+            }
         }
+        systemd[unit].sub = .dead
+        systemd[unit].hasProcesses = unit == JobSetup.timedService
+        systemd[unit].queuedJob = systemd[unit].queuedJob == .stop ? nil : .start
+        systemd[unit].mainExit = .clean
     }
 
-    mutating func endUnasked(_ unit: UnitName, on host: Int) {
-        let machine = hosts[host].machine
-        let state = machine[unit]
-        let wasStopping = state.queuedJob == .stop || state.active == .deactivating
+    /// Handles a unit whose processes have ended by themselves, or were killed.
+    private mutating func handleExit(of unit: UnitName, on host: Int) {
+        let systemd = hosts[host].machine.systemd
+        let state = systemd[unit]
         if unit == JobSetup.service, setup.definition.kind == .script, state.active == .active {
-            machine[unit].sub = .exited
-            machine[unit].result = .success
+            systemd[unit].sub = .exited
+            systemd[unit].result = .success
             return
         }
-        machine[unit].active = state.result == .success ? .inactive : .failed
-        machine[unit].sub = .dead
-        if state.active == .activating, !wasStopping { machine[unit].queuedJob = nil }
-        machine[unit].hasEndedItself = !wasStopping
+        let wasStopping = state.queuedJob == .stop || state.active == .deactivating
+        systemd[unit].active = state.result == .success ? .inactive : .failed
+        systemd[unit].sub = .dead
+        systemd[unit].hasEndedItself = !wasStopping
         guard !wasStopping else { return }
-        if unit == JobSetup.dependency, setup.definition.relation == .bindsTo,
-            !machine[JobSetup.service].isDown
-        {
-            passOn(.stop, on: host)
-        }
-        let rule = unit == JobSetup.dependency ? .onFailure : setup.set[unit].restart
-        if rule == .always || (rule == .onFailure && state.result != .success) {
-            machine[unit].active = .activating
-            machine[unit].sub = .autoRestart
-            machine.dueAt[unit] = now + Self.second
+        if state.active == .activating { systemd[unit].queuedJob = nil }
+        if unit == JobSetup.dependency { stopBoundService(on: host) }
+        let policy = unit == JobSetup.dependency ? .onFailure : setup.units[unit].restart
+        if policy == .always || (policy == .onFailure && state.result != .success) {
+            systemd[unit].active = .activating
+            systemd[unit].sub = .autoRestart
+            systemd.nextStepAt[unit] = now + Self.unitRestartDelay
         } else if unit == JobSetup.service {
-            machine.isLeftDown = rule == .no || state.mainExit == .clean
+            systemd.isServiceLeftDown = policy == .no || state.mainExit == .clean
         }
-    }
-
-    mutating func duration(on host: Int) -> Moment {
-        let usual = jobDice.pickLog(100_000...50_000_000)
-        guard injectsFaults, plan.has(.unit), jobDice.one(in: 8),
-            strikes(.unit, on: host, "the next step of a unit is late")
-        else { return usual }
-        return jobDice.pickLog(Self.second / 10...Self.unitTimeout)
-    }
-
-    private mutating func fails(_ unit: UnitName, on host: Int) -> Bool {
-        injectsFaults && plan.has(.unit) && !unit.isTarget && jobDice.one(in: 8)
-            && strikes(.unit, on: host, "a command of \(unit) fails")
     }
 }

@@ -5,36 +5,45 @@ import JobHost
 import JobRules
 import Paxos
 
+// The virtual IP that the command of `electctl run` holds in a world with `JobFeature.heldAddress`.
+
 extension World {
-    // The virtual IP.
+    private static let virtualIP = "192.0.2.1"
+    /// For how long after the end of the lease the kernel may keep an address that nobody removes.
+    private static let virtualIPExpiryDelay = Span.milliseconds(1500)
 
-    mutating func holdAddress(on host: Int) {
+    mutating func holdVirtualIP(on host: Int) {
         let machine = hosts[host].machine
-        guard setup.has(.heldAddress), machine.isConnected, !machine.isAddressHeld else { return }
-        machine.isAddressHeld = true
-        hosts[host].process?.job.control.holdAddress("192.0.2.1", on: Self.addressConnection)
-        stepJobControl(host)
+        guard setup.has(.heldAddress), machine.isHoldOpen, !machine.program.holdsVirtualIP else {
+            return
+        }
+        machine.program.holdsVirtualIP = true
+        hosts[host].process?.job.control.holdAddress(Self.virtualIP, on: JobConnection.virtualIP)
+        stepJobControl(on: host)
     }
 
-    mutating func releaseAddress(on host: Int) {
-        guard hosts[host].machine.isAddressHeld else { return }
-        hosts[host].machine.isAddressHeld = false
-        hosts[host].process?.job.control.holdAddress(nil, on: Self.addressConnection)
+    mutating func releaseVirtualIP(on host: Int) {
+        let program = hosts[host].machine.program
+        guard program.holdsVirtualIP else { return }
+        program.holdsVirtualIP = false
+        hosts[host].process?.job.control.holdAddress(nil, on: JobConnection.virtualIP)
     }
 
-    /// The holder is killed, so it cannot remove the address.
-    mutating func abandonAddress(on host: Int) {
-        let machine = hosts[host].machine
-        guard machine.isAddressHeld, machine.exitAt == nil, let lease = leaseOnPage(host),
+    /// The holder is killed, so its connection closes although the address is still in use.
+    mutating func abandonVirtualIP(on host: Int) {
+        let program = hosts[host].machine.program
+        guard program.holdsVirtualIP, program.exitsAt == nil, let lease = leaseOnPage(of: host),
             let process = hosts[host].process, !process.isPaused
         else { return }
-        machine.isAddressHeld = false
-        machine.abandonedAddress = (lease.epoch, lease.validUntil + .milliseconds(1500))
-        process.job.control.close(Self.addressConnection)
+        program.holdsVirtualIP = false
+        program.abandonedVirtualIP = (lease.epoch, lease.validUntil + Self.virtualIPExpiryDelay)
+        process.job.control.close(JobConnection.virtualIP)
     }
 
-    func hasAbandonedAddress(_ host: Int) -> Bool {
-        guard let address = hosts[host].machine.abandonedAddress else { return false }
-        return address.epoch == leaseOnPage(host)?.epoch && local(host) < address.until
+    /// Whether an address that was abandoned in the host's present epoch has not expired yet.
+    func hasAbandonedVirtualIP(_ host: Int) -> Bool {
+        guard let address = hosts[host].machine.program.abandonedVirtualIP else { return false }
+        return address.epoch == leaseOnPage(of: host)?.epoch
+            && localTime(on: host) < address.expiresAt
     }
 }

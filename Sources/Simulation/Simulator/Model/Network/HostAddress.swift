@@ -2,53 +2,49 @@
 
 import ElectTypes
 import Election
-import Paxos
-import RecordFormat
 import Session
-import Wire
 
-// Hosts are upgraded one at a time. Each new release supports one more protocol version, and one
-// version is common to all. Operators raise the version in the decree, usually too early.
+/// One of the addresses that a host can have. As in a real cluster, decrees hold it as text, and
+/// sessions as a socket address:
+///
+///     host n3, first address    n3:7377      10.0.0.2:7377
+///     host n3, address 2        n3.2:7377    10.2.0.2:7377
+struct HostAddress: Hashable, Sendable {
+    /// The number of the address with which every host begins.
+    static let firstNumber = 0
+    /// How many addresses each host can have.
+    static let countPerHost = 4
+    private static let port: UInt16 = 7377
 
-extension World {
-    static let newestVersion: UInt8 = 4
-}
-
-struct Place: Hashable, Sendable {
     let host: Int
-    /// 0 is the first address.
     let number: Int
 
-    init(_ host: Int, _ number: Int = 0) {
+    init(host: Int, number: Int = firstNumber) {
         self.host = host
         self.number = number
     }
 
-    var text: String { number == 0 ? "n\(host + 1):7377" : "n\(host + 1).\(number):7377" }
-
-    init?(_ text: String) {
-        let parts = text.dropFirst().prefix { $0 != ":" }.split(separator: ".")
-        guard let name = parts.first.flatMap({ Int($0) }), parts.count <= 2 else { return nil }
-        let number = parts.count == 2 ? Int(parts[1]) : 0
-        guard let number, name >= 1 else { return nil }
-        self.init(name - 1, number)
-    }
-
-    init?(_ endpoint: SocketAddress) {
-        self.init(Int(endpoint.low & 0xffff), Int(endpoint.low >> 16 & 0xff))
-        guard self.endpoint == endpoint else { return nil }
+    var text: String {
+        let suffix = number == Self.firstNumber ? "" : ".\(number)"
+        return "\(hostLabel(host))\(suffix):\(Self.port)"
     }
 
     var endpoint: SocketAddress {
-        SocketAddress(
-            ipv4: (10, UInt8(number), UInt8(host >> 8 & 255), UInt8(host & 255)),
-            port: 7377
-        )
+        SocketAddress(ipv4: (10, UInt8(number), 0, UInt8(host)), port: Self.port)
     }
 }
 
-extension World {
-    func owner(of endpoint: SocketAddress) -> Int? {
-        hosts.indices.first { hosts[$0].place.endpoint == endpoint }
+/// The simulated name service, which knows every address that a host of a world can have.
+enum Resolver {
+    private static let addresses = (0..<Plan.hostCountMax).flatMap { host in
+        (0..<HostAddress.countPerHost).map { HostAddress(host: host, number: $0) }
     }
+    private static let byText = Dictionary(uniqueKeysWithValues: addresses.map { ($0.text, $0) })
+    private static let byEndpoint = Dictionary(
+        uniqueKeysWithValues: addresses.map { ($0.endpoint, $0) }
+    )
+
+    static func address(named text: String) -> HostAddress? { byText[text] }
+
+    static func address(at endpoint: SocketAddress) -> HostAddress? { byEndpoint[endpoint] }
 }

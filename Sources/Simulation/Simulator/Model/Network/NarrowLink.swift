@@ -1,23 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
 import Paxos
-import Session
 
-// The profile `narrow`: links with a rate and a queue, and decrees of every permitted length.
-
-/// A link that sends one datagram after another, and drops those for which its queue has no room.
-struct NarrowLink: Sendable {
+/// A slow link between a host and the network, as the profile `narrow` has them. It sends one datagram
+/// after another, and drops those for which its queue has no room.
+struct NarrowLink: Sendable, CustomStringConvertible {
     let host: Int
-    /// Whether it carries what the host sends, or what the host receives.
+    /// Whether the link carries what the host sends, rather than what it receives.
     let isUplink: Bool
     let bitsPerSecond: Int64
     let queueBytes: Int64
-    private var freeAt: Moment = 0
+    /// When the link will have sent everything in its queue.
+    private var idleAt = Moment.zero
 
-    /// Of Ethernet, IP and UDP.
+    /// The headers of Ethernet, IP and UDP.
     private static let headerBytes: Int64 = 42
+    private static let bitsPerByte: Int64 = 8
 
     init(host: Int, isUplink: Bool, bitsPerSecond: Int64, queueBytes: Int64) {
         self.host = host
@@ -26,46 +25,54 @@ struct NarrowLink: Sendable {
         self.queueBytes = queueBytes
     }
 
-    /// The links of a world. Each has room for the heartbeats to all hosts, and queues at most 50 ms
-    /// beyond that.
-    static func some(hosts: Int, _ dice: inout Dice) -> [NarrowLink] {
+    /// Draws links for the first host and for about half of the others. Each queue has room for one
+    /// full datagram and the heartbeats to all hosts, and for at most 50 ms of traffic beyond that.
+    static func random(hostCount: Int, _ dice: inout Dice) -> [NarrowLink] {
+        let lowestRatePerHost: Int64 = 200_000
+        let highestRate: Int64 = 20_000_000
+        let datagramBytes: Int64 = 2000
+        let heartbeatBytes: Int64 = 400
         let isUplink = dice.one(in: 2)
-        let count = Int64(hosts)
-        return (0..<hosts).compactMap { host in
+        return (0..<hostCount).compactMap { host in
             guard host == 0 || dice.one(in: 2) else { return nil }
-            let rate = dice.pickLog(200_000 * count...20_000_000)
-            let queue = 2000 + 400 * count + dice.pick(0...rate / 8 / 20)
+            let rate = dice.pickLog(lowestRatePerHost * Int64(hostCount)...highestRate)
+            let bytesIn50Milliseconds = rate / bitsPerByte / 20
+            let spareBytes = dice.pick(0...bytesIn50Milliseconds)
             return NarrowLink(
                 host: host,
                 isUplink: isUplink,
                 bitsPerSecond: rate,
-                queueBytes: queue
+                queueBytes: datagramBytes + heartbeatBytes * Int64(hostCount) + spareBytes
             )
         }
     }
 
-    /// Returns how long the datagram is delayed; nil if it is dropped.
-    mutating func pass(bytes: Int, at now: Moment) -> Int64? {
-        let end = max(freeAt, now) + time(for: Int64(bytes) + Self.headerBytes)
-        guard end - now <= time(for: queueBytes) else { return nil }
-        freeAt = end
-        return end - now
+    func carries(_ packet: Packet) -> Bool { host == (isUplink ? packet.from : packet.to) }
+
+    /// Returns how long the link delays a datagram of this length, or nil if it drops the datagram.
+    mutating func enqueue(byteCount: Int, at now: Moment) -> Span? {
+        let sentAt = max(idleAt, now) + timeToSend(Int64(byteCount) + Self.headerBytes)
+        guard sentAt - now <= timeToSend(queueBytes) else { return nil }
+        idleAt = sentAt
+        return sentAt - now
     }
 
-    private func time(for bytes: Int64) -> Int64 { bytes * 8_000_000_000 / bitsPerSecond }
+    private func timeToSend(_ byteCount: Int64) -> Span {
+        Span.seconds(byteCount * Self.bitsPerByte) / bitsPerSecond
+    }
 
-    var summary: String {
-        "\(isUplink ? "from" : "to") n\(host + 1): \(bitsPerSecond / 1000) kbit/s, "
+    var description: String {
+        "\(isUplink ? "from" : "to") \(hostLabel(host)): \(bitsPerSecond / 1000) kbit/s, "
             + "a queue of \(queueBytes) bytes"
     }
 }
 
 extension World {
-    /// Returns how long narrow links delay the packet; nil if one of them drops it.
-    mutating func queueTime(of packet: Packet) -> Int64? {
-        guard case .sealed(let datagram) = packet.content,
-            let at = links.firstIndex(where: { $0.host == ($0.isUplink ? packet.from : packet.to) })
-        else { return 0 }
-        return links[at].pass(bytes: datagram.bytes.count, at: now)
+    /// Returns how long a narrow link delays the packet, or nil if the link drops it.
+    mutating func enqueueOnNarrowLink(_ packet: Packet) -> Span? {
+        guard case .encrypted(let datagram) = packet.content,
+            let index = narrowLinks.firstIndex(where: { $0.carries(packet) })
+        else { return .zero }
+        return narrowLinks[index].enqueue(byteCount: datagram.bytes.count, at: now)
     }
 }

@@ -1,86 +1,88 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
 import Paxos
-import Session
 import Wire
 
-extension Packet {
-    var kind: MessageKind? {
-        let bytes: [UInt8]? =
-            switch content {
-            case .letter(let letter, _): letter.bytes
-            case .sealed(let datagram): datagram.message
-            case .first, .second: nil
-            }
-        return bytes.flatMap(World.decode).flatMap { MessageKind($0.body) }
-    }
-}
-
-struct Packet {
-    let from: Int
-    let to: Int
-    var content: Content
-    let sent: Moment
-    var damage = Damage.none
-    /// Numbers of addresses (`Place`).
-    var source = 0
-    var target = 0
-
+/// A UDP packet on its way from one host to another.
+struct Packet: CustomStringConvertible {
     enum Content {
-        /// Sketched sessions.
-        case first(session: Int)
-        case second(session: Int, run: UInt64)
-        case letter(SketchedMessage, session: Int)
-        case sealed(Datagram)
+        /// The first message of a sketched handshake. `session` is an index of `sketchedSessions`.
+        case initiation(session: Int)
+        /// The second message of a sketched handshake, with the run of the responder.
+        case response(session: Int, run: UInt64)
+        case sketched(SketchedMessage, session: Int)
+        /// Anything that a real session sends.
+        case encrypted(Datagram)
     }
 
     enum Damage {
-        case none
-        case flipped
-        case cut
+        case flippedBits
+        case truncated
     }
 
-    var text: String {
-        let road = "n\(from + 1) -> n\(to + 1)"
-        switch content {
-        case .first: return "\(road) handshake"
-        case .second: return "\(road) handshake answered"
-        case .letter(let letter, _):
-            let again = letter.attempt > 0 ? " (again, \(letter.attempt))" : ""
-            guard let message = letter.patchText ?? World.decode(letter.bytes)?.description else {
-                return "\(road) \(letter.bytes.count) bytes"
+    let from: Int
+    let to: Int
+    var content: Content
+    let sentAt: Moment
+    var damage: Damage?
+    /// Which of the sender's addresses the packet comes from, and which of the receiver's it goes to.
+    var sourceAddressNumber = HostAddress.firstNumber
+    var targetAddressNumber = HostAddress.firstNumber
+
+    var path: NetworkPath { NetworkPath(from: from, to: to) }
+
+    var sourceAddress: HostAddress { HostAddress(host: from, number: sourceAddressNumber) }
+
+    /// The replica's message in this packet; nil for a handshake, a fragment or a patch.
+    var message: Message? {
+        let bytes: [UInt8]? =
+            switch content {
+            case .sketched(let sketched, _): sketched.bytes
+            case .encrypted(let datagram): datagram.plaintext
+            case .initiation, .response: nil
             }
-            return "\(road) \(message)\(again)"
-        case .sealed(let datagram):
-            return "\(road) datagram \(datagram.serial), \(datagram.bytes.count) bytes"
+        guard let bytes,
+            case .message(let message)? = try? Message.decode(bytes, digest: MixDigest.self)
+        else { return nil }
+        return message
+    }
+
+    var description: String { "\(hostLabel(from)) -> \(hostLabel(to)) \(contentDescription)" }
+
+    private var contentDescription: String {
+        switch content {
+        case .initiation: return "handshake"
+        case .response: return "handshake answered"
+        case .sketched(let sketched, _):
+            guard let text = sketched.patchDescription ?? message?.description else {
+                return "\(sketched.bytes.count) bytes"
+            }
+            return sketched.attempt > 0 ? "\(text) (again, \(sketched.attempt))" : text
+        case .encrypted(let datagram):
+            return "datagram \(datagram.serial), \(datagram.bytes.count) bytes"
         }
     }
 }
 
+/// An encoded message in a sketched session.
 struct SketchedMessage {
     var bytes: [UInt8]
-    /// For the trace, which cannot decode a patch.
-    var patchText: String?
-    /// The number of the message and how often it was sent before, for the trace.
+    /// Describes a message that is encoded as a patch, because the trace cannot decode one.
+    var patchDescription: String?
+    /// The number of the message, and how often it was sent before.
     let number: UInt64
     let attempt: Int
-    /// Whether handshake message 3 comes first. The initiator repeats it until it gets a reply.
-    let withThird: Bool
+    /// Whether the packet also carries the third message of the handshake, which the initiator
+    /// repeats until it gets a reply.
+    let completesHandshake: Bool
 }
 
+/// What a real session has sent.
 struct Datagram {
     var bytes: [UInt8]
-    /// Copies of a datagram have the same number.
+    /// Identifies the datagram. Its duplicates and replays have the same number.
     let serial: UInt64
-    /// The message that it carries; nil for a fragment or a handshake.
-    let message: [UInt8]?
-}
-
-extension World {
-    static func decode(_ bytes: [UInt8]) -> Message? {
-        let arrival = try? Message.decode(bytes, digest: MixDigest.self)
-        return if case .message(let message)? = arrival { message } else { nil }
-    }
+    /// The encoded message that it carries; nil for a fragment or a handshake.
+    let plaintext: [UInt8]?
 }

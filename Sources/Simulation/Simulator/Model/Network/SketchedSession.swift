@@ -1,57 +1,51 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
-import JobHost
-import JobRules
 import Paxos
-import Placement
-import RecordFormat
-import Session
-import Wire
 
-/// The sketched session with another host, and the handshake that is under way.
-struct Link {
-    var session: Int?
-    /// The session for the next message only, because its initiator has heard nothing there.
-    var replyOn: Int?
-    var opening: Int?
-    var suspected: Moment?
-    /// The address from which the newest packet came, and when that packet was sent.
-    var heardFrom = 0
-    var heardAt: Moment = 0
+/// A session without cryptography. Most worlds use these, because they are much faster than real
+/// sessions, and are enough as long as no attacker reads the packets.
+///
+///     initiator ── initiation ─────────────────────────▶ responder
+///               ◀───────────────────────── response ──
+///               ── Hello, completing the handshake ────▶
+///               ◀──────────────────────────── Hello ──
+///
+/// The session ends with the process at either end.
+struct SketchedSession {
+    struct End {
+        let host: Int
+        /// The authenticated identity. A host that loses its disk later is another node.
+        var node: NodeID
+        /// The process that takes part; nil until the responder has received the initiation.
+        var run: UInt64?
+        /// When the session began, on this end's own clock (R23b).
+        var startedAt = Instant.zero
+        var isEstablished = false
+    }
+
+    var initiator: End
+    var responder: End
+    /// Whether the initiator has received a message, and so knows that the handshake is complete.
+    var isConfirmed = false
+    /// When the responder last sent its Hello.
+    var lastHelloAt = Moment.zero
+
+    /// The identity of the host at the other end.
+    func peer(of host: Int) -> NodeID { initiator.host == host ? responder.node : initiator.node }
 }
 
-/// A session without cryptography, which is enough if no attacker reads the packets.
-struct SessionSketch {
-    let initiator: Int
-    let responder: Int
-    let initiatorRun: UInt64
-    var responderRun: UInt64 = 0
-    /// The start of the session at each end, by its own clock (R23b).
-    let begun: Instant
-    var answered = Instant.zero
-    var isInitiated = false
-    var isResponded = false
-    /// Whether the initiator has received a message.
-    var isHeard = false
-    /// When the responder last repeated its Hello.
-    var greeted: Moment = -1 << 40
-
-    /// The authenticated nodes. A host that loses its disk later is another node.
-    let initiatorNode: NodeID
-    var responderNode: NodeID
-
-    init(
-        initiator: Int,
-        responder: Int,
-        run: UInt64,
-        begun: Instant,
-        nodes: (NodeID, NodeID)
-    ) {
-        (initiatorNode, responderNode) = nodes
-        self.initiator = initiator
-        self.responder = responder
-        initiatorRun = run
-        self.begun = begun
-    }
+/// What a daemon with sketched sessions knows about one other host. Each session is given by its
+/// index in `World.sketchedSessions`.
+struct PeerLink {
+    var establishedSession: Int?
+    /// The session for the next message only, because its initiator still waits for a reply there.
+    var replySession: Int?
+    /// The session whose handshake this daemon has begun and not yet finished.
+    var openHandshake: Int?
+    /// When the daemon last suspected that the established session is dead.
+    var suspectedAt: Moment?
+    /// The address from which the newest packet came, and when that packet was sent.
+    var addressNumber = HostAddress.firstNumber
+    var newestPacketSentAt = Moment.zero
 }

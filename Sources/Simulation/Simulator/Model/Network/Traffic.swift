@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
-import JobRules
 import Paxos
 
+/// What a host has sent to other members while the cluster was idle.
 struct Traffic: Hashable {
-    var messages: Int64 = 0
-    var bytes: Int64 = 0
+    var messageCount = 0
+    var byteCount = 0
 }
 
 extension World {
-    mutating func count(_ host: Int, _ bytes: Int, to node: NodeID) {
-        guard let newest = history.newest, newest.state.member(hosts[host].node) != nil,
-            newest.state.member(node) != nil
+    /// Counts a message, unless it comes from or goes to a host that is not a member. Such a host keeps
+    /// asking to join, so it is not idle.
+    mutating func countIdleTraffic(byteCount: Int, from host: Int, to receiver: NodeID) {
+        guard let state = history.newest?.state, state.member(hosts[host].node) != nil,
+            state.member(receiver) != nil
         else { return }
-        hosts[host].idle.messages += 1
-        hosts[host].idle.bytes += Int64(bytes)
+        hosts[host].idleTraffic.messageCount += 1
+        hosts[host].idleTraffic.byteCount += byteCount
     }
 }

@@ -1,74 +1,77 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
 import Paxos
 import Session
-import Wire
 
-// A host gets another address, and no other host is told. Its next messages show the address:
+// How daemons find a host that has got another address. Nobody tells them, but the host's next
+// packets show the new address:
 //
 //     n3 ── moves ──▶ n3.2      heartbeats for n3 are lost
-//     n3.2 ── canvass ──▶ n1    decrypted: n3 is at n3.2, and n1 answers there
-//     n1: a decree, `address`   all others use that address as well
-//
-// Two hosts that move at the same time cannot always find each other, so no property requires it.
-
-extension Host {
-    var place: Place { Place(index, move) }
-}
+//     n3.2 ── canvass ──▶ n1    n1 sees that n3 is at n3.2, and answers there
+//     n1 proposes a decree      all other hosts use that address as well
 
 extension World {
-    func isWritten(_ place: Place, of host: Int, in decree: Decree?) -> Bool {
-        decree?.state.member(named: hosts[host].node.name)?.allAddresses.contains(place.text)
-            ?? false
+    /// Whether the packets of a host go to the present address of its peer.
+    func sendsToPresentAddress(from host: Int, to peer: Int) -> Bool {
+        hosts[peer].hasFirstAddress
+            || hosts[host].process?.peers[peer].addressNumber == hosts[peer].addressNumber
+            || isPresentAddress(of: peer, in: hosts[host].page.decree)
     }
 
-    /// Replies go to the source address of the newest packet.
-    mutating func recordSource(of packet: Packet) {
+    /// Whether a host has the present address of its peer on disk, and so keeps it over a restart.
+    func hasStoredAddress(of peer: Int, on host: Int) -> Bool {
+        isPresentAddress(of: peer, in: hosts[host].record?.decided)
+    }
+
+    func isPresentAddress(of host: Int, in decree: Decree?) -> Bool {
+        let member = decree?.state.member(named: hosts[host].node.name)
+        return member?.allAddresses.contains(hosts[host].address.text) ?? false
+    }
+
+    /// A sketched session, like a real one, replies to the source address of the newest packet.
+    func rememberSource(of packet: Packet) {
         guard plan.has(.move), let process = hosts[packet.to].process,
-            packet.sent >= process.links[packet.from].heardAt
+            packet.sentAt >= process.peers[packet.from].newestPacketSentAt
         else { return }
-        process.links[packet.from].heardAt = packet.sent
-        process.links[packet.from].heardFrom = packet.source
+        process.peers[packet.from].newestPacketSentAt = packet.sentAt
+        process.peers[packet.from].addressNumber = packet.sourceAddressNumber
     }
 
-    /// Reports an address that the decree does not have, by the daemon's own rule.
-    mutating func recordPlace(_ host: Int, of node: NodeID, _ place: Place) {
-        guard plan.has(.move) || plan.isSealed, let process = hosts[host].process,
-            process.isStarted, !process.isPaused
+    /// Tells the replica if a node sends from an address that the decree lacks, or no longer does.
+    mutating func observe(_ address: HostAddress, of node: NodeID, on host: Int) {
+        guard plan.has(.move) || plan.usesRealSessions, let process = hosts[host].process,
+            process.isResponsive
         else { return }
         let decree = hosts[host].page.decree
-        let news = process.observedAddresses.observe(place, of: node) {
-            decree?.state.member(node)?.addresses.map { [Place($0)].compactMap(\.self) }
+        let change = process.observedAddresses.observe(address, of: node) {
+            decree?.state.member(node)?.addresses.map { text in
+                Resolver.address(named: text).map { [$0] } ?? []
+            }
         }
-        switch news {
-        case .elsewhere: step(host, .located(node, address: place.text))
+        switch change {
+        case .elsewhere: step(host, .located(node, address: address.text))
         case .found: step(host, .located(node, address: nil))
         case nil: break
         }
     }
 
-    /// If a new decree has other addresses, the host uses them, and may report earlier ones again.
-    mutating func lookElsewhere(_ host: Int, than old: Decree?) {
-        let new = hosts[host].page.decree
-        guard new?.id != old?.id else { return }
-        let now = new?.state.members ?? []
-        let before = old?.state.members ?? []
-        let isSame =
-            now.map(\.id) == before.map(\.id)
-            && now.map(\.allAddresses) == before.map(\.allAddresses)
-        if isSame { return }
+    /// If the decree on the host's page has changed any address, the host forgets which addresses it
+    /// has reported, and restarts its open handshakes with the members that have moved.
+    mutating func adoptNewAddresses(on host: Int, since previous: Decree?) {
+        let current = hosts[host].page.decree
+        guard current?.id != previous?.id else { return }
+        let members = current?.state.members ?? []
+        let isUnchanged = members.elementsEqual(previous?.state.members ?? []) {
+            $0.id == $1.id && $0.allAddresses == $1.allAddresses
+        }
+        guard !isUnchanged else { return }
         hosts[host].process?.observedAddresses.reset()
-        for member in now where member.allAddresses != old?.state.member(member.id)?.allAddresses {
-            for other in hosts.indices where hosts[other].node == member.id {
-                beginAnew(host, other)
+        for member in members
+        where member.allAddresses != previous?.state.member(member.id)?.allAddresses {
+            for peer in hosts.indices where hosts[peer].node == member.id {
+                restartOpenHandshake(from: host, to: peer)
             }
         }
-    }
-
-    /// Whether the host has the present address of the other one on its disk.
-    func knows(_ host: Int, _ other: Int) -> Bool {
-        isWritten(hosts[other].place, of: other, in: hosts[host].record?.decided)
     }
 }

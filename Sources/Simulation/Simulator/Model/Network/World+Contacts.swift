@@ -4,63 +4,65 @@ import ElectTypes
 import Election
 import Paxos
 import Session
-import Wire
 
-extension Contact {
-    fileprivate var endpoints: [SocketAddress] { addresses.compactMap { Place($0)?.endpoint } }
-}
+// With whom a daemon keeps real sessions. The product's `Contact.all` decides that from the decree.
 
 extension World {
-    mutating func reach(_ host: Int) {
-        guard let process = hosts[host].process, let before = process.sessionLayer?.contacts,
-            let origin = process.record?.origin
+    /// Connects to the contacts that the host needs now, and gives up those that it no longer needs.
+    mutating func updateContacts(of host: Int) {
+        guard let process = hosts[host].process, let previous = process.sessionLayer?.contacts,
+            let origin = process.recordAtStart?.origin
         else { return }
-        let answer = process.answer(at: local(host))
+        let answer = process.answer(at: localTime(on: host))
         process.sessionLayer?.sessions.lease = answer.decree?.state.settings.lease ?? .zero
-        let wanted = Contact.all(
+        let contacts = Contact.all(
             decree: answer.decree,
             isLed: answer.standing != .unsure,
             origin: origin,
-            join: join(of: host),
+            join: joinAddresses(of: host),
             me: hosts[host].node
         )
-        guard wanted != before else { return }
-        process.sessionLayer?.contacts = wanted
-        for former in before where !wanted.contains(former) {
-            if let node = former.node {
+        guard contacts != previous else { return }
+        process.sessionLayer?.contacts = contacts
+        for obsolete in previous where !contacts.contains(obsolete) {
+            if let node = obsolete.node {
                 process.sessionLayer?.sessions.setEndpoints([], of: node.key)
             } else {
-                process.sessionLayer?.sessions.abandon(former.endpoints)
+                process.sessionLayer?.sessions.abandon(obsolete.endpoints)
             }
         }
-        for contact in wanted { begin(host, with: contact) }
-        setSessionTimer(host)
+        for contact in contacts { connect(host, to: contact) }
+        setSessionTimer(on: host)
     }
 
-    /// The value of `Join=`. A founder lists the other founders, any other host lists all hosts.
-    private func join(of host: Int) -> [String] {
+    /// The value of `Join=`. A founder lists the other founders, and any other host lists all hosts.
+    private func joinAddresses(of host: Int) -> [String] {
         let owner = hosts[host].stateOwner
-        let listed = 0..<(owner < plan.founders ? plan.founders : plan.hosts)
-        return listed.filter { $0 != owner }.map { Place($0).text }
+        let listedCount = owner < plan.founderCount ? plan.founderCount : plan.hostCount
+        return (0..<listedCount).filter { $0 != owner }.map { HostAddress(host: $0).text }
     }
 
-    private mutating func begin(_ host: Int, with contact: Contact) {
+    private mutating func connect(_ host: Int, to contact: Contact) {
         guard let process = hosts[host].process else { return }
-        let at = local(host)
-        var endpoints = contact.endpoints
         let key = contact.node?.key
         if let key {
-            process.sessionLayer?.sessions.setEndpoints(endpoints, of: key)
-            guard !contact.isOnDemand, process.sessionLayer?.sessions.session(with: key) == nil
-            else { return }
-            endpoints = []
+            process.sessionLayer?.sessions.setEndpoints(contact.endpoints, of: key)
+            let hasSession = process.sessionLayer?.sessions.session(with: key) != nil
+            if contact.isOnDemand || hasSession { return }
         }
+        // For a known key, the sessions use the endpoints that were just set.
         let effects = process.sessionLayer?.sessions.begin(
-            at: endpoints,
+            at: key == nil ? contact.endpoints : [],
             expecting: key,
-            at: at,
+            at: localTime(on: host),
             using: &keyDice
         )
-        if let effects { attend(host, effects, nil) }
+        if let effects { perform(effects, on: host) }
+    }
+}
+
+extension Contact {
+    fileprivate var endpoints: [SocketAddress] {
+        addresses.compactMap { Resolver.address(named: $0)?.endpoint }
     }
 }

@@ -1,73 +1,88 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
 import Paxos
-import Session
 import Wire
 
+// Between the replica and its sessions. Every message is encoded and decoded by the real code, with
+// real sessions as well as with sketched ones.
+
 extension World {
-    /// A damaged message must not trap, even if a real session would drop it.
-    mutating func open(_ packet: Packet, _ bytes: [UInt8]) -> DecodedMessage? {
-        if case .none = packet.damage {
-            if let arrival = decode(bytes, on: packet.to) { return arrival }
-            violate("whatIsSentIsRead", "n\(packet.to + 1) cannot read \(bytes)")
-            return nil
+    mutating func send(_ envelope: Envelope, from host: Int) {
+        checkSent(envelope, by: host)
+        let bytes = envelope.encoded()
+        if ending.isIdle { countIdleTraffic(byteCount: bytes.count, from: host, to: envelope.to) }
+        if plan.usesRealSessions {
+            sendEncrypted(envelope, bytes, from: host)
+        } else {
+            sendSketched(envelope, bytes, from: host)
         }
-        if decode(bytes, on: packet.to) != nil, packet.damage == .cut {
-            violate("whatIsCutShortIsRefused", "n\(packet.to + 1) reads \(bytes)")
+    }
+
+    /// Hands a packet that a daemon has read from its socket to the right kind of session.
+    mutating func receive(_ packet: Packet) {
+        guard let process = hosts[packet.to].process else { return }
+        switch packet.content {
+        case .encrypted(let datagram): receiveEncrypted(datagram, in: packet, by: process)
+        case .initiation(let session): receiveInitiation(of: session, in: packet, by: process)
+        case .response(let session, let run):
+            receiveResponse(of: session, fromRun: run, in: packet, by: process)
+        case .sketched(let message, let session):
+            receiveSketched(message, session: session, in: packet, by: process)
         }
-        trace.record(now, packet.to, .damagedPacket, UInt64(bytes.count), "drops what was damaged")
+    }
+
+    /// Decodes bytes that have arrived as they were sent, which must succeed.
+    func decodeIntact(_ bytes: [UInt8], on host: Int) -> DecodedMessage? {
+        if let decoded = decode(bytes, on: host) { return decoded }
+        violate(.whatIsSentIsRead, "\(hostLabel(host)) cannot read \(bytes)")
         return nil
     }
 
-    /// Returns a message or an unusable patch; nil for anything else.
-    func decode(_ bytes: [UInt8], on host: Int) -> DecodedMessage? {
-        let bases =
-            abilities(of: host).isEmpty ? nil : hosts[host].process?.inspect { $0.patchBases }
-        let arrival = try? Message.decode(bytes, bases: bases ?? [], digest: MixDigest.self)
-        switch arrival {
-        case .message, .unusablePatch: return arrival
+    /// A real session would drop a damaged packet at once. A sketched one first shows it to the
+    /// decoder, which must not trap and must refuse a truncated message.
+    func dropDamaged(_ bytes: [UInt8], damage: Packet.Damage, on host: Int) {
+        if decode(bytes, on: host) != nil, damage == .truncated {
+            violate(.whatIsCutShortIsRefused, "\(hostLabel(host)) reads \(bytes)")
+        }
+        log(.damagedPacket, on: host, detail: bytes.count, "drops what was damaged")
+    }
+
+    /// Returns a message or an unusable patch, and nil for anything else.
+    private func decode(_ bytes: [UInt8], on host: Int) -> DecodedMessage? {
+        let bases = runsOlderRelease(host) ? nil : hosts[host].process?.inspect { $0.patchBases }
+        let decoded = try? Message.decode(bytes, bases: bases ?? [], digest: MixDigest.self)
+        switch decoded {
+        case .message, .unusablePatch: return decoded
         default: return nil
         }
     }
 
-    /// An older release drops a patch without a reply.
-    mutating func handleArrival(
-        _ arrival: DecodedMessage,
-        on host: Int,
-        from node: NodeID,
-        _ session: Instant
+    /// Gives a decoded message to the replica, as the host's release would have understood it.
+    mutating func deliver(
+        _ decoded: DecodedMessage,
+        to host: Int,
+        from sender: NodeID,
+        sessionStart: Instant
     ) {
-        if case .message(let message) = arrival {
-            hear(host, message, from: node, session)
-        } else if case .unusablePatch(let patch) = arrival, !abilities(of: host).isEmpty {
-            step(host, .unusablePatch(patch, from: node))
+        switch decoded {
+        case .message(var message):
+            if runsOlderRelease(host) { message.dropFieldsUnknownToOlderReleases() }
+            recordReceived(message, by: host, from: sender, sessionStart: sessionStart)
+            step(host, .received(message, from: sender, session: sessionStart))
+        case .unusablePatch(let patch):
+            // An older release knows no patches, and drops them without a reply.
+            if !runsOlderRelease(host) { step(host, .unusablePatch(patch, from: sender)) }
+        case .probe, .probeReply, .unknownKind: break
         }
     }
+}
 
-    mutating func read(_ host: Int, _ bytes: [UInt8], from node: NodeID, _ begun: Instant) {
-        guard let arrival = decode(bytes, on: host) else {
-            return violate("whatIsSentIsRead", "n\(host + 1) cannot read \(bytes)")
-        }
-        trace.record(now, host, .received, UInt64(bytes.count), "hears \(node): \(arrival.text)")
-        handleArrival(arrival, on: host, from: node, begun)
-    }
-
-    /// Gives a message to the replica. The checker follows R23 with code of its own, to compare the
-    /// replica with it.
-    mutating func hear(_ host: Int, _ message: Message, from node: NodeID, _ session: Instant) {
-        var message = message
-        if case .heartbeat(var heartbeat) = message.body, abilities(of: host).isEmpty {
-            // An older release skips these fields.
-            heartbeat.tableVersion = nil
-            heartbeat.changes = nil
-            message.body = .heartbeat(heartbeat)
-        }
-        mustRefuse = isForeign(message, to: host) ? node : nil
-        if let process = hosts[host].process, node != hosts[host].node {
-            recordReceived(host, process, message, from: node, session)
-        }
-        step(host, .received(message, from: node, session: session))
+extension Message {
+    fileprivate mutating func dropFieldsUnknownToOlderReleases() {
+        guard case .heartbeat(var heartbeat) = body else { return }
+        heartbeat.tableVersion = nil
+        heartbeat.changes = nil
+        body = .heartbeat(heartbeat)
     }
 }

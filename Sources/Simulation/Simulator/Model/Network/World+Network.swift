@@ -1,55 +1,68 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
 import Paxos
-import Session
-import Wire
+
+// The way of a packet through the network:
+//
+//     transmit ── cuts and other faults ──▶ propagate ── narrow links, delay ──▶ arrive
 
 extension World {
-    mutating func lost(_ packet: Packet) {
-        trace.record(now, packet.from, .packetLost, UInt64(packet.to), "lost: \(packet.text)")
+    /// How many inputs can wait for a paused daemon before its socket drops further packets.
+    private static let socketBufferCapacity = 200
+
+    /// Sends a packet to one of its receiver's addresses.
+    mutating func transmit(_ packet: Packet, toAddress number: Int) {
+        var packet = packet
+        packet.sourceAddressNumber = hosts[packet.from].addressNumber
+        packet.targetAddressNumber = number
+        networkDice = networkDiceByPath.next(for: packet.path.index(hostCount: plan.hostCount))
+        if cuts.contains(packet.path) || sickness?.drops(packet) == true {
+            return logLoss(of: packet)
+        }
+        if injectsFaults { return transmitWithFaults(packet) }
+        var delay = networkDice.pick(plan.packetDelay)
+        if let sickness { delay += sickness.delay(of: packet) }
+        propagate(packet, delay: delay)
     }
 
-    mutating func carry(_ packet: Packet, for delay: Int64) {
-        guard let wait = queueTime(of: packet) else { return lost(packet) }
-        queue.plan(.packet(packet), at: now + wait + delay)
+    /// Schedules the arrival of a packet, unless a narrow link drops it.
+    mutating func propagate(_ packet: Packet, delay: Span) {
+        guard let queueingDelay = enqueueOnNarrowLink(packet) else { return logLoss(of: packet) }
+        schedule(.packet(packet), after: queueingDelay + delay)
     }
 
     mutating func arrive(_ packet: Packet) {
-        // The host has moved since.
-        if packet.target != hosts[packet.to].move { return lost(packet) }
-        // A packet that was delayed by a fault ends with the faults.
-        if !injectsFaults, packet.sent < ending.faultsEndedAt,
-            now > ending.faultsEndedAt + plan.delay.upperBound
-        {
-            return
-        }
         let host = packet.to
-        guard let process = hosts[host].process, process.isStarted else {
-            if plan.has(.hint), hosts[host].process == nil { hint(packet) }
-            return
+        guard packet.targetAddressNumber == hosts[host].addressNumber else {
+            return logLoss(of: packet)
         }
-        if process.isPaused {
-            if process.inbox.count < 200 {
-                hosts[host].process?.inbox.append(.packet(packet))
-            }
-        } else {
+        guard !isDelayedBeyondFaults(packet) else { return }
+        guard let process = hosts[host].process else { return replyPortUnreachable(to: packet) }
+        guard process.isStarted else { return }
+        if !process.isPaused {
             receive(packet)
+        } else if process.inbox.count < Self.socketBufferCapacity {
+            process.inbox.append(.packet(packet))
         }
     }
 
-    /// No process has the port, so the receiver's kernel replies "port unreachable".
-    private mutating func hint(_ packet: Packet) {
-        let sender = packet.from
-        guard let process = hosts[sender].process, process.isStarted, !process.isPaused,
-            cuts[packet.to][sender] == 0, netDice.one(in: 2),
-            strikes(.hint, on: sender, "no process runs on n\(packet.to + 1)")
-        else { return }
-        step(sender, .unreachable(hosts[packet.to].node))
+    /// Such a packet is dropped, because the checks of progress assume that the faults are over.
+    private func isDelayedBeyondFaults(_ packet: Packet) -> Bool {
+        !injectsFaults && packet.sentAt < ending.faultsEndedAt
+            && now > ending.faultsEndedAt + plan.packetDelay.upperBound
     }
 
-    mutating func dispatch(_ packet: Packet) {
-        if finds(packet.from, packet.to) { transmit(packet, to: hosts[packet.to].move) }
+    /// With the fault `hint`, the kernel of a host without a daemon may answer by ICMP.
+    private mutating func replyPortUnreachable(to packet: Packet) {
+        guard plan.has(.hint), hosts[packet.from].process?.isResponsive == true,
+            !cuts.contains(packet.path.reversed), networkDice.one(in: 2),
+            tryInject(.hint, on: packet.from, "no process runs on \(hostLabel(packet.to))")
+        else { return }
+        step(packet.from, .unreachable(hosts[packet.to].node))
+    }
+
+    private func logLoss(of packet: Packet) {
+        log(.packetLost, on: packet.from, detail: packet.to, "lost: \(packet)")
     }
 }

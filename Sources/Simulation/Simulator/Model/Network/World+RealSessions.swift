@@ -6,148 +6,165 @@ import Paxos
 import Session
 import Wire
 
-// Real sessions, as in the daemon: Noise handshakes, encrypted datagrams, replay windows,
-// fragments. Only the keys come from the seed.
+// The shell around the daemon's real sessions, with their Noise handshakes, encryption, replay
+// windows and fragments. Only the keys and the random numbers come from the seed.
 
+/// A daemon's real sessions, and what their shell keeps beside them.
 struct SessionLayer {
     var sessions: Sessions
     /// Added to the number of each message. It differs between processes, because a peer may still
-    /// hold fragments of the previous process.
-    let firstNumber: UInt64
+    /// hold fragments from the previous process.
+    let firstMessageNumber: UInt64
     var contacts: [Contact] = []
-    var wakeAt: Moment?
-    /// The datagrams that have delivered a message.
-    var heard: Set<UInt64> = []
+    /// When the sessions' timer fires, if it is set.
+    var timerAt: Moment?
+    /// The serial numbers of the datagrams that have delivered a message.
+    var deliveredSerials: Set<UInt64> = []
 }
 
 extension World {
-    mutating func openSessions(_ host: Int) {
-        let secret = Self.secret(of: hosts[host].stateOwner, incarnation: hosts[host].incarnation)
-        guard let identity = StaticKey(bytes: secret),
-            let key = ClusterKey(bytes: [UInt8](repeating: 7, count: 32))
-        else { broken("32 bytes are not a key") }
+    private static let clusterKeyBytes = [UInt8](repeating: 7, count: SecretKey.length)
+
+    mutating func createSessionLayer(on host: Int) {
+        let secret = SecretKey(host: hosts[host].stateOwner, incarnation: hosts[host].incarnation)
+        guard let identity = StaticKey(bytes: secret.bytes),
+            let clusterKey = ClusterKey(bytes: Self.clusterKeyBytes)
+        else { broken("\(SecretKey.length) bytes are not a key") }
         let sessions = Sessions(
             identity: identity,
             name: hosts[host].node.name,
-            versions: hosts[host].versions,
-            ring: KeyRing(key),
+            versions: hosts[host].protocolVersions,
+            ring: KeyRing(clusterKey),
             using: &keyDice
         )
-        hosts[host].process?.sessionLayer = SessionLayer(
-            sessions: sessions,
-            firstNumber: keyDice.next()
-        )
+        let layer = SessionLayer(sessions: sessions, firstMessageNumber: keyDice.next())
+        hosts[host].process?.sessionLayer = layer
     }
 
-    mutating func seal(_ host: Int, _ envelope: Envelope, _ bytes: [UInt8]) {
-        guard let process = hosts[host].process, let line = process.sessionLayer else { return }
+    mutating func sendEncrypted(_ envelope: Envelope, _ bytes: [UInt8], from host: Int) {
+        guard let process = hosts[host].process,
+            let firstNumber = process.sessionLayer?.firstMessageNumber
+        else { return }
         let key = envelope.to.key
-        let at = local(host)
+        let time = localTime(on: host)
         let sealed = process.sessionLayer?.sessions.seal(
             bytes,
-            number: line.firstNumber &+ envelope.number,
+            number: firstNumber &+ envelope.number,
             to: key,
             isUrgent: envelope.isUrgent,
             transfer: envelope.transfer,
-            at: at
+            at: time
         )
-        let isWhole = bytes.count <= Sessions.unfragmentedBytesMax
-        if !isWhole { longMessages.insert(bytes) }
-        for one in sealed?.outgoing ?? [] { post(host, one, isWhole ? bytes : nil) }
-        if envelope.needsNewHandshake {
-            let effects = process.sessionLayer?.sessions.suspect(key, at: at, using: &keyDice)
-            if let effects { attend(host, effects, nil) }
+        let isFragmented = bytes.count > Sessions.unfragmentedBytesMax
+        if isFragmented { fragmentedMessages.insert(bytes) }
+        for datagram in sealed?.outgoing ?? [] {
+            send(datagram, from: host, plaintext: isFragmented ? nil : bytes)
         }
-        let demanded = process.sessionLayer?.sessions.connectOnDemand(key, at: at, using: &keyDice)
-        if let demanded { attend(host, demanded, nil) }
-        setSessionTimer(host)
+        if envelope.needsNewHandshake,
+            let effects = process.sessionLayer?.sessions.suspect(key, at: time, using: &keyDice)
+        {
+            perform(effects, on: host)
+        }
+        if let effects = process.sessionLayer?.sessions.connectOnDemand(
+            key,
+            at: time,
+            using: &keyDice
+        ) {
+            perform(effects, on: host)
+        }
+        setSessionTimer(on: host)
     }
 
-    private mutating func post(_ host: Int, _ outgoing: OutgoingDatagram, _ message: [UInt8]? = nil)
-    {
-        guard let to = owner(of: outgoing.endpoint) else { return }
-        serials += 1
-        let datagram = Datagram(bytes: outgoing.datagram, serial: serials, message: message)
-        let packet = Packet(from: host, to: to, content: .sealed(datagram), sent: now)
-        transmit(packet, to: hosts[to].move)
-        if plan.has(.replay), injectsFaults { record(packet) }
+    private mutating func send(_ outgoing: OutgoingDatagram, from host: Int, plaintext: [UInt8]?) {
+        guard let receiver = hosts.firstIndex(where: { $0.address.endpoint == outgoing.endpoint })
+        else { return }
+        datagramCount += 1
+        let datagram = Datagram(
+            bytes: outgoing.datagram,
+            serial: datagramCount,
+            plaintext: plaintext
+        )
+        let packet = Packet(from: host, to: receiver, content: .encrypted(datagram), sentAt: now)
+        transmit(packet, toAddress: hosts[receiver].addressNumber)
+        if plan.has(.replay), injectsFaults { captureAndReplay(packet) }
     }
 
-    mutating func unseal(_ packet: Packet, _ datagram: Datagram) {
+    mutating func receiveEncrypted(
+        _ datagram: Datagram,
+        in packet: Packet,
+        by process: DaemonProcess
+    ) {
         let host = packet.to
-        let before = hosts[host].process?.sessionLayer?.sessions.drops.total ?? 0
-        let effects = hosts[host].process?.sessionLayer?.sessions.receive(
+        let earlierDropCount = process.sessionLayer?.sessions.drops.total ?? 0
+        let effects = process.sessionLayer?.sessions.receive(
             datagram.bytes,
-            from: Place(packet.from, packet.source).endpoint,
-            at: local(host),
+            from: packet.sourceAddress.endpoint,
+            at: localTime(on: host),
             using: &keyDice
         )
         guard let effects else { return }
-        if let drops = hosts[host].process?.sessionLayer?.sessions.drops, drops.total > before {
-            trace.record(
-                now,
-                host,
-                .dropped,
-                datagram.serial,
-                "dropped: \(packet.text); in all \(drops)"
-            )
+        if let drops = process.sessionLayer?.sessions.drops, drops.total > earlierDropCount {
+            log(.dropped, on: host, detail: datagram.serial, "dropped: \(packet); in all \(drops)")
         }
-        attend(host, effects, datagram)
-        setSessionTimer(host)
+        perform(effects, on: host, causedBy: datagram)
+        setSessionTimer(on: host)
     }
 
-    mutating func attend(_ host: Int, _ effects: SessionEffects, _ datagram: Datagram?) {
-        guard let run = hosts[host].process?.run else { return }
-        for one in effects.outgoing { post(host, one) }
+    mutating func perform(
+        _ effects: SessionEffects,
+        on host: Int,
+        causedBy datagram: Datagram? = nil
+    ) {
+        guard let process = hosts[host].process else { return }
+        for outgoing in effects.outgoing { send(outgoing, from: host, plaintext: nil) }
         for event in effects.events {
-            guard let process = hosts[host].process, process.run == run, !process.isPaused else {
-                return
-            }
+            // Each step of the replica may end or pause the process.
+            guard hosts[host].process === process, !process.isPaused else { return }
             switch event {
             case .message(let bytes, let session, let source):
-                let node = NodeID(session.peer)
-                if let datagram {
-                    nothingIsHeardTwice(host, datagram)
-                    onlyWhatWasSentIsHeard(host, bytes, datagram)
+                let sender = NodeID(name: session.peer.name, key: session.peer.key)
+                if let datagram { checkDecrypted(bytes, from: datagram, on: host) }
+                if let address = Resolver.address(at: source) {
+                    observe(address, of: sender, on: host)
                 }
-                if let place = Place(source) { recordPlace(host, of: node, place) }
-                guard let process = hosts[host].process, process.run == run, !process.isPaused
-                else { return }
-                read(host, bytes, from: node, session.begun)
+                guard hosts[host].process === process, !process.isPaused else { return }
+                guard let decoded = decodeIntact(bytes, on: host) else { continue }
+                logArrival(of: decoded, byteCount: bytes.count, on: host, from: sender)
+                deliver(decoded, to: host, from: sender, sessionStart: session.begun)
             case .established(let session, _), .repeatHello(let session):
-                let node = NodeID(session.peer)
-                trace.record(now, host, .session, session.generation, "has a session with \(node)")
-                step(host, .connected(node))
-            case .reachedOurselves:
-                trace.record(now, host, .ownKey, 0, "has reached its own key")
+                let peer = NodeID(name: session.peer.name, key: session.peer.key)
+                log(.session, on: host, detail: session.generation, "has a session with \(peer)")
+                step(host, .connected(peer))
+            case .reachedOurselves: log(.ownKey, on: host, "has reached its own key")
             case .unexpectedPeer, .undecryptable, .ended: break
             }
         }
     }
 
-    mutating func setSessionTimer(_ host: Int) {
-        guard let process = hosts[host].process, let due = process.sessionLayer?.sessions.deadline
-        else {
-            return
-        }
-        let at = max(now + 1000, hosts[host].clock.moment(of: due))
-        if let set = process.sessionLayer?.wakeAt, set <= at { return }
-        process.sessionLayer?.wakeAt = at
-        queue.plan(.line(host: host, run: process.run), at: at)
+    mutating func setSessionTimer(on host: Int) {
+        guard let process = hosts[host].process,
+            let deadline = process.sessionLayer?.sessions.deadline
+        else { return }
+        let moment = max(now + .microseconds(1), hosts[host].clock.moment(of: deadline))
+        if let timerAt = process.sessionLayer?.timerAt, timerAt <= moment { return }
+        process.sessionLayer?.timerAt = moment
+        queue.schedule(.sessionTimer(host: host, run: process.run), at: moment)
     }
 
-    mutating func wakeSessions(_ host: Int, _ run: UInt64) {
+    mutating func fireSessionTimer(on host: Int, run: UInt64) {
         guard let process = hosts[host].process, process.run == run,
-            process.sessionLayer?.wakeAt == now
+            process.sessionLayer?.timerAt == now
         else { return }
-        process.sessionLayer?.wakeAt = nil
-        if process.isPaused {
-            process.sessionLayer?.wakeAt = now + plan.lease / 10
-            return queue.plan(.line(host: host, run: run), at: now + plan.lease / 10)
+        guard !process.isPaused else {
+            let retryAt = now + plan.lease / 10
+            process.sessionLayer?.timerAt = retryAt
+            return queue.schedule(.sessionTimer(host: host, run: run), at: retryAt)
         }
-        let at = local(host)
-        let effects = process.sessionLayer?.sessions.wake(at: at, using: &keyDice)
-        if let effects { attend(host, effects, nil) }
-        setSessionTimer(host)
+        process.sessionLayer?.timerAt = nil
+        let time = localTime(on: host)
+        if let effects = process.sessionLayer?.sessions.wake(at: time, using: &keyDice) {
+            perform(effects, on: host)
+        }
+        setSessionTimer(on: host)
     }
 }

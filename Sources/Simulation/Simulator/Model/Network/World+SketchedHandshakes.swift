@@ -2,56 +2,111 @@
 
 import Election
 import Paxos
-import Wire
+
+// How a `SketchedSession` is established. The timeouts imitate those of the real sessions.
 
 extension World {
-    func sender(of session: Int, to host: Int) -> NodeID {
-        let session = sessions[session]
-        return session.initiator == host ? session.responderNode : session.initiatorNode
-    }
+    /// An initiation is repeated at intervals that double from the first to the longest.
+    private static let firstRetryInterval = Span.milliseconds(10)
+    private static let longestRetryInterval = Span.milliseconds(500)
+    /// These attempts take about five seconds, after which a new handshake begins.
+    private static let attemptsPerHandshake = 14
+    private static let shortestSuspicionInterval = Span.seconds(1)
 
-    mutating func beginHandshake(_ host: Int, _ other: Int) {
-        guard let process = hosts[host].process, process.isStarted, !plan.isSealed,
-            process.links[other].opening == nil
+    mutating func beginHandshake(from host: Int, to peer: Int) {
+        guard let process = hosts[host].process, process.isStarted, !plan.usesRealSessions,
+            process.peers[peer].openHandshake == nil
         else { return }
-        let index = sessions.count
-        sessions.append(
-            SessionSketch(
-                initiator: host,
-                responder: other,
-                run: process.run,
-                begun: local(host),
-                nodes: (hosts[host].node, hosts[other].node)
-            )
+        let initiator = SketchedSession.End(
+            host: host,
+            node: hosts[host].node,
+            run: process.run,
+            startedAt: localTime(on: host)
         )
-        hosts[host].process?.links[other].opening = index
-        retry(index, 0)
+        let responder = SketchedSession.End(host: peer, node: hosts[peer].node)
+        let index = sketchedSessions.count
+        sketchedSessions.append(SketchedSession(initiator: initiator, responder: responder))
+        process.peers[peer].openHandshake = index
+        sendInitiation(of: index, attempt: 0)
     }
 
-    /// Repeats message 1 at growing intervals. After five seconds it begins a new handshake.
-    mutating func retry(_ index: Int, _ tries: Int) {
-        let session = sessions[index]
-        let host = session.initiator
-        guard let process = hosts[host].process, process.run == session.initiatorRun,
-            process.links[session.responder].opening == index
+    /// Gives up the handshake that is under way, if there is one, and begins another.
+    mutating func restartOpenHandshake(from host: Int, to peer: Int) {
+        guard hosts[host].process?.peers[peer].openHandshake.take() != nil else { return }
+        beginHandshake(from: host, to: peer)
+    }
+
+    /// Begins a handshake because the established session may be dead, but not too often.
+    mutating func suspectSession(from host: Int, to peer: Int) {
+        guard let process = hosts[host].process else { return }
+        if let last = process.peers[peer].suspectedAt, now - last < Self.shortestSuspicionInterval {
+            return
+        }
+        process.peers[peer].suspectedAt = now
+        beginHandshake(from: host, to: peer)
+    }
+
+    /// Sends the first message of a handshake that is still open, and schedules its repetition.
+    mutating func sendInitiation(of index: Int, attempt: Int) {
+        let host = sketchedSessions[index].initiator.host
+        let peer = sketchedSessions[index].responder.host
+        guard let process = hosts[host].process,
+            process.run == sketchedSessions[index].initiator.run,
+            process.peers[peer].openHandshake == index
         else { return }
-        if tries >= 14 {
-            hosts[host].process?.links[session.responder].opening = nil
-            return beginHandshake(host, session.responder)
+        guard attempt < Self.attemptsPerHandshake else {
+            return restartOpenHandshake(from: host, to: peer)
         }
         if !process.isPaused {
-            dispatch(
-                Packet(
-                    from: host,
-                    to: session.responder,
-                    content: .first(session: index),
-                    sent: now
-                )
-            )
+            sendToKnownAddress(.initiation(session: index), from: host, to: peer)
         }
-        queue.plan(
-            .retry(session: index, tries: tries + 1),
-            at: now + min(10_000_000 << Int64(tries), 500_000_000)
-        )
+        let interval = min(Self.firstRetryInterval * (1 << attempt), Self.longestRetryInterval)
+        schedule(.retryHandshake(session: index, attempt: attempt + 1), after: interval)
+    }
+
+    mutating func receiveInitiation(of index: Int, in packet: Packet, by process: DaemonProcess) {
+        let host = packet.to
+        if sketchedSessions[index].responder.run != process.run {
+            // An earlier process has already finished this handshake, so this is a late duplicate.
+            guard !sketchedSessions[index].initiator.isEstablished else { return }
+            sketchedSessions[index].responder.run = process.run
+            sketchedSessions[index].responder.node = hosts[host].node
+            sketchedSessions[index].responder.startedAt = localTime(on: host)
+        }
+        let content = Packet.Content.response(session: index, run: process.run)
+        let response = Packet(from: host, to: packet.from, content: content, sentAt: now)
+        transmit(response, toAddress: packet.sourceAddressNumber)
+    }
+
+    mutating func receiveResponse(
+        of index: Int,
+        fromRun responderRun: UInt64,
+        in packet: Packet,
+        by process: DaemonProcess
+    ) {
+        let session = sketchedSessions[index]
+        guard session.initiator.run == process.run, !session.initiator.isEstablished,
+            session.responder.run == responderRun
+        else { return }
+        sketchedSessions[index].initiator.isEstablished = true
+        process.peers[packet.from].establishedSession = index
+        process.peers[packet.from].openHandshake = nil
+        rememberSource(of: packet)
+        step(packet.to, .connected(hosts[packet.from].node))
+    }
+
+    /// Handles the third message at the responder. If it comes again, the initiator has missed the
+    /// responder's Hello, so the Hello is repeated.
+    mutating func receiveCompletion(of index: Int, in packet: Packet, by process: DaemonProcess) {
+        if !sketchedSessions[index].responder.isEstablished {
+            sketchedSessions[index].responder.isEstablished = true
+            process.peers[packet.from].establishedSession = index
+        } else if now - sketchedSessions[index].lastHelloAt >= Self.firstRetryInterval {
+            process.peers[packet.from].replySession = index
+        } else {
+            return
+        }
+        sketchedSessions[index].lastHelloAt = now
+        step(packet.to, .connected(hosts[packet.from].node))
     }
 }

@@ -2,49 +2,59 @@
 
 import Election
 
-/// One host's CLOCK_BOOTTIME. It starts anywhere, and its rate may change within the bound of R15
-/// (heartbeats and grants).
+/// One host's `CLOCK_BOOTTIME`. It starts at any reading, and its rate may change within the bound of
+/// R15 (heartbeats and grants).
 struct HostClock {
+    /// When the rate last changed, and what the clock showed then.
     private var anchor: Moment
-    private var reading: Int64
-    /// The error of the rate.
-    private(set) var ppm: Int64
+    private var reading: Instant
+    /// By how many parts per million the clock runs fast; negative if it runs slow.
+    private var ppm: Int64
 
-    init(at moment: Moment, reading: Int64, ppm: Int64) {
+    private static let million: Int64 = 1_000_000
+    /// About two years. Later deadlines, such as `Instant.never`, are brought forward to this distance.
+    private static let horizon = Span(nanoseconds: 1 << 56)
+    /// The most by which a conversion to true time can overshoot, because it rounds twice.
+    private static let roundingError = Span(nanoseconds: 2)
+
+    init(at moment: Moment, reading: Instant, ppm: Int64) {
         anchor = moment
         self.reading = reading
         self.ppm = ppm
     }
 
-    func now(at moment: Moment) -> Instant {
-        let gone = moment - anchor
-        return Instant(nanoseconds: reading + gone + scaled(gone, by: ppm, over: 1_000_000))
+    func reading(at moment: Moment) -> Instant {
+        let elapsed = moment - anchor
+        let error = Self.scale(elapsed, by: ppm, over: Self.million)
+        return reading + (elapsed + error)
     }
 
-    /// The first moment at which the clock shows `instant` or later.
+    /// Returns the first moment at which the clock shows `instant` or a later time.
     func moment(of instant: Instant) -> Moment {
-        guard instant.nanoseconds > reading else { return anchor }
-        // No event is planned more than 2⁵⁶ ns, or two years, after the last change of the rate.
-        let ahead = min(instant.nanoseconds - reading, 1 << 56)
-        var moment = anchor + scaled(ahead, by: 1_000_000, over: 1_000_000 + ppm) - 2
-        while now(at: moment).nanoseconds < reading + ahead { moment += 1 }
+        guard instant > reading else { return anchor }
+        let distance = min(instant - reading, Self.horizon)
+        let trueDistance = Self.scale(distance, by: Self.million, over: Self.million + ppm)
+        var moment = anchor + (trueDistance - Self.roundingError)
+        while reading(at: moment) < reading + distance { moment += .nanosecond }
         return max(moment, anchor)
     }
 
-    /// `time * factor / divisor`, whose product would overflow after hours.
-    private func scaled(_ time: Int64, by factor: Int64, over divisor: Int64) -> Int64 {
-        time / divisor * factor + time % divisor * factor / divisor
+    /// Changes the rate without making the reading jump.
+    mutating func setRate(ppm: Int64, at moment: Moment) {
+        reading = reading(at: moment)
+        anchor = moment
+        self.ppm = ppm
     }
 
-    /// The clock has stood still since `start`, as in a paused virtual machine.
-    mutating func stoodStill(from start: Moment, until end: Moment) {
-        reading = now(at: start).nanoseconds
+    /// Makes the clock lose the time between two moments, as in a paused virtual machine.
+    mutating func standStill(from start: Moment, until end: Moment) {
+        reading = reading(at: start)
         anchor = end
     }
 
-    mutating func run(ppm: Int64, from moment: Moment) {
-        reading = now(at: moment).nanoseconds
-        anchor = moment
-        self.ppm = ppm
+    /// Computes `span * factor / divisor` without the product, which would overflow after a few hours.
+    private static func scale(_ span: Span, by factor: Int64, over divisor: Int64) -> Span {
+        let (quotient, remainder) = span.nanoseconds.quotientAndRemainder(dividingBy: divisor)
+        return Span(nanoseconds: quotient * factor + remainder * factor / divisor)
     }
 }

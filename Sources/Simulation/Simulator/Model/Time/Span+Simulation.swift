@@ -1,21 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Election
-import JobRules
-import Paxos
 
-extension World {
-    /// The time in which a process reacts to an event.
-    static let reaction: Moment = 50_000
-}
-
-extension Moment {
-    static func milliseconds(_ count: Int64) -> Moment { count * 1_000_000 }
-    static func seconds(_ count: Int64) -> Moment { milliseconds(count * 1_000) }
-    static func minutes(_ count: Int64) -> Moment { seconds(count * 60) }
-}
+// Lengths of time that only the simulator needs.
 
 extension Span {
-    static let longest = Span(nanoseconds: .max)
+    /// The shortest delay. It puts an event after all those that are scheduled for the present moment.
+    static var nanosecond: Span { Span(nanoseconds: 1) }
+
+    /// About 36 years: longer than every world, yet short enough to be added without an overflow.
+    static var forever: Span { Span(nanoseconds: 1 << 60) }
+
+    static func minutes(_ count: Int) -> Span { .seconds(count * 60) }
+
+    static func += (sum: inout Span, span: Span) { sum = sum + span }
+
+    /// The true time in which the slowest permitted clock, which loses a tenth, measures this span.
+    var onSlowestClock: Span { self * 11 / 10 }
+
+    /// The true time in which the fastest permitted clock, which gains a tenth, measures this span.
+    var onFastestClock: Span { self * 9 / 10 }
 }

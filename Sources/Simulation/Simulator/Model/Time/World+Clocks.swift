@@ -1,22 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
-import Paxos
+
+// Each host has a clock of its own, which begins at a random reading and runs at a random rate.
 
 extension World {
-    mutating func startClock(of host: Int) {
-        hosts[host].clock = HostClock(
-            at: now,
-            reading: faultDice.pickLog(1_000_000...1_000_000_000_000_000),
-            ppm: anyRate()
-        )
+    /// What the host's own clock shows now.
+    func localTime(on host: Int) -> Instant { hosts[host].clock.reading(at: now) }
+
+    /// Gives a host that has just booted a clock with a random reading and rate.
+    mutating func restartClock(of host: Int) {
+        let longestUptime = Span.seconds(1_000_000)
+        let uptime = faultDice.pickLog(Span.milliseconds(1)...longestUptime)
+        hosts[host].clock = HostClock(at: now, reading: .zero + uptime, ppm: drawClockRate())
     }
 
-    /// Any rate that the protocol allows, in half of the cases an end of the range, where errors in
-    /// the arithmetic show.
-    mutating func anyRate() -> Int64 {
-        let bound = plan.clockPPM
-        let ppm = faultDice.pick(-bound...bound)
-        return faultDice.one(in: 2) ? (faultDice.one(in: 2) ? bound : -bound) : ppm
+    /// Returns an error of a clock's rate that the protocol allows, in parts per million. Half of the
+    /// results are at an end of the range, where mistakes in the arithmetic show.
+    mutating func drawClockRate() -> Int64 {
+        let limit = plan.clockPPM
+        let ppm = faultDice.pick(-limit...limit)
+        guard faultDice.one(in: 2) else { return ppm }
+        return faultDice.one(in: 2) ? limit : -limit
     }
 }

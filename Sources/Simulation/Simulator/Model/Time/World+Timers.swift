@@ -3,37 +3,38 @@
 import Election
 import Paxos
 
+// The timer with which a daemon waits for its replica's next deadline.
+
 extension World {
-    mutating func setTimer(_ host: Int) {
-        if let deadline = hosts[host].process?.deadline { setTimer(host, to: deadline) }
+    mutating func setReplicaTimer(on host: Int) {
+        if let deadline = hosts[host].process?.deadline { setReplicaTimer(on: host, to: deadline) }
     }
 
-    mutating func setTimer(_ host: Int, to deadline: Instant) {
+    /// Leaves an earlier timer as it is, because the deadline is read again when that one fires.
+    private mutating func setReplicaTimer(on host: Int, to deadline: Instant) {
         guard let process = hosts[host].process else { return }
         var moment = max(now, hosts[host].clock.moment(of: deadline))
-        if let timer = process.timer, timer <= moment { return }
+        if let timerAt = process.timerAt, timerAt <= moment { return }
         if plan.has(.lateTimer), injectsFaults, stepDice.one(in: 10),
-            strikes(.lateTimer, on: host, "the timer set now")
+            tryInject(.lateTimer, on: host, "the timer set now")
         {
-            moment += stepDice.pickLog(10_000...plan.lease)
+            moment += stepDice.pickLog(.microseconds(10)...plan.lease)
         }
-        process.timer = moment
-        queue.plan(.timer(host: host, run: process.run), at: moment)
+        process.timerAt = moment
+        queue.schedule(.replicaTimer(host: host, run: process.run), at: moment)
     }
 
-    mutating func timer(_ host: Int, _ run: UInt64) {
-        guard let process = hosts[host].process, process.run == run, process.timer == now else {
+    mutating func fireReplicaTimer(on host: Int, run: UInt64) {
+        guard let process = hosts[host].process, process.run == run, process.timerAt == now else {
             return
         }
-        hosts[host].process?.timer = nil
-        if process.isPaused {
-            hosts[host].process?.inbox.append(.timer)
-        } else if let deadline = process.deadline {
-            if deadline <= local(host) {
-                step(host, .deadline)
-            } else {
-                setTimer(host, to: deadline)
-            }
+        process.timerAt = nil
+        guard !process.isPaused else { return process.inbox.append(.timer) }
+        guard let deadline = process.deadline else { return }
+        if deadline <= localTime(on: host) {
+            step(host, .deadline)
+        } else {
+            setReplicaTimer(on: host, to: deadline)
         }
     }
 }

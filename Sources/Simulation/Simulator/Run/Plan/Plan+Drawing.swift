@@ -1,17 +1,157 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
-import Election
+package import Election
 import Paxos
-import RecordFormat
 
-// A majority is lost, or seems to be, and an operator recovers a survivor (`electctl recover`). The
-// old cluster may still run, and another survivor may be recovered as well:
-//
-//     founded   ── 7 ── 8 ── 9 ── …                 perhaps its majority is still there
-//                  ├── 8′ the root of one, n1       its own epochs and its own name
-//                  └─────── 9″ the root of another, n3
+// How a seed becomes a plan. A value is drawn even if an option replaces it, so that the option does
+// not change the rest of the plan.
 
-extension World {
-    static let clusters = 4
+extension Plan {
+    /// The lease and the heartbeat that `electctl create` sets.
+    private static let createdLease = Span.seconds(2)
+    private static let createdHeartbeat = Span.milliseconds(200)
+    /// The lease of the worlds that need a long one.
+    private static let longLease = Span.milliseconds(500)
+    /// The chance that a packet is lost or duplicated is between 0.1 % and 30 %.
+    private static let packetFaultPPMs: ClosedRange<Int64> = 1000...300_000
+
+    package init(
+        seed: UInt64,
+        founderCount: Int? = nil,
+        profile: Profile = .swarm,
+        only selection: FaultSelection? = nil,
+        faultDuration: Span? = nil
+    ) {
+        let overrides = Overrides(
+            founderCount: founderCount,
+            selection: selection,
+            faultDuration: faultDuration
+        )
+        self.init(seed: seed, profile: profile, overrides: overrides)
+    }
+
+    init(seed: UInt64, profile: Profile, overrides: Overrides) {
+        var dice = Dice(seed: seed, stream: .plan)
+        var detailDice = Dice(seed: seed, stream: .profileDetails)
+        let usualCount = dice.pick(weighted: [1: 1, 2: 1, 3: 6, 4: 1, 5: 2, 7: 1])
+        self.init(seed: seed, profile: profile, faults: profile.drawFaults(&dice))
+        self.overrides = overrides
+        drawFounders(usualCount: usualCount, &detailDice)
+        if profile == .clones { copyCount = 2 }
+        if profile == .jobs { jobFeatures = JobFeature.random(seed: seed) }
+        // With all faults at once, half of the worlds would otherwise end without a majority.
+        keepsMajority = profile == .storm && !detailDice.one(in: 5)
+
+        // A mistake in the arithmetic of clocks shows only if the lease is long, the clocks are bad
+        // and the network is fast.
+        let stressesClocks = has(.drift) && dice.one(in: 2)
+        drawSettings(stressesClocks: stressesClocks, &dice)
+        drawDelays(stressesClocks: stressesClocks, &dice)
+        if has(.loss) { lossPPM = Int(dice.pickLog(Self.packetFaultPPMs)) }
+        if has(.duplication) { duplicationPPM = Int(dice.pickLog(Self.packetFaultPPMs)) }
+        let leaseCount: Int = dice.pick(20...60)
+        faultDuration = overrides.faultDuration ?? lease * leaseCount
+
+        if profile == .passing {
+            let wantedHostCount: Int = dice.pick(5...8)
+            spareCount = max(1, wantedHostCount - founderCount)
+            drawLimits(&detailDice)
+        } else if has(.membership) {
+            spareCount = dice.pick(1...3)
+        }
+    }
+
+    private mutating func drawFounders(usualCount: Int, _ dice: inout Dice) {
+        // The longest possible decree needs the most founders, each with the most labels.
+        let hasLongestDecree = profile == .narrow && dice.one(in: 10)
+        var count = usualCount
+        if profile == .narrow || profile == .sick {
+            count = max(count, Quorum.smallestFaultTolerantSize)
+        }
+        if hasLongestDecree { count = Self.founderCountMax }
+        count = overrides.founderCount ?? count
+        if profile == .narrow { narrowLinks = NarrowLink.random(hostCount: count, &dice) }
+        let labelCount =
+            hasLongestDecree ? MemberEntry.labelLimit : dice.pick(0...MemberEntry.labelLimit)
+        var founderDice = Dice(seed: seed, stream: .founders)
+        founderEntries = (0..<count).map { host in
+            drawFounder(isFirst: host == 0, narrowLabelCount: labelCount, &founderDice)
+        }
+    }
+
+    private func drawFounder(isFirst: Bool, narrowLabelCount: Int, _ dice: inout Dice)
+        -> MemberEntry
+    {
+        var member = MemberEntry(id: .nobody)
+        guard profile != .sick else { return member }
+        // The first host can always lead.
+        if !isFirst {
+            if dice.one(in: 8) { member.role = .witness }
+            if dice.one(in: 10) { member.role = .observer }
+            if dice.one(in: 10) { member.priority = 0 }
+        }
+        if dice.one(in: 4), member.priority > 0 { member.priority = MemberEntry.highPriority }
+        // Labels make decrees so long that real sessions need several datagrams for them.
+        if profile == .narrow {
+            member.labels = (0..<narrowLabelCount).map {
+                .filler(number: $0, length: Label.fillerLengthMax)
+            }
+        } else if usesRealSessions, dice.one(in: 3) {
+            let count = dice.pick(1...Label.manyCount)
+            member.labels = (0..<count).map {
+                .filler(number: $0, length: dice.below(Label.longValueLength))
+            }
+        }
+        return member
+    }
+
+    private mutating func drawSettings(stressesClocks: Bool, _ dice: inout Dice) {
+        // The job's rules have fixed timeouts, which fit only the leases of real clusters.
+        let leaseMilliseconds =
+            profile == .jobs ? [500, 2000, 2000, 2000, 10_000] : [20, 50, 100, 500, 500]
+        let needsLongLease = stressesClocks || profile == .narrow || profile == .passing
+        var lease =
+            needsLongLease ? Self.longLease : .milliseconds(dice.pick(from: leaseMilliseconds))
+        var heartbeat = lease / 5
+        if jobFeatures.contains(.createdSettings) || profile == .sick {
+            lease = Self.createdLease
+            heartbeat = Self.createdHeartbeat
+        }
+        settings = Settings(
+            leaseMilliseconds: SettingValue.duration(lease),
+            heartbeatMilliseconds: SettingValue.duration(heartbeat),
+            driftPPM: stressesClocks ? 50_000 : dice.pick(from: [100, 1000, 1000, 10_000])
+        )
+        // The default of `down-after` is longer than many runs.
+        let leasesUntilDown: Int = dice.pick(1...6)
+        settings.downAfterMilliseconds = SettingValue.duration(lease * leasesUntilDown)
+    }
+
+    private mutating func drawDelays(stressesClocks: Bool, _ dice: inout Dice) {
+        var longest = stressesClocks ? Span.microseconds(400) : lease / 20
+        if profile == .jobs || profile == .sick { longest = min(longest, .milliseconds(5)) }
+        if profile == .far {
+            let leaseCount: Int = dice.pick(1...3)
+            longest = lease * leaseCount
+        }
+        func drawRange(from shortest: Span) -> ClosedRange<Span> {
+            let lowerBound = dice.pickLog(shortest...longest / 2)
+            return lowerBound...dice.pickLog(lowerBound...longest)
+        }
+        packetDelay = drawRange(from: .microseconds(20))
+        syncTime = drawRange(from: .microseconds(50))
+    }
+
+    /// Gives half of the worlds limits that are so small that their few hosts reach them.
+    private mutating func drawLimits(_ dice: inout Dice) {
+        settings.maxVoters = dice.pick(from: [3, 5, 5, 7])
+        let leasesReserved: Int = dice.pick(2...9)
+        limits.nameReservationTime = lease * leasesReserved
+        guard dice.one(in: 2) else { return }
+        let bytesWithoutMembers = 300
+        let bytesPerMember: Int = dice.pick(70...129)
+        limits.decreeSizeBudget = bytesWithoutMembers + memberCount * bytesPerMember
+        limits.pendingJoinsMax = dice.pick(1...2)
+        limits.nonMemberPeersMax = dice.pick(1...3)
+    }
 }

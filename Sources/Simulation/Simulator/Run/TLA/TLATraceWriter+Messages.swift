@@ -3,67 +3,93 @@
 import Election
 import Paxos
 
+// The action of the model that each message of a replica stands for.
+
 extension TLATraceWriter {
-    func writeMessage(_ host: Int, _ body: Message.Body, longest: Span) {
-        let longest = "longest |-> \(longest.nanoseconds)"
+    /// - Parameter longestLease: The longest lease that the sender has granted, as its record holds it.
+    func recordMessage(_ body: Message.Body, from host: Int, longestLease: Span) {
+        let longest = TLAStep.Field(.longest, longestLease)
         switch body {
         case .prepare(let request):
             let ballot = request.prepare.ballot
-            let slot = request.prepare.slot
-            guard said.insert(.prepare(ballot, slot)).inserted else { return }
-            if said.insert(.stand(ballot)).inserted {
-                let ids = set(request.genesis?.ids ?? [])
-                writeAction("stand", host, ballot, "ids |-> \(ids), \(longest)")
+            guard isNew(.prepare(ballot, request.prepare.slot)) else { return }
+            if isNew(.firstPrepare(ballot)) {
+                let founders = numberSet(of: request.genesis?.ids ?? [])
+                append(.stand, by: host, ballot: ballot, .init(.ids, founders), longest)
             } else {
-                writeAction("prepare", host)
+                append(.prepare, by: host)
             }
         case .promise(let reply):
-            let rest = "slot |-> \(reply.promise.slot), \(longest)"
-            writeAction("promise", host, reply.promise.ballot, rest)
-        case .accept(let request): propose(host, request)
+            let slot = TLAStep.Field(.slot, reply.promise.slot)
+            append(.promise, by: host, ballot: reply.promise.ballot, slot, longest)
+        case .accept(let request): recordProposal(request, from: host)
         case .accepted(let reply):
-            let rest = "slot |-> \(reply.accepted.slot), \(length(reply.lease)), \(longest)"
-            writeAction("accept", host, reply.accepted.ballot, rest)
+            let slot = TLAStep.Field(.slot, reply.accepted.slot)
+            append(
+                .accept,
+                by: host,
+                ballot: reply.accepted.ballot,
+                slot,
+                declare(reply.lease),
+                longest
+            )
         case .heartbeat(let heartbeat):
-            if said.insert(.heartbeat(heartbeat.ballot, heartbeat.sentAt)).inserted {
-                writeAction("heartbeat", host, heartbeat.ballot, length(heartbeat.lease))
-            }
+            guard isNew(.heartbeat(heartbeat.ballot, sentAt: heartbeat.sentAt)) else { return }
+            append(.heartbeat, by: host, ballot: heartbeat.ballot, declare(heartbeat.lease))
         case .ack(let ack) where ack.lease > .zero:
-            let rest = "slot |-> \(ack.slot), \(length(ack.lease)), \(longest)"
-            writeAction("hear", host, ack.ballot, rest)
+            append(
+                .hear,
+                by: host,
+                ballot: ack.ballot,
+                .init(.slot, ack.slot),
+                declare(ack.lease),
+                longest
+            )
         case .release(let release):
-            guard said.insert(.release(release.ballot)).inserted else { return }
-            writeAction("release", host, release.ballot)
+            if isNew(.release(release.ballot)) {
+                append(.release, by: host, ballot: release.ballot)
+            }
         default: break
         }
     }
 
-    private func propose(_ host: Int, _ request: AcceptRequest) {
+    private func recordProposal(_ request: AcceptRequest, from host: Int) {
         let ballot = request.accept.ballot
         let decree = request.accept.value
-        guard said.insert(.propose(ballot, decree.slot)).inserted else { return }
-        players[host]?.proposing = ballot
-        let voters = set(decree.quorum.voters)
+        guard isNew(.accept(ballot, decree.slot)) else { return }
+        nodes[host]?.proposingBallot = ballot
+        let voters = numberSet(of: decree.quorum.voters)
         voterSets.insert(voters)
-        let value =
-            "leader |-> \(number(decree.leader)), epoch |-> \(decree.epoch), voters |-> \(voters), "
-            + length(request.lease)
-        writeAction("propose", host, ballot, value)
+        append(
+            .propose,
+            by: host,
+            ballot: ballot,
+            .init(.leader, number(of: decree.leader)),
+            .init(.epoch, decree.epoch),
+            .init(.voters, voters),
+            declare(request.lease)
+        )
     }
 
-    private func length(_ lease: Span) -> String {
-        if lease.nanoseconds > Self.ages { object("a lease is longer than TLC can count") }
-        if lease > .zero { lengths.insert(lease.nanoseconds) }
-        return "lease |-> \(lease.nanoseconds)"
+    /// Remembers the message, and returns whether it is sent for the first time.
+    private func isNew(_ message: SentMessage) -> Bool { sentMessages.insert(message).inserted }
+
+    /// Adds a lease to those that the module declares, and returns its field.
+    private func declare(_ lease: Span) -> TLAStep.Field {
+        if lease > Self.longestSpan {
+            endTrace(because: "a lease is longer than TLC can count")
+        } else if lease > .zero {
+            leases.insert(lease)
+        }
+        return TLAStep.Field(.lease, lease)
     }
 
-    private func set(_ nodes: [NodeID]) -> String {
-        "{" + nodes.map(number).joined(separator: ", ") + "}"
-    }
+    private func numberSet(of ids: [NodeID]) -> String { "{\(ids.map(number).commaSeparated)}" }
 
-    private func number(_ node: NodeID) -> String {
-        if let number = numbers[node] { return "\(number)" }
-        object("\(node) is named before it began")
-        return "0"
+    /// Ends the trace if the node has no number yet, in which case the result is not used for a step.
+    private func number(of id: NodeID) -> Int {
+        if let number = nodeNumbers[id] { return number }
+        endTrace(because: "\(id) is named before it began")
+        return 0
     }
 }

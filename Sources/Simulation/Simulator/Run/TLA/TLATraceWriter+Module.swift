@@ -3,80 +3,105 @@
 import Election
 import Paxos
 
+// The text of a finished trace, which is a TLA+ module that extends Tests/Formal/Model/Trace.tla.
+
 extension TLATraceWriter {
-    /// The trace as a module for Tests/Formal/Model/Trace.tla; nil if it is empty. The file must have the
-    /// name of the module.
+    /// Returns nil if the trace is empty. TLC demands that the file has the name of the module.
     package func module(named name: String) -> String? {
-        guard !moves.isEmpty else { return nil }
-        let names = plan.members
-        let wipes = ((numbers.values.max() ?? 1) - 1) / names
-        let ballots = ballotNumbers(identities: names * (1 + wipes))
-        var counts: [String: Int] = [:]
-        var steps: [String] = []
-        for move in moves {
-            guard let (action, fields) = text(move, wipes: wipes, ballots) else { continue }
-            counts[action, default: 0] += 1
-            steps.append("[do |-> \"\(action)\", \(fields)]")
+        guard !steps.isEmpty else { return nil }
+        let ballotNumbers = numberBallots()
+        let records = steps.compactMap { record(for: $0, ballotNumbers) }
+        let allLeases = leases.union([plan.lease]).sorted()
+        let shares = allLeases.map {
+            "g = \($0.nanoseconds) -> \(Self.leaderShare(of: $0).nanoseconds)"
         }
-        let rho: Int64 = 100_000
-        let leases = lengths.filter { $0 <= Self.ages }.union([plan.settings.lease.nanoseconds])
-            .sorted()
-        // Computed by R15 (heartbeats and grants), not by the code that the model checks.
-        let shares = leases.map { lease in
-            "g = \(lease) -> \(lease * (1_000_000 - rho) / (1_000_000 + rho) - 1000)"
-        }
-        let summary = counts.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }
         return """
             ---- MODULE \(name) ----
-            \\* Seed \(plan.seed) of the simulator, in nanoseconds; ends with: \(objection ?? "enough").
-            \\* Moves: \(summary.joined(separator: " ")) elections=\(elections) voters=\(voterChanges)
+            \\* Seed \(plan.seed) of the simulator, in nanoseconds; ends with: \(endReason ?? "enough").
+            \\* Moves: \(statistics(of: records.map(\.action)))
             EXTENDS Trace
-            TheNames == \(names)
-            TheSpares == \(plan.spares)
-            TheWipes == \(wipes)
-            TheBallots == {\(ballots.values.sorted().map { "\($0)" }.joined(separator: ", "))}
-            TheVoterSets == {\(voterSets.sorted().joined(separator: ", "))}
+            TheNames == \(plan.memberCount)
+            TheSpares == \(plan.spareCount)
+            TheWipes == \(identitiesPerHost - 1)
+            TheBallots == {\(ballotNumbers.values.sorted().commaSeparated)}
+            TheVoterSets == {\(voterSets.sorted().commaSeparated)}
             TheFounded == FALSE
-            TheLengths == {\(leases.map { "\($0)" }.joined(separator: ", "))}
+            TheLengths == {\(allLeases.map(\.nanoseconds).commaSeparated)}
             TheShare(g) == CASE \(shares.joined(separator: " [] "))
             TheSteps == <<
-            \(steps.joined(separator: ",\n"))
+            \(records.map(\.text).joined(separator: ",\n"))
             >>
             ====
 
             """
     }
 
-    /// The action and its fields; nil for a write that never reached the disk.
-    private func text(_ move: Move, wipes: Int, _ ballots: [Ballot: Int]) -> (String, String)? {
-        switch move {
-        case .tick(let by):
-            let all = (0...wipes).flatMap { _ in by.prefix(plan.members) }
-            return ("tick", "by |-> <<\(all.map { "\($0)" }.joined(separator: ", "))>>")
-        case .sync(_, isDone: false): return nil
-        case .sync(let node, isDone: true): return ("sync", "node |-> \(node)")
-        case .act(let action, let node, let ballot, let rest):
-            var fields = "node |-> \(node)"
-            if let ballot { fields += ", ballot |-> \(ballots[ballot] ?? 0)" }
-            if !rest.isEmpty { fields += ", \(rest)" }
-            return (action, fields)
-        }
+    /// The most identities that any host has had.
+    private var identitiesPerHost: Int {
+        let highestNumber = nodeNumbers.values.max() ?? 1
+        return (highestNumber - 1) / plan.memberCount + 1
     }
 
-    /// Each ballot gets the next number that its owner may have in the model.
-    private func ballotNumbers(identities: Int) -> [Ballot: Int] {
-        var all: Set<Ballot> = []
-        for move in moves {
-            if case .act(_, _, let ballot?, _) = move { all.insert(ballot) }
+    /// The part of a lease that the leader may count. It is computed here from R15 (heartbeats and
+    /// grants), and not by the code that the model is to check.
+    private static func leaderShare(of lease: Span) -> Span {
+        let nominalRate = 1_000_000
+        let rateError = 100_000
+        let roundingMargin = Span.microseconds(1)
+        return lease * (nominalRate - rateError) / (nominalRate + rateError) - roundingMargin
+    }
+
+    /// Returns nil for a write that never reached the disk.
+    private func record(
+        for step: TLAStep,
+        _ ballotNumbers: [Ballot: Int]
+    ) -> (action: TLAStep.Action, text: String)? {
+        let action: TLAStep.Action
+        var fields: [TLAStep.Field] = []
+        switch step {
+        case .unfinishedWrite: return nil
+        case .tick(let advances):
+            // The model has a clock for each identity, and all those of one host advance together.
+            let ofHosts = advances.prefix(plan.memberCount).map(\.nanoseconds)
+            let ofIdentities = repeatElement(ofHosts, count: identitiesPerHost).joined()
+            action = .tick
+            fields = [.init(.by, "<<\(ofIdentities.commaSeparated)>>")]
+        case .action(let performed, let node, let ballot, let otherFields):
+            action = performed
+            fields = [.init(.node, node)]
+            if let ballot, let number = ballotNumbers[ballot] {
+                fields.append(.init(.ballot, number))
+            }
+            fields += otherFields
         }
-        var result: [Ballot: Int] = [:]
-        var last = 0
-        for ballot in all.sorted() {
-            let owner = numbers[ballot.owner] ?? 1
-            last += 1
-            while (last - 1) % identities + 1 != owner { last += 1 }
-            result[ballot] = last
+        fields.insert(.init(.action, "\"\(action.rawValue)\""), at: 0)
+        return (action, "[\(fields.commaSeparated)]")
+    }
+
+    /// In the model, ballots are numbers that belong to the identities in turn. Each ballot gets the next
+    /// number that belongs to its owner, which keeps their order.
+    private func numberBallots() -> [Ballot: Int] {
+        let identityCount = plan.memberCount * identitiesPerHost
+        var ballots: Set<Ballot> = []
+        for case .action(_, _, let ballot?, _) in steps { ballots.insert(ballot) }
+        var numbers: [Ballot: Int] = [:]
+        var next = 1
+        for ballot in ballots.sorted() {
+            let owner = nodeNumbers[ballot.owner] ?? 1
+            while (next - 1) % identityCount + 1 != owner { next += 1 }
+            numbers[ballot] = next
+            next += 1
         }
-        return result
+        return numbers
+    }
+
+    /// Says how often each action occurs, and how often the leader and the voters have changed.
+    private func statistics(of actions: [TLAStep.Action]) -> String {
+        let counts = Dictionary(grouping: actions, by: \.rawValue).sorted { $0.key < $1.key }
+        let changes = Array(zip(chosenDecrees, chosenDecrees.dropFirst()))
+        let elections = changes.count { $0.epoch != $1.epoch }
+        let voterChanges = changes.count { $0.quorum != $1.quorum }
+        return counts.map { "\($0.key)=\($0.value.count)" }.joined(separator: " ")
+            + " elections=\(elections) voters=\(voterChanges)"
     }
 }

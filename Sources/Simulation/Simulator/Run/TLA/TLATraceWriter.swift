@@ -3,218 +3,216 @@
 import Election
 import Paxos
 
-/// Writes a run as a trace that the TLA+ model can check. Tests/Formal/Model/README.md has a table of the
-/// actions.
+/// Translates a run into the steps of the TLA+ model, so that TLC can check that the model allows it.
 ///
-/// The writer only observes. The trace ends early if the model has no action for an event, for
-/// example a recovery.
+/// The writer only observes. The trace ends early at anything for which the model has no action, such
+/// as a recovery.
 package final class TLATraceWriter {
-    enum Move {
-        /// How far each host's clock advanced, in nanoseconds.
-        case tick([Int64])
-        /// `rest` has the fields other than node and ballot.
-        case act(String, Int, Ballot?, rest: String)
-        /// Placed where the record was made. The trace leaves out a write that never reaches the
-        /// disk.
-        case sync(Int, isDone: Bool)
-    }
-
-    /// Why the trace ends early.
-    package private(set) var objection: String?
-    private(set) var moves: [Move] = []
-    /// The model's number of each node.
-    private(set) var numbers: [NodeID: Int] = [:]
-    let plan: Plan
-    private let limit: Int
-    var players: [Player?]
-    private var newest: Decree?
-    private(set) var elections = 0
-    private(set) var voterChanges = 0
-    var voterSets: Set<String> = []
-    /// The lengths of all leases, in nanoseconds.
-    var lengths: Set<Int64> = []
-    /// A message that is sent again is the same action.
-    var said: Set<Said> = []
-    private var clocks: [Reading]
-
-    struct Player {
-        let node: NodeID
+    /// What the model knows about the present identity of a host.
+    struct NodeState {
+        let id: NodeID
+        /// The model numbers identities from 1. A host's next identity adds the number of members.
         let number: Int
-        /// The record that is known to be on disk, and later writes that may have reached it.
-        var disk: Record
-        var writes: [Write] = []
-        var released = Ballot.zero
-        var proposing = Ballot.zero
-        var claimed: Slot = 0
+        var syncedRecord: Record
+        /// Later writes, each with the position of its `unfinishedWrite` in `steps`.
+        var unfinishedWrites: [(record: Record, stepIndex: Int)] = []
+        var freedBallot = Ballot.zero
+        var proposingBallot = Ballot.zero
+        var publishedSlot: Slot = 0
     }
 
-    struct Write {
-        let move: Int
-        let record: Record
+    /// Identifies a message, so that its copies and retransmissions count as one action.
+    enum SentMessage: Hashable {
+        case firstPrepare(Ballot)
+        case prepare(Ballot, Slot)
+        case accept(Ballot, Slot)
+        case heartbeat(Ballot, sentAt: Instant)
+        case release(Ballot)
     }
 
-    enum Said: Hashable {
-        case stand(Ballot), prepare(Ballot, Slot), propose(Ballot, Slot)
-        case heartbeat(Ballot, Instant), release(Ballot)
-    }
-
-    private struct Reading {
+    private struct ClockReading {
         var time = Instant.zero
-        var boot = 0
+        var bootCount = 0
     }
 
-    /// The trace gets about `limit` steps at most.
-    package init(_ plan: Plan, limit: Int = 600) {
+    /// The longest time that TLC can count, because its integers have 32 bits. A trace ends before a
+    /// longer lease, so a tick of this length ends every timer of a host that has rebooted.
+    static let longestSpan = Span.seconds(2)
+
+    let plan: Plan
+    private let stepCountMax: Int
+    private(set) var steps: [TLAStep] = []
+    /// Why the trace has ended early, if it has.
+    package private(set) var endReason: String?
+
+    /// For each host, its state and its clock as of the last step.
+    var nodes: [NodeState?]
+    private var clocks: [ClockReading]
+    private(set) var nodeNumbers: [NodeID: Int] = [:]
+    var sentMessages: Set<SentMessage> = []
+
+    // What the head of the module declares.
+    private(set) var chosenDecrees: [Decree] = []
+    var voterSets: Set<String> = []
+    var leases: Set<Span> = []
+
+    /// TLC is slow, so the trace ends after about `stepCountMax` steps.
+    package init(_ plan: Plan, stepCountMax: Int = 600) {
         self.plan = plan
-        self.limit = limit
-        players = Array(repeating: nil, count: plan.hosts)
-        clocks = Array(repeating: Reading(), count: plan.hosts)
+        self.stepCountMax = stepCountMax
+        nodes = Array(repeating: nil, count: plan.hostCount)
+        clocks = Array(repeating: ClockReading(), count: plan.hostCount)
     }
 
-    private var isOpen: Bool { objection == nil && moves.count < limit }
+    private var isRecording: Bool { endReason == nil && steps.count < stepCountMax }
 
-    func writeAction(_ action: String, _ host: Int, _ ballot: Ballot? = nil, _ rest: String = "") {
-        guard isOpen, let number = players[host]?.number else { return }
-        moves.append(.act(action, number, ballot, rest: rest))
+    func endTrace(because reason: String) {
+        if endReason == nil { endReason = reason }
     }
 
-    func object(_ what: String) {
-        if objection == nil { objection = what }
+    func append(
+        _ action: TLAStep.Action,
+        by host: Int,
+        ballot: Ballot? = nil,
+        _ fields: TLAStep.Field...
+    ) {
+        guard isRecording, let number = nodes[host]?.number else { return }
+        steps.append(.action(action, node: number, ballot: ballot, fields: fields))
     }
 
-    func step(_ host: Int, _ input: Input, _ effects: Effects, in world: World) {
-        guard isOpen, let replica = world.hosts[host].process?.replica,
-            let said = replica.transcript
+    /// Must be called after each step of a replica, before its effects are carried out.
+    func recordStep(of host: Int, _ input: Input, _ effects: Effects, in world: World) {
+        guard isRecording, let replica = world.hosts[host].process?.replica,
+            let transcript = replica.transcript
         else { return }
-        let before = moves.count
-        let last = clocks
-        tick(world)
-        let ticked = moves.count
-        hear(host, input, freed: replica.released)
-        var decrees: [Decree] = said.events.compactMap { event in
-            if case .decided(let decree) = event { decree } else { nil }
-        }
-        for envelope in said.messages {
-            // A message shows the slot that was known when it was made.
-            while let decree = decrees.first, decree.slot <= envelope.message.slot {
-                know(host, decrees.removeFirst(), by: input)
-            }
-            writeMessage(host, envelope.message.body, longest: replica.longestLease)
-        }
-        for decree in decrees { know(host, decree, by: input) }
-        free(host, replica.released)
-        for record in effects.records {
-            guard let number = players[host]?.number else { continue }
-            players[host]?.writes.append(Write(move: moves.count, record: record))
-            moves.append(.sync(number, isDone: false))
-        }
-        // Without an action the tick is dropped, and the next tick includes its time.
-        if moves.count == ticked {
-            moves.removeSubrange(before...)
-            clocks = last
-        }
-    }
+        let countBeforeTick = steps.count
+        let clocksBeforeTick = clocks
+        recordTick(in: world)
+        let countAfterTick = steps.count
 
-    func claim(_ host: Int, _ page: Page, in world: World) {
-        guard isOpen, let player = players[host], let decree = page.decree else { return }
-        let leads = page.standing == .leader
-        guard leads || player.claimed != decree.slot else { return }
-        tick(world)
-        players[host]?.claimed = decree.slot
-        writeAction("publishes", host, nil, "slot |-> \(decree.slot), epoch |-> \(decree.epoch)")
-        if leads {
-            let left = (page.validUntil - world.local(host)).nanoseconds
-            writeAction("leads", host, nil, "epoch |-> \(decree.epoch), left |-> \(left)")
-        }
-    }
-
-    /// Two seconds, because TLC counts to 2³¹. A trace ends before a longer lease. A tick of this
-    /// length ends every timer of a host whose clock was restarted.
-    static let ages: Int64 = 2_000_000_000
-
-    private func tick(_ world: World) {
-        var by: [Int64] = []
-        for host in world.hosts {
-            let now = Reading(time: world.local(host.index), boot: host.boot)
-            let last = clocks[host.index]
-            let gone = now.time.nanoseconds - last.time.nanoseconds
-            by.append(now.boot == last.boot ? min(gone, Self.ages) : Self.ages)
-            clocks[host.index] = now
-        }
-        if by.contains(where: { $0 > 0 }) { moves.append(.tick(by)) }
-    }
-
-    private func hear(_ host: Int, _ input: Input, freed: Ballot) {
         switch input {
-        case .started(let recovered): start(host, recovered.record)
-        case .stored(let id): settle(host, while: { $0.id <= id })
-        case .received: free(host, freed)
+        case .started(let recovered): recordStart(of: host, with: recovered.record)
+        case .stored(let id): recordSyncs(of: host, upTo: id)
+        case .received: recordFreeing(of: replica.released, by: host)
         default: break
         }
-    }
-
-    private func start(_ host: Int, _ record: Record) {
-        let node = record.node
-        if let player = players[host], player.node == node {
-            // The start has found one of the unfinished writes.
-            if !player.disk.isAlike(record) {
-                guard let found = player.writes.first(where: { $0.record.isAlike(record) }) else {
-                    return object("\(node) found an older image")
-                }
-                settle(host, while: { $0.id <= found.record.id })
+        var decrees: [Decree] = transcript.events.compactMap { event in
+            if case .decided(let decree) = event { decree } else { nil }
+        }
+        for envelope in transcript.messages {
+            // A message shows the slot that was known when it was made, which gives the order.
+            while let decree = decrees.first, decree.slot <= envelope.message.slot {
+                recordDecision(decrees.removeFirst(), by: host, after: input)
             }
-            writeAction("restart", host)
-            players[host] = Player(node: node, number: player.number, disk: record)
-            return
+            recordMessage(envelope.message.body, from: host, longestLease: replica.longestLease)
         }
-        var number = host + 1
-        if let last = players[host] {
-            number = last.number + plan.members
-        } else if host < plan.founders, record.origin == .join {
-            // The disk was lost before the first start.
-            players[host] = Player(node: node, number: number, disk: record)
-            number += plan.members
+        for decree in decrees { recordDecision(decree, by: host, after: input) }
+        recordFreeing(of: replica.released, by: host)
+        for record in effects.records where nodes[host] != nil {
+            nodes[host]?.unfinishedWrites.append((record, steps.count))
+            steps.append(.unfinishedWrite)
         }
-        if players[host] != nil { writeAction("wipe", host) }
-        numbers[node] = number
-        players[host] = Player(node: node, number: number, disk: record)
+
+        // Without an action the tick is dropped, and the next tick includes its time.
+        if steps.count == countAfterTick {
+            steps.removeSubrange(countBeforeTick...)
+            clocks = clocksBeforeTick
+        }
     }
 
-    private func settle(_ host: Int, while reached: (Record) -> Bool) {
-        guard var player = players[host] else { return }
-        while let write = player.writes.first, reached(write.record) {
-            player.writes.removeFirst()
-            player.disk = write.record
-            moves[write.move] = .sync(player.number, isDone: true)
+    /// Must be called whenever a lease page has changed.
+    func recordPage(_ page: Page, of host: Int, in world: World) {
+        guard isRecording, let node = nodes[host], let decree = page.decree else { return }
+        let leads = page.standing == .leader
+        guard leads || node.publishedSlot != decree.slot else { return }
+        recordTick(in: world)
+        nodes[host]?.publishedSlot = decree.slot
+        append(.publishes, by: host, .init(.slot, decree.slot), .init(.epoch, decree.epoch))
+        if leads {
+            let timeLeft = page.validUntil - world.localTime(on: host)
+            append(.leads, by: host, .init(.epoch, decree.epoch), .init(.left, timeLeft))
         }
-        players[host] = player
     }
 
-    private func free(_ host: Int, _ ballot: Ballot) {
-        guard let player = players[host], player.released != ballot else { return }
-        // A host's own Release is recorded when it is sent.
-        guard ballot.owner != player.node || said.contains(.release(ballot)) else { return }
-        players[host]?.released = ballot
-        writeAction("free", host, ballot)
+    private func recordTick(in world: World) {
+        let readings = world.hosts.map {
+            ClockReading(time: world.localTime(on: $0.index), bootCount: $0.bootCount)
+        }
+        let advances: [Span] = zip(clocks, readings).map { last, now in
+            now.bootCount == last.bootCount
+                ? min(now.time - last.time, Self.longestSpan) : Self.longestSpan
+        }
+        clocks = readings
+        if advances.contains(where: { $0 > .zero }) { steps.append(.tick(advances)) }
     }
 
-    private func know(_ host: Int, _ decree: Decree, by input: Input) {
-        let slot = "slot |-> \(decree.slot)"
-        if case .received(let message, _, _) = input, message.body.decided == decree.id {
-            writeAction("learn", host, nil, slot)
+    private func recordStart(of host: Int, with record: Record) {
+        if let previous = nodes[host], previous.id == record.node {
+            return recordRestart(of: host, from: previous, with: record)
+        }
+        let firstNumber = host + 1
+        if nodes[host] == nil, host < plan.founderCount, record.origin == .join {
+            // The founder has lost its disk before its first start, but the model begins with it.
+            nodes[host] = NodeState(id: record.node, number: firstNumber, syncedRecord: record)
+        }
+        if nodes[host] != nil { append(.wipe, by: host) }
+        let number = nodes[host].map { $0.number + plan.memberCount } ?? firstNumber
+        nodeNumbers[record.node] = number
+        nodes[host] = NodeState(id: record.node, number: number, syncedRecord: record)
+    }
+
+    /// The new process has found either the synced record, or one of the unfinished writes.
+    private func recordRestart(of host: Int, from previous: NodeState, with record: Record) {
+        if !previous.syncedRecord.isSameInModel(as: record) {
+            guard
+                let write = previous.unfinishedWrites.first(where: {
+                    $0.record.isSameInModel(as: record)
+                })
+            else { return endTrace(because: "\(record.node) found an older image") }
+            recordSyncs(of: host, upTo: write.record.id)
+        }
+        append(.restart, by: host)
+        nodes[host] = NodeState(id: record.node, number: previous.number, syncedRecord: record)
+    }
+
+    private func recordSyncs(of host: Int, upTo id: RecordID) {
+        guard var node = nodes[host] else { return }
+        while let write = node.unfinishedWrites.first, write.record.id <= id {
+            node.unfinishedWrites.removeFirst()
+            node.syncedRecord = write.record
+            steps[write.stepIndex] = .action(.sync, node: node.number, ballot: nil, fields: [])
+        }
+        nodes[host] = node
+    }
+
+    /// Records that a Release has freed the host from its grant for this ballot.
+    private func recordFreeing(of ballot: Ballot, by host: Int) {
+        guard let node = nodes[host], node.freedBallot != ballot else { return }
+        // In the model, a host frees itself only after it has sent its own Release.
+        guard ballot.owner != node.id || sentMessages.contains(.release(ballot)) else { return }
+        nodes[host]?.freedBallot = ballot
+        append(.free, by: host, ballot: ballot)
+    }
+
+    /// A host either learns a decree from a message, or has counted the votes for it.
+    private func recordDecision(_ decree: Decree, by host: Int, after input: Input) {
+        if case .received(let message, _, _) = input, message.body.decidedID == decree.id {
+            append(.learn, by: host, .init(.slot, decree.slot))
         } else {
-            writeAction("choose", host, players[host]?.proposing, slot)
-            guard isOpen else { return }
-            if let newest, newest.epoch != decree.epoch { elections += 1 }
-            if let newest, newest.quorum != decree.quorum { voterChanges += 1 }
-            newest = decree
+            append(
+                .choose,
+                by: host,
+                ballot: nodes[host]?.proposingBallot,
+                .init(.slot, decree.slot)
+            )
+            if isRecording { chosenDecrees.append(decree) }
         }
     }
 }
 
 extension Message.Body {
     /// The decree that this message reports as chosen.
-    fileprivate var decided: DecreeID? {
+    fileprivate var decidedID: DecreeID? {
         switch self {
         case .decided(let decree): decree.id
         case .heartbeat(let heartbeat): heartbeat.decree
@@ -224,8 +222,7 @@ extension Message.Body {
 }
 
 extension Record {
-    /// Whether both records are the same to the model.
-    fileprivate func isAlike(_ other: Record) -> Bool {
+    fileprivate func isSameInModel(as other: Record) -> Bool {
         promised == other.promised && accepted == other.accepted && decided == other.decided
             && maxLease == other.maxLease
     }

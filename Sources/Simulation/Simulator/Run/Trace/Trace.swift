@@ -1,43 +1,49 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
-import JobHost
-import JobRules
 import Paxos
 
-extension World {
-    static let addressConnection: UInt64 = 4
-}
-
-/// The events of a run as a hash and, if needed, as text.
+/// Everything that happens in a run, as a hash and, if someone wants to read it, as text.
 ///
-/// A class, because the text of an event is made from the world that owns the trace.
+/// This is a class, so that the checks can add to it although they cannot change the world.
 final class Trace {
     private(set) var hash: UInt64 = 0
-    var sink: ((String) -> Void)?
+    /// Takes each line. Without a receiver no text is made, which saves most of the time of a run.
+    var receiver: ((TraceLine) -> Void)?
+    /// The page that each host's last line has shown.
+    private var shownPages: [Int: Page.Summary] = [:]
 
-    @inline(__always)
-    func record(
-        _ moment: Moment,
-        _ host: Int,
-        _ kind: TraceKind,
-        _ detail: UInt64,
-        _ text: @autoclosure () -> String
-    ) {
-        hash =
-            MixDigest.stir(hash ^ UInt64(bitPattern: moment))
-            &+ (UInt64(truncatingIfNeeded: host) << 56)
-        hash = MixDigest.stir(hash ^ (kind.rawValue << 48)) ^ detail
-        guard let sink else { return }
-        sink(Trace.line(moment, host, text()))
+    /// Where the host and the kind go in the words that are hashed.
+    private static let hostShift: UInt64 = 56
+    private static let kindShift: UInt64 = 48
+
+    func addToHash(_ kind: TraceKind, on host: Int?, at moment: Moment, detail: UInt64) {
+        let hostNumber = host.map(UInt64.init) ?? .max
+        hash = MixDigest.mix(hash ^ moment.timestamp) &+ (hostNumber << Self.hostShift)
+        hash = MixDigest.mix(hash ^ (kind.number << Self.kindShift)) ^ (detail | kind.variant)
     }
 
-    static func line(_ moment: Moment, _ host: Int, _ text: String) -> String {
-        let micro = moment / 1000
-        var fraction = String(micro % 1000)
-        fraction = String(repeating: "0", count: 3 - fraction.count) + fraction
-        var time = "\(micro / 1000).\(fraction)"
-        time = String(repeating: " ", count: max(0, 11 - time.count)) + time
-        return "\(time)  \(host < 0 ? "--" : "n\(host + 1)")  \(text)"
+    /// Notes that a line shows this page, and returns whether it only renews the host's previous one.
+    func noteRenewal(of page: Page, on host: Int) -> Bool {
+        shownPages.updateValue(page.summary, forKey: host) == page.summary
+    }
+}
+
+extension World {
+    /// Adds a line to the trace. The text is evaluated only if it is wanted, so it is not part of the
+    /// hash; `detail` stands for it there.
+    ///
+    /// - Parameter host: Nil for something that concerns the whole world.
+    @inline(__always)
+    func log<Detail: BinaryInteger>(
+        _ kind: TraceKind,
+        on host: Int? = nil,
+        detail: Detail = UInt64.zero,
+        topic: @autoclosure () -> TraceLine.Topic? = nil,
+        _ text: @autoclosure () -> String
+    ) {
+        trace.addToHash(kind, on: host, at: now, detail: UInt64(truncatingIfNeeded: detail))
+        guard let receiver = trace.receiver else { return }
+        receiver(TraceLine(at: now, on: host, topic: topic() ?? kind.topic, message: text()))
     }
 }

@@ -1,45 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Election
+/// The lines of a trace that explain its end, few enough for one screen.
+///
+/// The violation and the faults have precedence. Any room that they leave goes to the actions of hosts,
+/// then to the messages of Paxos, and finally to routine lines. Later lines are preferred to earlier ones.
+package struct TraceExcerpt: Sendable {
+    private enum Rank: CaseIterable {
+        case cause, action, paxosMessage, routine
 
-/// The lines of a trace that explain its end, few enough for one screen: first faults, then actions
-/// of hosts, then the last messages of Paxos, then four routine lines such as heartbeats.
-package struct Story: Sendable {
-    package let lines: [String]
-
-    private enum Weight: Int, CaseIterable { case fault, action, message, routine }
-
-    package init(_ trace: [String], rows: Int = 40) {
-        var pages: [Substring: Substring] = [:]
-        let weights = trace.map { Self.weight(of: $0, &pages) }
-        var kept = Set<Int>()
-        for weight in Weight.allCases {
-            let from = weight == .routine ? max(trace.count - 4, 0) : 0
-            for index in trace.indices[from...].reversed()
-            where weights[index] == weight && kept.count < rows {
-                kept.insert(index)
+        init(_ topic: TraceLine.Topic) {
+            switch topic {
+            case .violation, .fault: self = .cause
+            case .action: self = .action
+            case .paxosMessage: self = .paxosMessage
+            case .routine: self = .routine
             }
         }
-        lines = trace.indices.filter { kept.contains($0) }.map { trace[$0] }
     }
 
-    private static func weight(of line: String, _ pages: inout [Substring: Substring]) -> Weight {
-        let words = line.split(separator: " ", omittingEmptySubsequences: true)
-        guard words.count > 2 else { return .action }
-        if words[2] == "VIOLATED" || InjectedFault(line: line) != nil { return .fault }
-        switch words[2] {
-        case "page:":
-            // A renewal changes only the last word.
-            let said = line[words[2].startIndex..<(words.last?.startIndex ?? line.endIndex)]
-            defer { pages[words[1]] = said }
-            return pages[words[1]] == said ? .routine : .action
-        case "hears":
-            let kinds: Set<Substring> = [
-                "prepare", "promise", "accept", "accepted", "decided", "release", "refuse",
-            ]
-            return words.count > 6 && kinds.contains(words[6]) ? .message : .routine
-        case "writes", "lost:": return .routine
-        default: return words[2].hasPrefix("#") ? .routine : .action
+    /// A routine line is kept only if it is among so many last lines of the trace.
+    private static let routineWindow = 4
+
+    /// The lines in their original order.
+    package let lines: [TraceLine]
+
+    package init(_ trace: [TraceLine], lineCountMax: Int = 40) {
+        let ranked = Rank.allCases.flatMap { rank in
+            let window = rank == .routine ? trace.indices.suffix(Self.routineWindow) : trace.indices
+            return window.reversed().filter { Rank(trace[$0].topic) == rank }
         }
+        lines = ranked.prefix(lineCountMax).sorted().map { trace[$0] }
     }
 }

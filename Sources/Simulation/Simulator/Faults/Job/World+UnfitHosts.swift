@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import JobHost
+import JobRules
+import Paxos
+
+// The faults `fullRun` and `check`, which make a host unfit for the job although all its processes run.
+
+extension World {
+    /// Fills /run for a while. electd-switch exits if it cannot write, so the guard must be working.
+    mutating func fillRunDirectory(on host: Int, for duration: Span) {
+        guard setup.usesUnits, mayFail(.electdSwitch, on: host) else { return }
+        hosts[host].machine.files.fullUntil = now + duration
+    }
+
+    /// Lets a readiness check begin or cease to fail. The first check passes most of the time.
+    mutating func toggleCheck(on host: Int) {
+        let machine = hosts[host].machine
+        if setup.has(.twoChecks), faultDice.one(in: 2) {
+            machine.isSecondCheckFailing.toggle()
+        } else {
+            machine.isCheckFailing = !machine.isCheckFailing && faultDice.one(in: 2)
+        }
+    }
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Election
+import JobRules
+import Paxos
+
+/// The files in /run through which the daemon, electd-switch and the guard talk to each other.
+final class RunDirectory {
+    // The times on the lease page, beside what `Page` holds.
+    var pageWrittenAt = Instant.zero
+    var leaseRenewedAt = Instant.zero
+    /// The latest time until which a holder was promised the lease; nil until a daemon has created
+    /// the page.
+    var promisedUntil: Instant?
+    /// When a lease on a page from before this boot has certainly ended.
+    var lostPageEndsBy = Instant.zero
+
+    // The daemon's other files.
+    var addressNote = AddressNote()
+    var holderCount = 0
+    var timerRuns: [Inventory.Item] = []
+    var block: JobBlock?
+    var stopRequest: StopRequest?
+
+    // The files of electd-switch.
+    var switchState = SwitchState()
+    var unitReport = UnitReport([])
+
+    /// The version of the file for each verdict of the guard. These files stay when the guard dies.
+    var verdicts: [GuardVerdict: Int] = [:]
+
+    /// Until this moment the file system is full, so that a write fails if it needs space.
+    var fullUntil = Moment.zero
+
+    /// Whether systemd may start the leader's units.
+    var isLeaderGateOpen: Bool { switchState.gates[.leader] != nil }
+}

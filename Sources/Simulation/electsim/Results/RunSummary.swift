@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Simulator
+
+/// The figures of one run that a `Tally` needs. They contain no references, so that a worker can pass
+/// them to its parent as plain bytes.
+struct RunSummary: BitwiseCopyable {
+    let seed: UInt64
+    let hash: UInt64
+    let hasFailed: Bool
+    let isExcused: Bool
+    let eventCount: Int
+    let stepCount: Int
+    let decreeCount: Int
+    let jobsEnded: Int
+    let longestOutageMilliseconds: Int
+    let electionPercentOfBound: Int?
+    let failoverPercentOfLease: Int?
+    let situations: CaseSet<Situation>
+    let excuses: CaseSet<Excuse>
+    let waivers: CaseSet<Waiver>
+
+    init(_ run: Run) {
+        func percent(_ part: Span, of whole: Span) -> Int {
+            Int(part.nanoseconds * 100 / whole.nanoseconds)
+        }
+        seed = run.plan.seed
+        hash = run.hash
+        hasFailed = run.violation != nil
+        isExcused = run.isExcused
+        eventCount = run.eventCount
+        stepCount = run.stepCount
+        decreeCount = run.decreeCount
+        jobsEnded = run.jobsEnded
+        longestOutageMilliseconds = Int(run.longestOutage.wholeMilliseconds)
+        electionPercentOfBound = run.electionTime.map { percent($0, of: run.electionBound) }
+        failoverPercentOfLease = run.failoverTime.map { percent($0, of: run.plan.lease) }
+        situations = CaseSet(run.situations)
+        excuses = CaseSet(run.excuses)
+        waivers = CaseSet(run.waivers)
+    }
+}
+
+/// A set of the cases of an enum, with one bit for each case.
+struct CaseSet<Case: CaseIterable & Hashable>: BitwiseCopyable {
+    private var bits: UInt64 = 0
+
+    init(_ cases: Set<Case>) {
+        precondition(Case.allCases.count <= UInt64.bitWidth, "\(Case.self) has too many cases")
+        for (position, candidate) in Case.allCases.enumerated() where cases.contains(candidate) {
+            bits |= 1 << position
+        }
+    }
+
+    var cases: [Case] {
+        Case.allCases.enumerated().filter { bits & (1 << $0.offset) != 0 }.map(\.element)
+    }
+}
