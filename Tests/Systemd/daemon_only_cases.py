@@ -39,20 +39,26 @@ print $reply;
 """
 
 
-@pytest.fixture
-def hosts():
-    """Three hosts in no cluster, with a service `work` that belongs to no target."""
+@pytest.fixture(scope="module")
+def installed_hosts(lab):
     with fresh_hosts() as machines:
-        for machine in machines:
-            machine.write(ticks.PROGRAM, ticks.SCRIPT)
-            machine.write(f"{UNITS}/work.service", ticks.unit("work"))
-        try:
-            yield machines
-        finally:
-            everywhere(f"""
-                systemctl stop work
-                cd {UNITS}
-                rm -rf work.service electd-switch*.service electd-guard*.service electd-leader* electd-follower*""")
+        yield machines
+
+
+@pytest.fixture
+def hosts(installed_hosts):
+    """Three hosts in no cluster, with a service `work` that belongs to no target."""
+    for machine in installed_hosts:
+        machine.write(ticks.PROGRAM, ticks.SCRIPT)
+        machine.write(f"{UNITS}/work.service", ticks.unit("work"))
+    yield installed_hosts
+    # This is much quicker than a purge and a new installation.
+    everywhere(f"""
+        systemctl stop work 'electd*'
+        rm -rf /etc/electd/* /etc/electd@* /var/lib/electd/* /var/lib/electd@* /run/electd*
+        cd {UNITS}
+        rm -rf work.service electd-switch* electd-guard* electd-leader* electd-follower* */electd@*
+        systemd-tmpfiles --create electd.conf; systemctl daemon-reload; systemctl reset-failed""")
 
 
 def set_up(options=(OPTION, OPTION, OPTION), create="create prod-db", join="join"):
@@ -173,7 +179,7 @@ def option_is_only_for_its_instance(hosts):
     check_processes(sorted([*WITH_HELPERS, ("electd@web", "electd")]), [db1])
     wait_until_ticking(db1, "work")
     db2.run("electctl", "--instance", "web", "join", given=token, check=True)
-    assert db2.is_active("electd-switch@web") and db2.is_active("electd-guard@web")
+    check_processes([("electd-guard@web", "root"), ("electd-switch@web", "root"), ("electd@web", "electd")], [db2])
 
 
 @pytest.mark.case
