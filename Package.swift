@@ -357,7 +357,7 @@ let tests: [Target] = [
             "Linux", "StateStore", arguments, system,
         ]
     ),
-    unitTests("ElectsimTests", dependencies: ["electsim"]),
+    unitTests("ElectsimTests", dependencies: ["electsim", "ElectTypes", "Simulator"]),
     unitTests(
         "SessionTests",
         dependencies: ["ElectTypes", "Paxos", "Session", "GoldenFile"],

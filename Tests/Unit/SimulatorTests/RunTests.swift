@@ -290,6 +290,17 @@ import Testing
         #expect(try shrink(plan).plan.command() == found.plan.command())
     }
 
+    @Test("a trace tells the messages of Paxos from heartbeats")
+    func topics() {
+        var lines: [TraceLine] = []
+        let plan = Plan(seed: 1, founderCount: 2, profile: .calm, faultDuration: .milliseconds(1))
+        _ = Run(plan) { lines.append($0) }
+        let prepare = lines.first { $0.description.contains("hears n1 -> n2 prepare") }
+        let heartbeat = lines.first { $0.description.contains("hears n1 -> n2 heartbeat") }
+        #expect(prepare?.topic == .paxosMessage)
+        #expect(heartbeat?.topic == .routine)
+    }
+
     @Test("an excerpt keeps the faults and the last messages")
     func excerpt() {
         let fault = TraceLine(topic: .fault(InjectedFault(.cut, 1)), description: "cut")
