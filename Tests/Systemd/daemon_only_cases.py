@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """`create` and `join` with --daemon-only, and what someone is told who adds a unit later."""
 
-import contextlib
 import json
 import tempfile
 
@@ -86,9 +85,8 @@ def leader_name(machine, *options):
 
 def check_processes(expected, machines):
     for machine in machines:
-        with contextlib.suppress(AssertionError):
-            eventually("the short commands of a start have ended", lambda one=machine: own_processes(one) == expected)
-        assert own_processes(machine) == expected
+        # Each start of the daemon also runs some short commands.
+        eventually(f"{machine.name} runs only {expected}", lambda one=machine: own_processes(one) == expected)
         machine.run("systemctl", "is-system-running", check=True)
 
 
