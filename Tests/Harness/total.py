@@ -41,7 +41,8 @@ def slow_marks_differ(name, outcome, message):
     With the trait alone, it would run neither in the quick suite nor in the slow one.
     """
     has_trait = outcome == "skipped" and message == SLOW
-    has_suffix = "_slow(" in name
+    # pytest appends the parameters of a case in brackets, and these may contain any text.
+    has_suffix = "_slow(" in name.partition("[")[0]
     return has_trait != has_suffix
 
 
