@@ -6,6 +6,7 @@ public enum UnreadyReason: Hashable, Sendable {
     /// A condition of `[Ready]` is not met. `shownAs` is its description, which lacks a command's
     /// arguments because they may be secret. `report` is nil if nothing has reported on it.
     case failing(ReadySettings.Condition.Kind, shownAs: String, report: String?)
+    /// Only `init(text:)` reads this back; in the daemon it arrives as `other`.
     case keptFailing(unit: String)
     case recovering(seconds: Int)
     /// A planned stop. Earlier releases recognize its text, so it also stands for a program that

@@ -3,7 +3,7 @@
 public import Paxos
 
 // What each message carries for the job. No vote, grant or lease depends on a hint.
-// `Replica+Hints.swift` makes these values, and `PeerReport` keeps those that arrive.
+// `Replica+Hints.swift` makes these values, and `PeerReport` and `HeardState` keep those that arrive.
 
 /// What a `Hello` says about its sender, or an entry of the leader's table about a member.
 public struct HostHints: Hashable, Sendable {
