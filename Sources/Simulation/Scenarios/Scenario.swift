@@ -24,8 +24,8 @@ package struct Scenario: Sendable {
     }
 
     /// Plays the story. The result is the same every time.
-    package func perform() -> Performance {
-        Performance(scenario: name, summary: summary, source: source, acts: script())
+    package func perform() -> ScenarioResult {
+        ScenarioResult(scenario: name, summary: summary, source: source, acts: script())
     }
 
     package static func named(_ name: String) -> Scenario? { all.first { $0.name == name } }

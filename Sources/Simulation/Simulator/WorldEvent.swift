@@ -28,7 +28,7 @@ enum WorldEvent {
     // Faults, and their later stages.
     case fault(Fault)
     case cut([NetworkPath], duration: Span)
-    case mend([NetworkPath])
+    case heal([NetworkPath])
     case releaseHeldPackets(host: Int)
     case killDaemon(host: Int, downtime: Span)
     case resumeDaemon(host: Int, run: UInt64)
@@ -38,8 +38,8 @@ enum WorldEvent {
 
     // The end of the world.
     case endFaults
-    case restoreControl(ControlStep)
-    case watchJob
+    case undoSuspensions(UndoStep)
+    case pollJob
     case agreementDeadline
     case readyLeaderDeadline
     case beginObservation
@@ -76,7 +76,7 @@ extension World {
 
         case .fault(let fault): if injectsFaults { injectTimed(fault) }
         case .cut(let paths, let duration): cut(paths, for: duration)
-        case .mend(let paths): mend(paths)
+        case .heal(let paths): heal(paths)
         case .releaseHeldPackets(let host): releaseHeldPackets(at: host)
         case .killDaemon(let host, let downtime): killDaemon(on: host, for: downtime)
         case .resumeDaemon(let host, let run): resumeDaemon(on: host, run: run)
@@ -85,8 +85,8 @@ extension World {
         case .joinSurvivor(let host): joinSurvivor(host)
 
         case .endFaults: endFaults()
-        case .restoreControl(let step): restoreControl(step)
-        case .watchJob: if !isOver { watchJob() }
+        case .undoSuspensions(let step): undoSuspensions(step)
+        case .pollJob: if !isOver { pollJob() }
         case .agreementDeadline: handleAgreementDeadline()
         case .readyLeaderDeadline: readyHostLeads()
         case .beginObservation: beginObservation()

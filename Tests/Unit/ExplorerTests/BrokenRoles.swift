@@ -8,7 +8,7 @@ import Paxos
 // Acceptors, proposers and replicas that each break one rule.
 
 /// Forgets what it has accepted.
-struct Forgetful: Accepting {
+struct Forgetful: AcceptorProtocol {
     private var real = Acceptor<ProposedValue>()
 
     var slot: Slot { real.slot }
@@ -29,7 +29,7 @@ struct Forgetful: Accepting {
 }
 
 /// Promises and accepts lower ballots as well.
-struct Faithless: Accepting {
+struct Faithless: AcceptorProtocol {
     private var real = Acceptor<ProposedValue>()
 
     var slot: Slot { real.slot }
@@ -49,7 +49,7 @@ struct Faithless: Accepting {
 }
 
 /// Ignores the values in promises.
-struct Headstrong: Proposing {
+struct Headstrong: ProposerProtocol {
     private var real: Proposer<ProposedValue>
 
     init(ballot: Ballot) { real = Proposer(ballot: ballot) }
@@ -90,7 +90,7 @@ extension Flaw {
     static func says(_ effects: Effects) -> Effects { effects }
 }
 
-struct Flawed<F: Flaw>: Replicating {
+struct Flawed<F: Flaw>: ReplicaProtocol {
     private var real: RealReplica
 
     init(seed: UInt64) { real = RealReplica(seed: seed) }
@@ -148,7 +148,7 @@ enum LostPromise: Flaw {
 }
 
 /// Regards a record as stored before it is synced, so it sends too early (breaks R4).
-struct Hasty: Replicating {
+struct Hasty: ReplicaProtocol {
     private var real: RealReplica
     init(seed: UInt64) { real = RealReplica(seed: seed) }
     var deadline: Instant? { real.deadline }

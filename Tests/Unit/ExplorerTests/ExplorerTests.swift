@@ -7,7 +7,7 @@ import Testing
 @testable import Explorer
 
 /// A jug of three litres, a jug of five litres, and a tap.
-private struct Jugs: SmallWorld {
+private struct Jugs: SearchState {
     var three = 0
     var five = 0
     /// The number of litres in the larger jug that counts as a violation.
@@ -42,10 +42,10 @@ private struct Jugs: SmallWorld {
 struct SearchTests {
     @Test("finds the shortest way to a violation")
     func shortest() {
-        let findings = Search(from: Jugs(wanted: 4)).run(depth: nil)
-        #expect(findings.violation == Violation(.noFalseAlarm, "4 litres"))
+        let result = Search(from: Jugs(wanted: 4)).run(depth: nil)
+        #expect(result.violation == Violation(.noFalseAlarm, "4 litres"))
         #expect(
-            findings.counterexample == [
+            result.counterexample == [
                 "  1  fill the five", "  2  pour into the three", "  3  empty the three",
                 "  4  pour into the three", "  5  fill the five", "  6  pour into the three",
             ]
@@ -54,20 +54,20 @@ struct SearchTests {
 
     @Test("ends when there are no more states")
     func complete() {
-        let findings = Search(from: Jugs(wanted: 6)).run(depth: nil)
-        #expect(findings.states == 16)
-        guard case .complete = findings.outcome else {
-            Issue.record("\(findings.outcome)")
+        let result = Search(from: Jugs(wanted: 6)).run(depth: nil)
+        #expect(result.states == 16)
+        guard case .complete = result.outcome else {
+            Issue.record("\(result.outcome)")
             return
         }
     }
 
     @Test("reports that it stopped early")
     func bounded() {
-        let findings = Search(from: Jugs(wanted: 4)).run(depth: 3)
-        #expect(findings.depth == 3)
-        guard case .bounded = findings.outcome else {
-            Issue.record("\(findings.outcome)")
+        let result = Search(from: Jugs(wanted: 4)).run(depth: 3)
+        #expect(result.depth == 3)
+        guard case .bounded = result.outcome else {
+            Issue.record("\(result.outcome)")
             return
         }
     }
@@ -77,30 +77,30 @@ struct SearchTests {
 struct PaxosWorldTests {
     @Test("every property holds in all 12,376 states within twelve steps")
     func counted() {
-        let findings = PaxosWorld().explore(depth: 12)
-        #expect(findings.violation == nil, "\(findings.counterexample)")
-        #expect(findings.states == 12_376)
-        #expect(findings.depth == 12)
+        let result = PaxosWorld().explore(depth: 12)
+        #expect(result.violation == nil, "\(result.counterexample)")
+        #expect(result.states == 12_376)
+        #expect(result.depth == 12)
     }
 
     @Test("an acceptor that forgets what it accepted violates P2c")
     func forgetful() {
-        let findings = PaxosWorld().explore(acceptor: Forgetful.self, depth: 16)
-        #expect(findings.violation?.property == .p2c, "\(findings)")
-        #expect(findings.counterexample.last?.contains("proposes") ?? false)
+        let result = PaxosWorld().explore(acceptor: Forgetful.self, depth: 16)
+        #expect(result.violation?.property == .p2c, "\(result)")
+        #expect(result.counterexample.last?.contains("proposes") ?? false)
     }
 
     @Test("an acceptor that breaks a promise is reported")
     func faithless() {
-        let findings = PaxosWorld().explore(acceptor: Faithless.self, depth: 8)
-        #expect(findings.violation?.property == .promisesNeverGoDown, "\(findings)")
-        #expect(findings.depth == 4)
+        let result = PaxosWorld().explore(acceptor: Faithless.self, depth: 8)
+        #expect(result.violation?.property == .promisesNeverGoDown, "\(result)")
+        #expect(result.depth == 4)
     }
 
     @Test("a proposer that ignores reported values violates P2c")
     func headstrong() {
-        let findings = PaxosWorld().explore(proposer: Headstrong.self, depth: 16)
-        #expect(findings.violation?.property == .p2c, "\(findings)")
+        let result = PaxosWorld().explore(proposer: Headstrong.self, depth: 16)
+        #expect(result.violation?.property == .p2c, "\(result)")
     }
 }
 
@@ -112,45 +112,45 @@ struct ReplicaWorldTests {
         arguments: Exploration.all
     )
     func allHold(_ world: Exploration) {
-        let findings = world.run(depth: 6)
-        #expect(findings.violation == nil, "\(world.name): \(findings.counterexample)")
-        #expect(findings.states > 20)
+        let result = world.run(depth: 6)
+        #expect(result.violation == nil, "\(world.name): \(result.counterexample)")
+        #expect(result.states > 20)
     }
 
     @Test("without a hold-off after a start, two leases overlap")
     func noHoldOff() {
         let world = ReplicaWorld(start: .oneGrantExpired, ticks: 0, crashes: 1)
-        let findings = world.explore(Flawed<NoHoldOff>.self, depth: 11)
-        #expect(findings.violation?.property == .leasesNeverOverlap, "\(findings)")
-        #expect(findings.counterexample.contains { $0.hasSuffix("n2 dies; its page stays") })
+        let result = world.explore(Flawed<NoHoldOff>.self, depth: 11)
+        #expect(result.violation?.property == .leasesNeverOverlap, "\(result)")
+        #expect(result.counterexample.contains { $0.hasSuffix("n2 dies; its page stays") })
     }
 
     @Test("a voter that keeps half of its grant lets two leases overlap")
     func halfGrant() {
         let world = ReplicaWorld(start: .oneGrantExpired, ticks: 1)
-        let findings = world.explore(Flawed<HalfGrant>.self, depth: 10)
-        #expect(findings.violation?.property == .leasesNeverOverlap, "\(findings)")
+        let result = world.explore(Flawed<HalfGrant>.self, depth: 10)
+        #expect(result.violation?.property == .leasesNeverOverlap, "\(result)")
     }
 
     @Test("clocks outside the bound let two leases overlap")
     func driftTooSmall() {
         let world = ReplicaWorld(start: .leading, ticks: 2, clockBound: ClockBound(ppm: 50_000))
-        let findings = world.explore(depth: 10)
-        #expect(findings.violation?.property == .leasesNeverOverlap, "\(findings)")
+        let result = world.explore(depth: 10)
+        #expect(result.violation?.property == .leasesNeverOverlap, "\(result)")
     }
 
     @Test("a replica that forgets a promise is reported", .long)
     func lostPromise() {
         let world = ReplicaWorld(start: .leaseExpired, ticks: 0, crashes: 1)
-        let findings = world.explore(Flawed<LostPromise>.self, depth: 13)
-        #expect(findings.violation?.property == .promisesSurvive, "\(findings)")
+        let result = world.explore(Flawed<LostPromise>.self, depth: 13)
+        #expect(result.violation?.property == .promisesSurvive, "\(result)")
     }
 
     @Test("a message that leaves before the sync is reported")
     func hasty() {
         let world = ReplicaWorld(start: .leaseExpired, ticks: 1, syncsSeparately: true)
-        let findings = world.explore(Hasty.self, depth: 8)
-        #expect(findings.violation?.property == .durableThenSent, "\(findings)")
+        let result = world.explore(Hasty.self, depth: 8)
+        #expect(result.violation?.property == .durableThenSent, "\(result)")
     }
 
     @Test(
@@ -164,9 +164,9 @@ struct ReplicaWorldTests {
         ]
     )
     func another(_ world: ReplicaWorld, _ steps: Int) {
-        let findings = world.explore(Flawed<Herald>.self, depth: steps)
-        #expect(findings.violation?.property == .noFalseAlarm, "\(world) \(findings)")
-        #expect(findings.depth == steps)
-        #expect(findings.counterexample.contains { $0.hasSuffix("n2: leads: epoch=2") })
+        let result = world.explore(Flawed<Herald>.self, depth: steps)
+        #expect(result.violation?.property == .noFalseAlarm, "\(world) \(result)")
+        #expect(result.depth == steps)
+        #expect(result.counterexample.contains { $0.hasSuffix("n2: leads: epoch=2") })
     }
 }

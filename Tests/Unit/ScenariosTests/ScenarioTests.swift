@@ -14,13 +14,13 @@ struct ScenarioTests {
 
     @Test("every claim of a story holds", arguments: names)
     func claims(name: String) throws {
-        let performance = try #require(Scenario.named(name)).perform()
-        #expect(!performance.acts.isEmpty)
-        for act in performance.acts {
+        let result = try #require(Scenario.named(name)).perform()
+        #expect(!result.acts.isEmpty)
+        for act in result.acts {
             #expect(!act.claims.isEmpty, "an act without a claim")
             for claim in act.claims { #expect(claim.holds, "\(claim.summary)") }
         }
-        #expect(performance.holds)
+        #expect(result.holds)
     }
 
     @Test("a story has the text of its golden file, every time", arguments: names)
@@ -35,28 +35,28 @@ struct ScenarioTests {
 
     @Test("a claim that does not hold is marked in the text and fails the story")
     func brokenClaim() {
-        let performance = Self.performance(holds: false)
-        #expect(performance.text.contains("holds:  n1's value is chosen\nBROKEN: 1 < 0 & 0 > 1\n"))
-        #expect(!performance.holds)
-        #expect(Self.performance(holds: true).holds)
+        let result = Self.makeResult(holds: false)
+        #expect(result.text.contains("holds:  n1's value is chosen\nBROKEN: 1 < 0 & 0 > 1\n"))
+        #expect(!result.holds)
+        #expect(Self.makeResult(holds: true).holds)
     }
 
     @Test("the SVG document is well-formed and has every character at its place")
     func svg() {
-        let svg = Self.performance(holds: false).svg
+        let svg = Self.makeResult(holds: false).svg
         #expect(XMLParser(data: Data(svg.utf8)).parse())
         #expect(svg.contains("<text x=\"16 24 32 40\" y=\"24\">test</text>"))
         #expect(svg.contains("BROKEN: 1 &lt; 0 &amp; 0 > 1</text>"))
     }
 
-    private static func performance(holds: Bool) -> Performance {
-        var stage = PaperNode.stage(["n1", "n2", "n3"])
+    private static func makeResult(holds: Bool) -> ScenarioResult {
+        var stage = PaxosNode.stage(["n1", "n2", "n3"])
         stage.run(on: "n1") { $0.propose("A") }
         stage.deliverAll()
         stage.claim("n1's value is chosen", stage["n1"].chosen == "A")
         stage.claim("1 < 0 & 0 > 1", holds)
-        let act = stage.act()
-        return Performance(scenario: "test", summary: "A test.", source: "here", acts: [act])
+        let act = stage.finishAct()
+        return ScenarioResult(scenario: "test", summary: "A test.", source: "here", acts: [act])
     }
 
     @Test("names are unique and short, and sentences are sentences")

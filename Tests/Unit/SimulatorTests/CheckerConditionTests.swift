@@ -18,7 +18,7 @@ import Wire
     mutating func unstable() {
         let first = world.decree(slot: 1, epoch: 1, leader: 0)
         world.choose(first)
-        world.ending.beginObservation(at: .zero, slots: [1], isIdle: false)
+        world.timeline.beginObservation(at: .zero, slots: [1], isIdle: false)
         world.leadershipIsStable()
         #expect(world.violation == nil)
         var state = world.decree(slot: 2, epoch: 2, leader: 1, after: first).state
@@ -44,7 +44,7 @@ import Wire
         let other = Decree(state, digest: MixDigest.self)
         for (decree, ended, isWrong) in [(other, 0, false), (newest, 0, true), (other, -1, true)] {
             var world = world.detached()
-            world.decreeTrial = DecreeTrial(decree: decree, jobsEnded: world.jobsEnded + ended)
+            world.decreeTrial = DecreeTrial(decree: decree, jobRestartCount: world.jobRestartCount + ended)
             world.decreesPassNarrowLinks()
             #expect((world.violation?.property == .decreesPassNarrowLinks) == isWrong)
         }
@@ -53,7 +53,7 @@ import Wire
     @Test("a leader that stays although only other hosts are ready is reported", .long)
     mutating func unreadyLeader() {
         world.run()
-        world.ending.beginSettling(at: world.now, readyHosts: world.hosts.map(\.node))
+        world.timeline.beginSettling(at: world.now, readyHosts: world.hosts.map(\.node))
         world.readyHostLeads()
         #expect(world.violation == nil)
         for host in world.hosts.indices where world.leads(host) {
@@ -183,10 +183,10 @@ import Wire
         for host in 0..<3 { _ = clone.start(host) }
         clone.cloneDisk(of: 0)
         rollback.saveOrRestoreImage(of: 0)
-        #expect(!rollback.hasCopies, "an image is taken, and nothing has happened yet")
+        #expect(!rollback.hasCopiedDisks, "an image is taken, and nothing has happened yet")
         rollback.saveOrRestoreImage(of: 0)
         for world in [clone, rollback] {
-            #expect(world.hasCopies)
+            #expect(world.hasCopiedDisks)
             world.violate(.leasesNeverOverlap, "")
             #expect(world.violation == nil)
             world.violate(.copiesAreNoticed, "")
@@ -204,7 +204,7 @@ import Wire
         process.grantEnds[world.hosts[1].node] = .never
         process.grantEnds[world.hosts[2].node] = .never
         process.grantEnds[world.hosts[3].node] = .never
-        world.hasCopies = true
+        world.hasCopiedDisks = true
         world.checkCopiesGiveNoLease(to: 0)
         #expect(world.violation == nil)
         process.grantEnds = NodeTable()

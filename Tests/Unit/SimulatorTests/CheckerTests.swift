@@ -51,11 +51,11 @@ import Testing
 
     @Test("a job that starts while that of the last leader is still ending is reported")
     mutating func twoJobs() {
-        world.hosts[0].machine.jobDecree = decree(slot: 2, epoch: 1, leader: 0)
-        world.hosts[1].machine.jobDecree = decree(slot: 3, epoch: 2, leader: 1)
+        world.hosts[0].jobRuntime.jobDecree = decree(slot: 2, epoch: 1, leader: 0)
+        world.hosts[1].jobRuntime.jobDecree = decree(slot: 3, epoch: 2, leader: 1)
         world.jobsNeverOverlap(startingOn: 1)
         #expect(world.violation == nil)
-        world.hosts[0].machine.program.isCommandRunning = true
+        world.hosts[0].jobRuntime.program.isCommandRunning = true
         world.jobsNeverOverlap(startingOn: 1)
         #expect(world.violation?.property == .jobsNeverOverlap)
     }

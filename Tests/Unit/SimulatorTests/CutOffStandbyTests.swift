@@ -26,11 +26,11 @@ private struct TwoSites {
             )
         }
         let plain: Plan? = plans.first {
-            $0.jobFeatures == [.program, .createdSettings] && !Installation($0).isUneven
+            $0.jobFeatures == [.program, .createdSettings] && !Installation($0).mayLackJob
                 && $0.founderEntries.allSatisfy(\.mayLead) && !$0.has(.ripple)
         }
         let units = JobSetup(ServiceDefinition(restart: .always), moveAfter: moveAfter)
-        world = World(try #require(plain), setup: usesUnits ? units : nil)
+        world = World(try #require(plain), jobSetup: usesUnits ? units : nil)
         wait(10)
         world.submit(.transfer(to: "n1"), to: 0)
         wait(5)
@@ -68,7 +68,7 @@ private struct TwoSites {
     func stoppedUnit_slow() throws {
         var sites = try TwoSites(usesUnits: true, moveAfter: .seconds(3))
         sites.wait(10)
-        sites.world.stopByHand(on: 0)
+        sites.world.stopManually(on: 0)
         sites.world.toggleReadiness(of: 0)
         sites.wait(20)
         #expect(!sites.world.isJobUp(0) && sites.moves == 0)
@@ -104,7 +104,7 @@ private struct TwoSites {
             for _ in 1...360 where !sites.world.leads(host) { sites.wait(1) }
         }
         try #require(sites.world.leads(1 - repaired))
-        sites.world.hosts[repaired].machine.defect = nil
+        sites.world.hosts[repaired].jobRuntime.defect = nil
         sites.wait(360)
         #expect(sites.world.isJobUp(repaired) && sites.world.violation == nil)
     }

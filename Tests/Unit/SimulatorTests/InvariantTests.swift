@@ -89,7 +89,7 @@ import Wire
     mutating func grants(memory: Int, disk: Int) {
         let own = ballot(3, 0)
         let end = world.localTime(on: 0) + .milliseconds(90)
-        world.hostRecords[2].countedGrants = [
+        world.hostHistories[2].countedGrants = [
             CountedGrant(
                 voter: node(2),
                 ballot: own,
@@ -158,7 +158,7 @@ import Wire
         for body in bodies {
             #expect(world.queue.isEmpty)
             let bytes = Message(cluster: first.cluster, slot: 2, body: body).encoded
-            let message = SketchedMessage(
+            let message = FakeSessionMessage(
                 bytes: bytes,
                 number: 1,
                 attempt: 0,
@@ -167,7 +167,7 @@ import Wire
             let packet = Packet(
                 from: 1,
                 to: 0,
-                content: .sketched(message, session: 0),
+                content: .unencrypted(message, session: 0),
                 sentAt: .zero
             )
             waits.append(world.holdBack(packet))

@@ -67,8 +67,8 @@ import Testing
     }
 
     private func result(of event: String, for service: ServiceDefinition) throws -> String {
-        var world = World(plan, setup: JobSetup(service, moveAfter: .seconds(4)))
-        world.ending.beginConvergence(at: .zero)
+        var world = World(plan, jobSetup: JobSetup(service, moveAfter: .seconds(4)))
+        world.timeline.beginConvergence(at: .zero)
         world.pass(seconds: 6)
         let leader = try #require(world.hosts.indices.first(where: world.runsJob))
         let since = world.now
@@ -76,14 +76,14 @@ import Testing
         world.pass(seconds: 7)
         if event == "dependency-failure" {
             // With PartOf=, the service restarts with each attempt. systemd's start limit ends those.
-            world.hosts[leader].machine.systemd.nextStepAt[JobSetup.dependency] = nil
-            world.hosts[leader].machine.systemd[JobSetup.dependency] = UnitState(active: .failed)
+            world.hosts[leader].jobRuntime.systemd.nextStepAt[JobSetup.dependency] = nil
+            world.hosts[leader].jobRuntime.systemd[JobSetup.dependency] = UnitState(active: .failed)
             world.pass(seconds: 1)
         }
         #expect(world.violation == nil)
         guard let host = world.hosts.indices.first(where: world.runsJob) else { return "down" }
         guard host == leader else { return "moves" }
-        return world.hosts[host].machine.systemd[JobSetup.service].startAttemptedAt
+        return world.hosts[host].jobRuntime.systemd[JobSetup.service].startAttemptedAt
             > since.timestamp
             ? "restarts" : "continues"
     }
@@ -107,13 +107,13 @@ extension World {
         case "dependency-stop":
             request(.stop, of: JobSetup.dependency, on: host)
             pass(seconds: 6)
-            #expect(hosts[host].machine.systemd[JobSetup.dependency].isDown)
+            #expect(hosts[host].jobRuntime.systemd[JobSetup.dependency].isDown)
             request(.start, of: JobSetup.dependency, on: host)
         case "dependency-glitch": crashDependency(on: host, failingStarts: 1)
         case "dependency-failure": crashDependency(on: host, failingStarts: .max)
         case "reload": stall(.systemd, on: host, for: .seconds(5))
         default:
-            hosts[host].machine.systemd[Observation.shutdown].queuedJob = .start
+            hosts[host].jobRuntime.systemd[Observation.shutdown].queuedJob = .start
             request(.stop, of: JobSetup.service, on: host)
         }
     }

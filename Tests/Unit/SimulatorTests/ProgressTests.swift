@@ -52,7 +52,7 @@ import Testing
         try #require(world.history.newest?.quorum.voters.count == 3)
         #expect(world.mayLoseDisk(0))
         for side in RecordSide.allCases {
-            world.hosts[1].disk.flipRandomBit(in: side, &world.faultDice)
+            world.hosts[1].disk.flipRandomBit(in: side, &world.faultPRNG)
         }
         #expect(!world.mayLoseDisk(0))
         #expect(world.mayLoseDisk(1))
@@ -62,14 +62,14 @@ import Testing
     func abortedHandover() throws {
         var world = World(
             Plan(seed: 1, founderCount: 1, profile: .jobs, only: FaultSelection([])),
-            setup: JobSetup(ServiceDefinition(restart: .no), moveAfter: .seconds(1))
+            jobSetup: JobSetup(ServiceDefinition(restart: .no), moveAfter: .seconds(1))
         )
-        world.hosts[0].machine.defect = .failingService
+        world.hosts[0].jobRuntime.defect = .failingService
         world.advance(by: .seconds(5))
         try #require(world.leader == 0)
         world.recordAbortedHandover()
-        world.watchJob()
-        let progress = world.jobWatch.progress
+        world.pollJob()
+        let progress = world.jobHistory.progress
         #expect(world.waivers == [.abortedHandover])
         #expect(progress.backoffTime > .zero && progress.longestOutage == progress.backoffTime)
     }

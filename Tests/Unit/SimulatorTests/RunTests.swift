@@ -90,8 +90,8 @@ import Testing
 }
 
 @Suite("electsim shape") struct ShapeTests {
-    private func shape(trip: Int, sync: Int, lossPPM: Int = 0) -> Shape {
-        Shape(
+    private func shape(trip: Int, sync: Int, lossPPM: Int = 0) -> ClusterShape {
+        ClusterShape(
             memberCount: 3,
             roundTrip: .milliseconds(trip),
             syncTime: .milliseconds(sync),
@@ -143,7 +143,7 @@ import Testing
         var lossy = shape(trip: 1, sync: 1, lossPPM: 200_000)
         lossy.downCount = 1
         let job = lossy.watchJob(for: .milliseconds(60_000))
-        #expect(job == Shape.JobOutcome(lease: .milliseconds(500)))
+        #expect(job == ClusterShape.JobOutcome(lease: .milliseconds(500)))
     }
 
     @Test(
@@ -155,11 +155,11 @@ import Testing
         shape.lease = .milliseconds(10_000)
         shape.heartbeat = .milliseconds(1000)
         shape.outage = shape.margin.silence
-        #expect(shape.watchJob(for: .milliseconds(300_000))?.jobsEnded == 0)
+        #expect(shape.watchJob(for: .milliseconds(300_000))?.jobRestartCount == 0)
         shape.outage = shape.outage + shape.heartbeat
         let job = try #require(shape.watchJob(for: .milliseconds(100_000)))
         // The leader gives way after the second silence.
-        #expect(job.jobsEnded == 2 && job.outageCount == 3 && job.leaderChanges == 1)
+        #expect(job.jobRestartCount == 2 && job.outageCount == 3 && job.leaderChanges == 1)
     }
 
     @Test("a shorter lease does not end the job", .slow)
@@ -175,7 +175,7 @@ import Testing
         )
         world.advance(by: .seconds(6))
         #expect(world.history.newest?.state.settings.lease == .milliseconds(500))
-        #expect(world.runsJob(leader) && world.jobsEnded == 0)
+        #expect(world.runsJob(leader) && world.jobRestartCount == 0)
     }
 }
 

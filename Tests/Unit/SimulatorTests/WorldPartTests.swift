@@ -11,10 +11,10 @@ import Testing
     @Test("events come in the order of their time, then of their insertion")
     func queue() {
         var queue = EventQueue<Int>()
-        var dice = Dice(seed: 5, stream: .plan)
+        var prng = PRNG(seed: 5, stream: .plan)
         var expected: [(at: Moment, event: Int)] = []
         for event in 0..<500 {
-            let at = Moment(elapsed: Span(nanoseconds: dice.pick(0...39)))
+            let at = Moment(elapsed: Span(nanoseconds: prng.pick(0...39)))
             queue.schedule(event, at: at)
             expected.append((at, event))
         }
@@ -48,19 +48,19 @@ import Testing
     }
 
     @Test("a log-uniform number stays in its range and reaches both ends")
-    func dice() {
-        var dice = Dice(seed: 9, stream: .plan)
+    func prng() {
+        var prng = PRNG(seed: 9, stream: .plan)
         var low = Int64.max
         var high = Int64.min
         for _ in 0..<2000 {
-            let pick = dice.pickLog(10...10_000)
+            let pick = prng.pickLogUniform(10...10_000)
             #expect((10...10_000).contains(pick))
             low = min(low, pick)
             high = max(high, pick)
         }
         #expect(low < 20)
         #expect(high > 6000)
-        #expect(dice.pickLog(7...7) == 7)
+        #expect(prng.pickLogUniform(7...7) == 7)
     }
 
     @Test("different bytes have different digests")
@@ -77,7 +77,7 @@ import Testing
 
 @Suite("the disk of a simulated host") struct DiskTests {
     private let node = Host(index: 0, plan: Plan(seed: 1)).node
-    private var dice = Dice(seed: 5, stream: .plan)
+    private var prng = PRNG(seed: 5, stream: .plan)
 
     private func record(_ number: UInt64) -> Record {
         Record(id: RecordID(number), node: node, origin: .join, maxLease: .milliseconds(number))
@@ -110,7 +110,7 @@ import Testing
         for _ in 0..<200 {
             var (disk, slots) = filled()
             disk.write(slots.next(record(8)))
-            disk.losePower(tearsWrites: true, &dice)
+            disk.losePower(tearsWrites: true, &prng)
             found.insert(seen(disk)?.number ?? 0)
         }
         #expect(found == [7, 8])
@@ -120,10 +120,10 @@ import Testing
     mutating func rot() {
         for side in RecordSide.allCases {
             var (disk, _) = filled()
-            disk.flipRandomBit(in: side, &dice)
+            disk.flipRandomBit(in: side, &prng)
             #expect(disk.recordID(in: side, of: node) == nil)
             #expect(seen(disk) == RecordID(7))
-            disk.flipRandomBit(in: side == .a ? .b : .a, &dice)
+            disk.flipRandomBit(in: side == .a ? .b : .a, &prng)
             #expect(disk.read(as: node) == .lost(.noWholeCopy))
         }
     }
@@ -133,8 +133,8 @@ import Testing
         for _ in 0..<100 {
             var (disk, slots) = filled()
             disk.write(slots.next(record(8)))
-            disk.failSync(tearsWrites: true, &dice)
-            disk.losePower(tearsWrites: true, &dice)
+            disk.failSync(tearsWrites: true, &prng)
+            disk.losePower(tearsWrites: true, &prng)
             #expect([7, 8].contains(seen(disk)?.number))
         }
     }

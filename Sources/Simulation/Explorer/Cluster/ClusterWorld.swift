@@ -5,7 +5,7 @@
 /// A message may arrive at any time, any number of times, or never, which covers every order, loss and
 /// duplication. A state holds only the numbers that its `TransitionCache` has given out, so that it is
 /// small and quick to copy.
-struct ClusterWorld<Host: Participant>: SmallWorld {
+struct ClusterWorld<Host: Participant>: SearchState {
     private typealias Cache = TransitionCache<Host>
 
     private enum Step {

@@ -4,7 +4,7 @@ import Paxos
 
 /// An acceptor with its disk. A reply waits until the disk has the state that it rests on (R4, sync
 /// before reply).
-struct AcceptorHost<Role: Accepting>: Hashable, Sendable {
+struct AcceptorHost<Role: AcceptorProtocol>: Hashable, Sendable {
     private let index: Int
     /// Whether each sync is a step of its own, so that a crash can come before it.
     private let syncsSeparately: Bool

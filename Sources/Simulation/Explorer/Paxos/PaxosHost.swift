@@ -3,7 +3,7 @@
 import Paxos
 
 /// A participant of a `PaxosWorld`, which plays one of the two roles.
-enum PaxosHost<AcceptorRole: Accepting, ProposerRole: Proposing>: Participant {
+enum PaxosHost<AcceptorRole: AcceptorProtocol, ProposerRole: ProposerProtocol>: Participant {
     case proposer(ProposerHost<ProposerRole>)
     case acceptor(AcceptorHost<AcceptorRole>)
 

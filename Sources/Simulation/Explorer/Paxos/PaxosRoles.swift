@@ -15,7 +15,7 @@ struct ProposedValue: Chained, CustomStringConvertible {
 }
 
 /// The interface of `Acceptor`.
-protocol Accepting: Hashable, Sendable {
+protocol AcceptorProtocol: Hashable, Sendable {
     init()
     var slot: Slot { get }
     var promised: Ballot { get }
@@ -25,12 +25,12 @@ protocol Accepting: Hashable, Sendable {
     mutating func open(_ slot: Slot)
 }
 
-extension Acceptor<ProposedValue>: Accepting {
+extension Acceptor<ProposedValue>: AcceptorProtocol {
     init() { self.init(slot: 1) }
 }
 
 /// The interface of `Proposer`.
-protocol Proposing: Hashable, Sendable {
+protocol ProposerProtocol: Hashable, Sendable {
     init(ballot: Ballot)
     var ballot: Ballot { get }
     var proposed: Accept<ProposedValue>? { get }
@@ -43,4 +43,4 @@ protocol Proposing: Hashable, Sendable {
     func chosen(by quorum: Quorum) -> ProposedValue?
 }
 
-extension Proposer<ProposedValue>: Proposing {}
+extension Proposer<ProposedValue>: ProposerProtocol {}

@@ -11,12 +11,12 @@ struct PaxosWorld: Hashable, Sendable {
     var crashes: UInt8 = 0
 
     /// Searches the world. Tests pass broken roles in place of the real ones.
-    func explore<AcceptorRole: Accepting, ProposerRole: Proposing>(
+    func explore<AcceptorRole: AcceptorProtocol, ProposerRole: ProposerProtocol>(
         acceptor: AcceptorRole.Type = Acceptor<ProposedValue>.self,
         proposer: ProposerRole.Type = Proposer<ProposedValue>.self,
         depth: Int? = nil,
         progress: (SearchProgress) -> Void = { _ in }
-    ) -> Findings {
+    ) -> SearchResult {
         var hosts: [PaxosHost<AcceptorRole, ProposerRole>] = []
         for index in PaxosNodes.proposers {
             let host = ProposerHost<ProposerRole>(

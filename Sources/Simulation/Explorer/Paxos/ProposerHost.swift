@@ -4,7 +4,7 @@ import Paxos
 
 /// A proposer that tries to get its own value chosen in one slot after another, and keeps its ballot
 /// from one slot to the next (R13, proposing).
-struct ProposerHost<Role: Proposing>: Hashable, Sendable {
+struct ProposerHost<Role: ProposerProtocol>: Hashable, Sendable {
     private let index: Int
     private let lastSlot: Slot
     private(set) var ballotsLeft: Int

@@ -5,7 +5,7 @@ import Paxos
 
 /// A real replica with a disk and a lease page. Any message may be lost, so a crash between two messages
 /// of one step needs no step of its own.
-struct ReplicaHost<Implementation: Replicating>: Participant {
+struct ReplicaHost<Implementation: ReplicaProtocol>: Participant {
     enum LocalEvent: Hashable {
         /// The replica's deadline has come.
         case deadline

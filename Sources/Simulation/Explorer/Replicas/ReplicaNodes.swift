@@ -40,7 +40,7 @@ enum ReplicaNodes {
     }
 
     /// The record of a host that has taken part in electing `firstLeader` in slot 1.
-    static func foundedRecord(of host: Int) -> Record {
+    static func bootstrappedRecord(of host: Int) -> Record {
         let state = ClusterState(
             cluster: nil,
             slot: 1,
@@ -55,7 +55,7 @@ enum ReplicaNodes {
         return Record(
             node: ids[host],
             origin: .join,
-            decided: Decree(state, digest: WordDigest.self),
+            decided: Decree(state, digest: MixDigest.self),
             promised: Ballot(round: 1, owner: ids[firstLeader])
         )
     }

@@ -10,10 +10,10 @@ struct ReplicaProperties {
     private var decrees: [Decree] = []
     private var leaderships: [(epoch: UInt64, host: Int)] = []
     /// Whether the hosts have chosen the first decree in this world, rather than starting with it.
-    private let includesFounding: Bool
+    private let includesBootstrap: Bool
 
-    init(_ facts: [ReplicaFact], includesFounding: Bool) {
-        self.includesFounding = includesFounding
+    init(_ facts: [ReplicaFact], includesBootstrap: Bool) {
+        self.includesBootstrap = includesBootstrap
         for fact in facts {
             switch fact {
             case .hasAccepted(let ballot, let id, let host):
@@ -75,7 +75,7 @@ struct ReplicaProperties {
 
     /// The voters that had to choose a decree; nil if this world has not seen their votes, or their decree.
     private func electorate(of decree: Decree) -> Quorum? {
-        if decree.slot == 1 { return includesFounding ? decree.quorum : nil }
+        if decree.slot == 1 { return includesBootstrap ? decree.quorum : nil }
         return decrees.first { $0.slot + 1 == decree.slot }?.quorum
     }
 

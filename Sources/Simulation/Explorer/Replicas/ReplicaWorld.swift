@@ -35,28 +35,28 @@ struct ReplicaWorld: Sendable {
     var clockBound = ClockBound.slewed
 
     /// Searches the world. Tests pass a broken replica in place of the real one.
-    func explore<Implementation: Replicating>(
+    func explore<Implementation: ReplicaProtocol>(
         _ replica: Implementation.Type = RealReplica.self,
         depth: Int? = nil,
         progress: (SearchProgress) -> Void = { _ in }
-    ) -> Findings {
-        let prelude = Prelude<Implementation>(to: self)
-        if let violation = prelude.violation {
-            let outcome = Findings.Outcome.broken(
+    ) -> SearchResult {
+        let setupRun = SetupRun<Implementation>(to: self)
+        if let violation = setupRun.violation {
+            let outcome = SearchResult.Outcome.broken(
                 violation,
                 counterexample: ["before the first state"]
             )
-            return Findings(states: 1, transitions: 0, depth: 0, outcome: outcome)
+            return SearchResult(states: 1, transitions: 0, depth: 0, outcome: outcome)
         }
         let isCommandPending = command != nil && start != .commandDone && start != .commandAccepted
         let budget = Budget(ticks: ticks, crashes: crashes, commands: isCommandPending ? 1 : 0)
         let first = ClusterWorld(
-            prelude.hosts,
-            facts: prelude.facts,
-            tick: prelude.tick,
+            setupRun.hosts,
+            facts: setupRun.facts,
+            tick: setupRun.tick,
             budget: budget
         ) {
-            ReplicaProperties($0, includesFounding: start == .blank).violation
+            ReplicaProperties($0, includesBootstrap: start == .blank).violation
         }
         return Search(from: first).run(depth: depth, progress: progress)
     }

@@ -5,7 +5,7 @@
 ///
 /// Only the states of the present depth are kept. Of the others, the search remembers their fingerprints
 /// and how it reached them, which is enough to repeat the steps of a counterexample.
-struct Search<World: SmallWorld> {
+struct Search<World: SearchState> {
     /// The search stops beyond this number of states, because memory is limited.
     private static var stateCountMax: Int { 40_000_000 }
     /// States are numbered in the order in which they are found.
@@ -22,12 +22,12 @@ struct Search<World: SmallWorld> {
 
     /// - Parameter depthMax: The largest distance from the start; nil for no limit.
     consuming func run(depth depthMax: Int?, progress: (SearchProgress) -> Void = { _ in })
-        -> Findings
+        -> SearchResult
     {
         // The start has no parent, so these two numbers are never read.
         _ = visit(start, parent: Self.startIndex, step: 0)
         if let violation = start.violation {
-            return findings(depth: 0, .broken(violation, counterexample: []))
+            return result(depth: 0, .broken(violation, counterexample: []))
         }
         var frontier = [start]
         var depth = 0
@@ -36,13 +36,13 @@ struct Search<World: SmallWorld> {
                 SearchProgress(depth: depth, newStates: frontier.count, totalStates: visited.count)
             )
             if depth == depthMax || visited.count > Self.stateCountMax {
-                return findings(depth: depth, .bounded)
+                return result(depth: depth, .bounded)
             }
             if let violation = advance(&frontier) {
                 let lines = counterexample(endingIn: parents.count - 1)
-                return findings(depth: depth + 1, .broken(violation, counterexample: lines))
+                return result(depth: depth + 1, .broken(violation, counterexample: lines))
             }
-            if frontier.isEmpty { return findings(depth: depth, .complete) }
+            if frontier.isEmpty { return result(depth: depth, .complete) }
             depth += 1
         }
     }
@@ -78,8 +78,8 @@ struct Search<World: SmallWorld> {
         return true
     }
 
-    private func findings(depth: Int, _ outcome: Findings.Outcome) -> Findings {
-        Findings(
+    private func result(depth: Int, _ outcome: SearchResult.Outcome) -> SearchResult {
+        SearchResult(
             states: visited.count,
             transitions: transitionCount,
             depth: depth,

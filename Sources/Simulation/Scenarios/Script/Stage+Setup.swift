@@ -8,7 +8,7 @@ import Paxos
 
 extension Stage {
     /// `founded` lets the story begin at this time, by which the founders have a leader.
-    private static let foundingEnd = Instant.zero + .milliseconds(200)
+    private static let bootstrapEnd = Instant.zero + .milliseconds(200)
     private static let ephemeralLabel = Label(key: ForgetAfter.label, value: "5s")
 
     func play(_ verb: SetupVerb, _ words: inout ScriptWords) throws(ScriptError) {
@@ -17,7 +17,7 @@ extension Stage {
         case .founded:
             try addFounders(words.rest())
             for host in hosts { start(host) }
-            advance(by: Self.foundingEnd - now)
+            advance(by: Self.bootstrapEnd - now)
             clearLog()
         case .spare:
             for word in words.rest() { addBlankHost(try entry(word), origin: .join) }

@@ -134,7 +134,7 @@ extension Stage {
     func wipe(_ host: Host) {
         if host.replica != nil { crash(host) }
         log(host, .trouble, "loses its disk")
-        host.member.id = host.member.id.successor
+        host.member.id = host.member.id.nextIdentity
         host.record = Record(node: host.member.id, origin: .join)
         host.page = .unsure
         host.jobMemory = nil

@@ -85,7 +85,7 @@ extension Stage {
     }
 
     /// Ends the story with the two claims that every story makes.
-    func act(_ title: String? = nil) -> Act {
+    func finishAct(_ title: String? = nil) -> Act {
         claim(
             "at no moment did two hosts lead, and no epoch had two leaders",
             !breaches.contains(.twoLeaders)

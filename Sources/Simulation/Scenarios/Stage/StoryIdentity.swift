@@ -14,10 +14,10 @@ extension NodeID {
     }
 
     /// The identity that this host gets when it loses its disk.
-    var successor: NodeID { withKey(advancedBy: 1) }
+    var nextIdentity: NodeID { withKey(advancedBy: 1) }
 
     /// The identity of another host that has the same name by mistake. No story loses so many disks that
-    /// it becomes a successor.
+    /// `nextIdentity` reaches this key.
     var namesake: NodeID { withKey(advancedBy: 128) }
 
     private func withKey(advancedBy distance: UInt64) -> NodeID {

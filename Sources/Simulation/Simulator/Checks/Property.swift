@@ -59,7 +59,7 @@ package enum Property: String, Sendable {
     /// A node may then contradict itself, so no majority proves anything. Alarms are true, and there
     /// need not be a leader, because a copy that was told of its twin stops voting. But hosts must
     /// notice the copies (R23), sessions must work, and each host must agree with its own disk.
-    var holdsWithCopies: Bool {
+    var holdsWithCopiedDisks: Bool {
         switch self {
         case .copiesAreNoticed, .copiesAreNotCounted, .toldHostsVoteNoMore, .livingCopiesAreFound,
             .whatIsSentIsRead, .whatIsCutShortIsRefused, .nothingIsHeardTwice,

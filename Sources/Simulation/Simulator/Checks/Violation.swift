@@ -28,7 +28,7 @@ extension World {
     /// Reports a broken property, which ends the run. Only the first one counts, because others may
     /// merely follow from it.
     func violate(_ property: Property, _ detail: String) {
-        guard violation == nil, !hasCopies || property.holdsWithCopies else { return }
+        guard violation == nil, !hasCopiedDisks || property.holdsWithCopiedDisks else { return }
         let found = Violation(property: property, detail: detail, moment: now)
         violation = found
         log(.violation, topic: .violation, "VIOLATED \(found)")

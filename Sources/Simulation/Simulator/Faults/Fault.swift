@@ -4,7 +4,7 @@
 /// happen at once (swarm testing).
 ///
 /// Saved plans and `--only` use the names of the cases, and `summary` explains them. Add new kinds at
-/// the end, because the number of a kind selects its dice.
+/// the end, because the number of a kind seeds its PRNG.
 package enum Fault: Int, CaseIterable, Sendable, BitwiseCopyable {
     case loss
     case duplication

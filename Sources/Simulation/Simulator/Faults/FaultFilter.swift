@@ -26,9 +26,9 @@ struct FaultFilter {
 
 extension World {
     /// Whether the world is still in its first phase, in which random faults strike.
-    var injectsFaults: Bool { ending.phase == .faults }
+    var injectsFaults: Bool { timeline.phase == .faults }
 
-    /// Asks whether a fault that the dice have chosen may happen, and logs it if so. The caller then
+    /// Asks whether a randomly chosen fault may happen, and logs it if so. The caller then
     /// carries it out.
     mutating func tryInject(_ fault: Fault, on host: Int?, _ text: @autoclosure () -> String)
         -> Bool

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// One fault in a run, for example `cut.3`. It keeps its number and its dice even if others are
+/// One fault in a run, for example `cut.3`. It keeps its number and its PRNG even if others are
 /// left out, so a run can be repeated with two of its forty faults.
 package struct InjectedFault: Hashable, Sendable, BitwiseCopyable, CustomStringConvertible {
     package let fault: Fault

@@ -16,16 +16,16 @@ package enum Profile: String, CaseIterable, Sendable {
     case jobs
     case sick
 
-    /// Whether the hosts use the daemon's real sessions, rather than a `SketchedSession`.
+    /// Whether the hosts use the daemon's real sessions, rather than a `FakeSession`.
     var usesRealSessions: Bool { self == .session || self == .clones || self == .narrow }
 
     /// Draws the kinds of fault for one world.
-    func drawFaults(_ dice: inout Dice) -> [Fault] {
+    func drawFaults(_ prng: inout PRNG) -> [Fault] {
         func general(percent: Int, including certain: Fault? = nil) -> [Fault] {
-            Fault.general.filter { dice.chance(percent: percent) || $0 == certain }
+            Fault.general.filter { prng.chance(percent: percent) || $0 == certain }
         }
         func subset(of faults: [Fault], oneIn count: Int) -> [Fault] {
-            faults.filter { _ in dice.one(in: count) }
+            faults.filter { _ in prng.one(in: count) }
         }
         switch self {
         case .calm: return []
@@ -36,7 +36,7 @@ package enum Profile: String, CaseIterable, Sendable {
         case .clones: return general(percent: 25) + [.clone, .rollback]
         case .slewed: return general(percent: 25, including: .drift)
         case .far: return general(percent: 15)
-        case .ready: return dice.one(in: 4) ? [.readiness] : general(percent: 25) + [.readiness]
+        case .ready: return prng.one(in: 4) ? [.readiness] : general(percent: 25) + [.readiness]
         case .narrow:
             return subset(of: [.loss, .cut, .crash, .power, .pause, .transfer, .stop], oneIn: 4)
         case .passing:
@@ -48,7 +48,7 @@ package enum Profile: String, CaseIterable, Sendable {
                 + subset(of: [.move, .readiness, .upkeep], oneIn: 2)
                 + [.turnover]
         case .jobs:
-            if dice.one(in: 6) { return [.ripple] }
+            if prng.one(in: 6) { return [.ripple] }
             return subset(of: [.loss, .cut, .crash, .power, .pause, .halfStep, .drift], oneIn: 4)
                 + subset(of: [.transfer, .stop] + Fault.ofJobs, oneIn: 2)
         case .sick: return subset(of: [.loss, .cut, .crash, .pause, .transfer, .stop], oneIn: 3)

@@ -7,7 +7,7 @@ import Paxos
 
 extension World {
     mutating func changeAddress(of host: Int) {
-        let number = faultDice.below(HostAddress.countPerHost)
+        let number = faultPRNG.below(HostAddress.countPerHost)
         guard number != hosts[host].addressNumber, host < plan.memberCount else { return }
         hosts[host].addressNumber = number
         log(.newAddress, on: host, detail: number, "MOVES TO \(hosts[host].address.text)")

@@ -22,12 +22,12 @@ extension World {
 
     mutating func changeClockRate(of host: Int) {
         let ppm = drawClockRate()
-        switch faultDice.pick(from: RateChange.allCases) {
+        switch faultPRNG.pick(from: RateChange.allCases) {
         case .lasting: setClockRate(of: host, ppm: ppm)
         case .decaying: slewClock(of: host, ppm: ppm)
         case .temporary:
             setClockRate(of: host, ppm: ppm < 0 ? -Self.chronySlewPPM : Self.chronySlewPPM)
-            let duration = faultDice.pickLog(plan.lease / 10...plan.lease * 10)
+            let duration = faultPRNG.pickLogUniform(plan.lease / 10...plan.lease * 10)
             schedule(.slewClock(host: host, ppm: 0), after: duration)
         }
     }

@@ -11,7 +11,7 @@ extension World {
 
     /// Lets the host's daemon start after a random time.
     mutating func scheduleStart(of host: Int, within longestDowntime: Span) {
-        let downtime = faultDice.pickLog(Self.shortestDowntime...longestDowntime)
+        let downtime = faultPRNG.pickLogUniform(Self.shortestDowntime...longestDowntime)
         schedule(.startDaemon(host: host), after: downtime)
     }
 
@@ -22,7 +22,7 @@ extension World {
     }
 
     mutating func crashAndRestartAllHosts() {
-        let losesPower = plan.has(.power) && faultDice.one(in: 2)
+        let losesPower = plan.has(.power) && faultPRNG.one(in: 2)
         for host in hosts.indices { crashAndRestart(host, losingPower: losesPower) }
     }
 

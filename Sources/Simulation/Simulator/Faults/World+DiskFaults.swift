@@ -9,22 +9,22 @@ import RecordFormat
 extension World {
     /// Decides how the next sync of a host goes. Returns nil if it hangs until the faults are over.
     mutating func drawSync(on host: Int) -> (duration: Span, fails: Bool)? {
-        diskDice = diskDiceByHost.next(for: host)
-        var duration = diskDice.pick(plan.syncTime)
-        if let sickness { duration += sickness.syncDelay(on: host) }
+        diskPRNG = diskPRNGByHost.next(for: host)
+        var duration = diskPRNG.pick(plan.syncTime)
+        if let recurringFault { duration += recurringFault.syncDelay(on: host) }
         guard injectsFaults else { return (duration, fails: false) }
-        if plan.has(.slowSync), diskDice.one(in: 20),
+        if plan.has(.slowSync), diskPRNG.one(in: 20),
             tryInject(.slowSync, on: host, "a sync takes long")
         {
-            duration += diskDice.pickLog(plan.lease / 20...plan.lease * 3)
+            duration += diskPRNG.pickLogUniform(plan.lease / 20...plan.lease * 3)
         }
-        if plan.has(.hangingSync), diskDice.one(in: 80),
+        if plan.has(.hangingSync), diskPRNG.one(in: 80),
             tryInject(.hangingSync, on: host, "until the faults are over")
         {
             return nil
         }
         let fails =
-            plan.has(.failedSync) && diskDice.one(in: 60)
+            plan.has(.failedSync) && diskPRNG.one(in: 60)
             && tryInject(.failedSync, on: host, "a sync will fail")
         return (duration, fails)
     }
@@ -49,14 +49,14 @@ extension World {
         guard let a = hosts[host].disk.recordID(in: .a, of: node),
             let b = hosts[host].disk.recordID(in: .b, of: node)
         else { return }
-        hosts[host].hasDamagedCopy = true
-        if a == b, faultDice.one(in: 6), mayLoseDisk(host) {
-            for side in RecordSide.allCases { hosts[host].disk.flipRandomBit(in: side, &faultDice) }
+        hosts[host].hasDamagedRecordCopy = true
+        if a == b, faultPRNG.one(in: 6), mayLoseDisk(host) {
+            for side in RecordSide.allCases { hosts[host].disk.flipRandomBit(in: side, &faultPRNG) }
             return log(.bothCopiesRot, on: host, "BOTH COPIES ROT")
         }
-        let damagesA = a == b ? faultDice.one(in: 2) : a < b
+        let damagesA = a == b ? faultPRNG.one(in: 2) : a < b
         let side: RecordSide = damagesA ? .a : .b
-        hosts[host].disk.flipRandomBit(in: side, &faultDice)
+        hosts[host].disk.flipRandomBit(in: side, &faultPRNG)
         log(.oneCopyRots, on: host, "COPY \(side) ROTS")
     }
 
@@ -65,7 +65,7 @@ extension World {
         guard history.newest != nil, !isReservedForCopy(host), !hosts[host].isStarting,
             mayLoseDisk(host)
         else { return }
-        crash(host, losingPower: faultDice.one(in: 2))
+        crash(host, losingPower: faultPRNG.one(in: 2))
         createIdentity(on: host)
         log(.diskLost, on: host, detail: hosts[host].incarnation, "DISK LOST, a new identity")
         scheduleStart(of: host, within: plan.lease * 4)

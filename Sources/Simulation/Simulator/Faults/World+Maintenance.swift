@@ -17,13 +17,13 @@ extension World {
 
     mutating func submitMaintenanceCommand() {
         guard let leader, let state = history.newest?.state else { return }
-        let member = faultDice.pick(from: state.members)
+        let member = faultPRNG.pick(from: state.members)
         let name = member.id.name
         // The operator takes no further host out before the cluster has noticed the last one.
         let areLossesNoticed = state.members.allSatisfy { member in
             !member.isUp || hosts.contains { $0.node == member.id && !$0.staysDown }
         }
-        let maintenance: Maintenance = faultDice.pick(weighted: [
+        let maintenance: Maintenance = faultPRNG.pick(weighted: [
             .drain: 2, .undrain: 1, .remove: 1, .pause: 1, .fillDecree: 3,
         ])
         switch maintenance {
@@ -51,7 +51,7 @@ extension World {
         var next = state
         next.initiator = .member(hosts[leader].node.name)
         next.lastRequest = RequestID(0)
-        let slack: Int = faultDice.pick(0...3)
+        let slack: Int = faultPRNG.pick(0...3)
         var room = plan.limits.decreeSizeBudget - next.encoded.count - slack
         var labels: [Label] = []
         while Self.fillableRoom.contains(room) {

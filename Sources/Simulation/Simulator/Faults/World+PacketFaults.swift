@@ -10,17 +10,17 @@ extension World {
     private static let captureCapacity = 64
 
     mutating func transmitWithFaults(_ packet: Packet) {
-        if networkDice.chance(ppm: plan.lossPPM), tryInject(.loss, into: packet) { return }
+        if networkPRNG.chance(ppm: plan.lossPPM), tryInject(.loss, into: packet) { return }
         var copyCount = 1
-        if networkDice.chance(ppm: plan.duplicationPPM), tryInject(.duplication, into: packet) {
-            copyCount = networkDice.pick(2...3)
+        if networkPRNG.chance(ppm: plan.duplicationPPM), tryInject(.duplication, into: packet) {
+            copyCount = networkPRNG.pick(2...3)
         }
         for _ in 0..<copyCount {
-            var delay = networkDice.pick(plan.packetDelay)
-            if plan.has(.delay), networkDice.one(in: 50), tryInject(.delay, into: packet) {
-                delay += networkDice.pickLog(plan.lease / 50...plan.lease * 5)
+            var delay = networkPRNG.pick(plan.packetDelay)
+            if plan.has(.delay), networkPRNG.one(in: 50), tryInject(.delay, into: packet) {
+                delay += networkPRNG.pickLogUniform(plan.lease / 50...plan.lease * 5)
             }
-            if plan.has(.damage), networkDice.one(in: 40), tryInject(.damage, into: packet) {
+            if plan.has(.damage), networkPRNG.one(in: 40), tryInject(.damage, into: packet) {
                 propagate(damaged(packet), delay: delay)
             } else {
                 propagate(packet, delay: delay)
@@ -32,14 +32,14 @@ extension World {
         tryInject(fault, on: packet.from, packet.description)
     }
 
-    /// A sketched handshake has no bytes, so it stays as it is.
+    /// A fake handshake has no bytes, so it stays as it is.
     private mutating func damaged(_ packet: Packet) -> Packet {
         var packet = packet
         switch packet.content {
         case .initiation, .response: break
-        case .sketched(var message, let session):
+        case .unencrypted(var message, let session):
             packet.damage = damage(&message.bytes)
-            packet.content = .sketched(message, session: session)
+            packet.content = .unencrypted(message, session: session)
         case .encrypted(var datagram):
             packet.damage = damage(&datagram.bytes)
             packet.content = .encrypted(datagram)
@@ -48,13 +48,13 @@ extension World {
     }
 
     private mutating func damage(_ bytes: inout [UInt8]) -> Packet.Damage {
-        if networkDice.one(in: 2) {
-            bytes.removeLast(networkDice.pick(1...bytes.count))
+        if networkPRNG.one(in: 2) {
+            bytes.removeLast(networkPRNG.pick(1...bytes.count))
             return .truncated
         }
-        let flipCount: Int = networkDice.pick(1...3)
+        let flipCount: Int = networkPRNG.pick(1...3)
         for _ in 0..<flipCount {
-            bytes[networkDice.below(bytes.count)] ^= 1 << UInt8(networkDice.below(UInt8.bitWidth))
+            bytes[networkPRNG.below(bytes.count)] ^= 1 << UInt8(networkPRNG.below(UInt8.bitWidth))
         }
         return .flippedBits
     }
@@ -64,15 +64,15 @@ extension World {
         if capturedPackets.count < Self.captureCapacity {
             capturedPackets.append(packet)
         } else {
-            capturedPackets[networkDice.below(Self.captureCapacity)] = packet
+            capturedPackets[networkPRNG.below(Self.captureCapacity)] = packet
         }
-        guard networkDice.one(in: 20),
+        guard networkPRNG.one(in: 20),
             tryInject(.replay, on: packet.from, "a recorded datagram is sent again")
         else { return }
-        var replayed = networkDice.pick(from: capturedPackets)
-        if networkDice.one(in: 4) {
+        var replayed = networkPRNG.pick(from: capturedPackets)
+        if networkPRNG.one(in: 4) {
             replayed = Packet(
-                from: networkDice.below(plan.hostCount),
+                from: networkPRNG.below(plan.hostCount),
                 to: replayed.to,
                 content: replayed.content,
                 sentAt: replayed.sentAt
@@ -83,7 +83,7 @@ extension World {
         log(.replay, on: replayed.from, detail: replayed.to, "REPLAYED: \(replayed)")
         propagate(
             replayed,
-            delay: networkDice.pickLog(plan.packetDelay.lowerBound...plan.lease * 4)
+            delay: networkPRNG.pickLogUniform(plan.packetDelay.lowerBound...plan.lease * 4)
         )
     }
 }

@@ -13,21 +13,21 @@ extension World {
     mutating func cutRandomPaths() {
         let paths = drawPaths().filter { $0.from != $0.to }
         guard !paths.isEmpty else { return }
-        cut(paths, for: faultDice.pickLog(plan.lease / 10...plan.lease * 8))
+        cut(paths, for: faultPRNG.pickLogUniform(plan.lease / 10...plan.lease * 8))
     }
 
     private mutating func drawPaths() -> [NetworkPath] {
         let host = drawVictim()
-        let peer = faultDice.below(plan.hostCount)
+        let peer = faultPRNG.below(plan.hostCount)
         let allHosts = hosts.indices
-        switch faultDice.pick(from: CutShape.allCases) {
+        switch faultPRNG.pick(from: CutShape.allCases) {
         case .oneDirection: return [NetworkPath(from: host, to: peer)]
         case .bothDirections: return NetworkPath.between(host, and: [peer])
         case .allFromHost: return allHosts.map { NetworkPath(from: host, to: $0) }
         case .allToHost: return allHosts.map { NetworkPath(from: $0, to: host) }
         case .isolatedHost: return NetworkPath.between(host, and: allHosts)
         case .twoSides:
-            let sides = allHosts.map { _ in faultDice.one(in: 2) }
+            let sides = allHosts.map { _ in faultPRNG.one(in: 2) }
             return allHosts.flatMap { from in
                 allHosts.filter { sides[$0] != sides[from] }.map { NetworkPath(from: from, to: $0) }
             }
@@ -39,14 +39,14 @@ extension World {
         guard injectsFaults else { return }
         for path in paths { cuts.add(path) }
         log(.cut, detail: paths.count, "CUT \(Self.describe(paths))")
-        schedule(.mend(paths), after: duration)
+        schedule(.heal(paths), after: duration)
     }
 
     /// Undoes one cut. The end of the faults has already undone them all.
-    mutating func mend(_ paths: [NetworkPath]) {
+    mutating func heal(_ paths: [NetworkPath]) {
         guard injectsFaults else { return }
         for path in paths { cuts.remove(path) }
-        log(.mend, detail: paths.count, "MENDED \(Self.describe(paths))")
+        log(.heal, detail: paths.count, "MENDED \(Self.describe(paths))")
     }
 
     private static func describe(_ paths: [NetworkPath]) -> String {

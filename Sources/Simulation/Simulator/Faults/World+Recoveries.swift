@@ -27,8 +27,8 @@ extension World {
             !hosts[host].isStarting, !hosts[host].staysDown, !hosts[host].isRemoved,
             !plan.leavesRecoveryToTrial
         else { return }
-        if faultDice.one(in: 2) { loseMajority(sparing: host) }
-        beginCluster(on: host)
+        if faultPRNG.one(in: 2) { loseMajority(sparing: host) }
+        runRecoverCommand(on: host)
     }
 
     private mutating func loseMajority(sparing survivor: Int) {
@@ -43,14 +43,14 @@ extension World {
     }
 
     /// Does what `electctl recover` does: it stops the daemon, and writes a root decree into its record.
-    mutating func beginCluster(on host: Int) {
+    mutating func runRecoverCommand(on host: Int) {
         crash(host, losingPower: false)
         scheduleStart(of: host, within: plan.lease * 2)
         guard case .recovered(let record, var slots) = hosts[host].disk.read(as: hosts[host].node),
             let decided = record.decided
         else { return }
         let keptNames = decided.state.members
-            .filter { $0.id != record.node && faultDice.one(in: 2) }
+            .filter { $0.id != record.node && faultPRNG.one(in: 2) }
             .map(\.id.name)
         let wallClock = drawWallClock()
         let root: Decree
@@ -86,9 +86,9 @@ extension World {
     /// The time since 1970 as the survivor's wall clock shows it, which is wrong in half of the cases.
     private mutating func drawWallClock() -> Span {
         let correct = Self.wallClockStart + now.elapsed
-        if faultDice.one(in: 2) { return correct }
+        if faultPRNG.one(in: 2) { return correct }
         let limit = Self.wallClockErrorUnitsMax
-        let units: Int = faultDice.pick((1 - limit)...limit)
+        let units: Int = faultPRNG.pick((1 - limit)...limit)
         return correct + Self.wallClockErrorUnit * units
     }
 
@@ -102,8 +102,8 @@ extension World {
     /// The operator sets up most of the kept hosts again, and forgets the others.
     private mutating func scheduleJoins(of names: [String]) {
         for host in hosts.indices
-        where names.contains(hosts[host].node.name) && !faultDice.one(in: 4) {
-            let delay = faultDice.pickLog(Self.shortestDowntime...plan.lease * 8)
+        where names.contains(hosts[host].node.name) && !faultPRNG.one(in: 4) {
+            let delay = faultPRNG.pickLogUniform(Self.shortestDowntime...plan.lease * 8)
             schedule(.joinSurvivor(host: host), after: delay)
         }
     }

@@ -61,17 +61,17 @@ extension World {
 
     private mutating func tryAddReorderBuffer(at host: Int) {
         let injected = faultFilter.next(.overtake)
-        var dice = Dice(seed: plan.seed, for: injected)
-        let kind = dice.pick(from: MessageKind.allCases)
-        guard !dice.one(in: 3), tryInject(injected, on: host, "other messages pass each \(kind)")
+        var prng = PRNG(seed: plan.seed, for: injected)
+        let kind = prng.pick(from: MessageKind.allCases)
+        guard !prng.one(in: 3), tryInject(injected, on: host, "other messages pass each \(kind)")
         else {
             return
         }
         let buffer = ReorderBuffer(
             kind: kind,
-            senders: hosts.indices.filter { _ in !dice.one(in: 4) },
-            overtakesLeft: dice.one(in: 2) ? 1 : dice.pickLog(1...32),
-            deadline: now + dice.pickLog(plan.lease / 4...plan.lease * 4)
+            senders: hosts.indices.filter { _ in !prng.one(in: 4) },
+            overtakesLeft: prng.one(in: 2) ? 1 : prng.pickLogUniform(1...32),
+            deadline: now + prng.pickLogUniform(plan.lease / 4...plan.lease * 4)
         )
         hosts[host].reorderBuffers.append(buffer)
         queue.schedule(.releaseHeldPackets(host: host), at: buffer.deadline)
@@ -109,17 +109,17 @@ extension World {
 
     private mutating func tryInterruptRound(of host: Int, after kind: MessageKind) {
         let injected = faultFilter.next(.midRound)
-        var dice = Dice(seed: plan.seed, for: injected)
+        var prng = PRNG(seed: plan.seed, for: injected)
         // A larger cluster sends more messages, so each one gets a smaller chance.
-        guard dice.one(in: plan.hostCount * 4), tryInject(injected, on: host, "after its \(kind)")
+        guard prng.one(in: plan.hostCount * 4), tryInject(injected, on: host, "after its \(kind)")
         else {
             return
         }
-        let duration = dice.pickLog(plan.lease / 4...plan.lease * 4)
-        if dice.one(in: 2) {
+        let duration = prng.pickLogUniform(plan.lease / 4...plan.lease * 4)
+        if prng.one(in: 2) {
             schedule(.killDaemon(host: host, downtime: duration), after: .zero)
         } else {
-            let peers = otherHosts(than: host).filter { _ in !dice.one(in: 4) }
+            let peers = otherHosts(than: host).filter { _ in !prng.one(in: 4) }
             cut(NetworkPath.between(host, and: peers), for: duration)
         }
     }

@@ -11,7 +11,7 @@ extension World {
     private enum StopKind { case stop, restart, rollingRestart }
 
     mutating func stopOrRestartDaemon(on host: Int) {
-        switch faultDice.pick(weighted: [StopKind.stop: 3, .restart: 3, .rollingRestart: 2]) {
+        switch faultPRNG.pick(weighted: [StopKind.stop: 3, .restart: 3, .rollingRestart: 2]) {
         case .stop: stopDaemon(on: host)
         case .restart: restartDaemon(on: host)
         case .rollingRestart: restartAllDaemons()
@@ -59,12 +59,12 @@ extension World {
         let followers = otherHosts(than: leader)
         restartDaemon(on: leader)
         for host in followers {
-            let delay = faultDice.pick(.zero...grace / 2)
-            let downtime = faultDice.pickLog(Self.shortestDowntime...grace / 2)
+            let delay = faultPRNG.pick(.zero...grace / 2)
+            let downtime = faultPRNG.pickLogUniform(Self.shortestDowntime...grace / 2)
             schedule(.killDaemon(host: host, downtime: downtime), after: delay)
         }
-        let duration = faultDice.pickLog(plan.lease...grace * 2)
-        let delay = faultDice.pick(grace / 8...grace * 3 / 4)
+        let duration = faultPRNG.pickLogUniform(plan.lease...grace * 2)
+        let delay = faultPRNG.pick(grace / 8...grace * 3 / 4)
         schedule(
             .cut(NetworkPath.between(leader, and: followers), duration: duration),
             after: delay

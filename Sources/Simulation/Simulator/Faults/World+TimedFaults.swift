@@ -16,13 +16,13 @@ extension World {
             case .wipe, .recovery: plan.lease * 6...plan.lease * 40
             default: plan.lease / 2...plan.lease * 12
             }
-        schedule(.fault(fault), after: faultDice.pickLog(interval))
+        schedule(.fault(fault), after: faultPRNG.pickLogUniform(interval))
     }
 
-    /// Lets a fault strike with dice of its own, so that it is the same even if others are left out.
+    /// Lets a fault strike with a PRNG of its own, so that it is the same even if others are left out.
     mutating func injectTimed(_ fault: Fault) {
         let injected = faultFilter.next(fault)
-        faultDice = Dice(seed: plan.seed, for: injected)
+        faultPRNG = PRNG(seed: plan.seed, for: injected)
         scheduleNext(fault)
         guard tryInject(injected, on: nil, fault.summary) else { return }
         let host = drawVictim()
@@ -41,23 +41,23 @@ extension World {
         case .recovery: recoverSurvivor(host)
         case .upgrade: upgrade(host)
         case .readiness: toggleReadiness(of: host)
-        case .transfer: submit(.transfer(to: faultDice.one(in: 2) ? drawName() : nil))
+        case .transfer: submit(.transfer(to: faultPRNG.one(in: 2) ? drawName() : nil))
         case .stop: stopOrRestartDaemon(on: host)
         case .membership: submitRandomRequest()
         case .turnover: takeHostAway(host)
         case .upkeep: submitMaintenanceCommand()
         case .helper, .unit, .systemd, .fullRun, .check: injectJobFault(fault, on: host)
         case .ripple: injectTolerableFault()
-        case .control: submitControlCommand()
+        case .control: submitSuspensionCommand()
         default: broken("\(fault) is not a timed fault")
         }
     }
 
     private mutating func injectJobFault(_ fault: Fault, on host: Int) {
-        let duration = faultDice.pickLog(Self.shortestJobFault...Self.longestJobFault)
+        let duration = faultPRNG.pickLogUniform(Self.shortestJobFault...Self.longestJobFault)
         switch fault {
         case .helper: disturbJobProcess(on: host, for: duration)
-        case .systemd: silenceSystemd(on: host, for: duration)
+        case .systemd: hangSystemd(on: host, for: duration)
         case .fullRun: fillRunDirectory(on: host, for: duration)
         case .unit: disturbUnits(on: host)
         case .check: toggleCheck(on: host)
@@ -67,7 +67,7 @@ extension World {
 
     /// Returns any host, but in half of the cases the leader, because its faults matter most.
     mutating func drawVictim() -> Int {
-        let anyHost = faultDice.below(plan.hostCount)
-        return faultDice.one(in: 2) ? leader ?? anyHost : anyHost
+        let anyHost = faultPRNG.below(plan.hostCount)
+        return faultPRNG.one(in: 2) ? leader ?? anyHost : anyHost
     }
 }

@@ -17,7 +17,7 @@ extension World {
     mutating func drawMemberEntry(of host: Int) {
         let isFounder = host < plan.founderCount && hosts[host].incarnation == 0
         if !isFounder {
-            hosts[host].member.role = faultDice.pick(weighted: [
+            hosts[host].member.role = faultPRNG.pick(weighted: [
                 .voter: 4, .observer: 1, .witness: 1,
             ])
             hosts[host].member.priority = MemberEntry.defaultPriority
@@ -25,8 +25,8 @@ extension World {
         hosts[host].member.labels = []
         // Depending on the seed, one third, two thirds or all of the hosts are ephemeral.
         let ephemeralThirds = Int(plan.seed % 3) + 1
-        guard faultDice.below(3) < ephemeralThirds else { return }
-        let leases: Int = faultDice.pick(1...8)
+        guard faultPRNG.below(3) < ephemeralThirds else { return }
+        let leases: Int = faultPRNG.pick(1...8)
         let forgetAfter = plan.lease * leases
         hosts[host].member.labels = [Label(key: ForgetAfter.label, value: forgetAfter.timeSpan)]
     }
@@ -37,8 +37,8 @@ extension World {
         guard let process = hosts[host].process, process.isStarted, !hosts[host].staysDown else {
             return
         }
-        let isForGood = !faultDice.one(in: 4) && canSpare(host)
-        let stopsCleanly = faultDice.one(in: 2) && !process.isPaused && isForGood
+        let isForGood = !faultPRNG.one(in: 4) && canSpare(host)
+        let stopsCleanly = faultPRNG.one(in: 2) && !process.isPaused && isForGood
         if isForGood {
             hosts[host].staysDown = true
             log(.leavesForGood, on: host, "LEAVES FOR GOOD")
@@ -46,9 +46,9 @@ extension World {
             log(.absence, on: host, "GOES AWAY")
         }
         if stopsCleanly { stopDaemon(on: host) } else { crash(host, losingPower: true) }
-        let absence = faultDice.pickLog(plan.lease / 4...plan.lease * 16)
+        let absence = faultPRNG.pickLogUniform(plan.lease / 4...plan.lease * 16)
         guard isForGood else { return schedule(.startDaemon(host: host), after: absence) }
-        let keepsName = faultDice.one(in: hosts[host].member.isEphemeral ? 4 : 2)
+        let keepsName = faultPRNG.one(in: hosts[host].member.isEphemeral ? 4 : 2)
         schedule(.replaceHost(host: host, keepsName: keepsName), after: absence)
     }
 
@@ -71,7 +71,7 @@ extension World {
         crash(host, losingPower: true)
         if !keepsName {
             // A longer name makes a decree longer if that host leads, or submits a command.
-            let padding = String(repeating: "x", count: faultDice.pick(from: [0, 8, 16]))
+            let padding = String(repeating: "x", count: faultPRNG.pick(from: [0, 8, 16]))
             // The first host in a place has the incarnation 0, and its successor is called n1-2.
             let generation = hosts[host].incarnation + 2
             hosts[host].node = NodeID(

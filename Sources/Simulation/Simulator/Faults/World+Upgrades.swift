@@ -12,10 +12,10 @@ extension World {
 
     mutating func installMixedReleases() {
         let newestInstalled = Self.newestProtocolVersion - 1
-        let common = faultDice.pick(1...newestInstalled)
+        let common = faultPRNG.pick(1...newestInstalled)
         for host in hosts.indices {
-            let oldest = faultDice.pick(1...common)
-            let newest = faultDice.pick(common...newestInstalled)
+            let oldest = faultPRNG.pick(1...common)
+            let newest = faultPRNG.pick(common...newestInstalled)
             hosts[host].protocolVersions = oldest...newest
         }
     }

@@ -36,7 +36,7 @@ extension World {
     mutating func readLeasePages() {
         readersNeverBothHold()
         for host in hosts.indices where leads(host) {
-            guard let decree = hosts[host].page.decree, clientDice.one(in: 2) else { continue }
+            guard let decree = hosts[host].page.decree, clientPRNG.one(in: 2) else { continue }
             let write = FencedWrite(
                 host: host,
                 incarnation: hosts[host].incarnation,
@@ -45,9 +45,9 @@ extension World {
             )
             let shortestDelay = plan.packetDelay.lowerBound
             let longestDelay = max(shortestDelay, plan.lease * 4)
-            schedule(.fencedWrite(write), after: clientDice.pickLog(shortestDelay...longestDelay))
+            schedule(.fencedWrite(write), after: clientPRNG.pickLogUniform(shortestDelay...longestDelay))
         }
-        schedule(.readLeasePages, after: clientDice.pick(plan.lease / 4...plan.lease))
+        schedule(.readLeasePages, after: clientPRNG.pick(plan.lease / 4...plan.lease))
     }
 
     /// The write arrives at the register of its cluster.

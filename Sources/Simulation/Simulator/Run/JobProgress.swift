@@ -31,7 +31,7 @@ struct JobProgress {
     var excuses: Set<Excuse> = []
 
     // What makes an outage longer.
-    var defect: Machine.Defect?
+    var defect: JobRuntime.Defect?
     var badRelease: BadRelease?
     /// Whether a service has stayed down by its own `Restart=`.
     var wasServiceLeftDown = false
@@ -45,37 +45,37 @@ extension World {
     private static let jobSettlingTime = Span.seconds(15)
 
     /// Ends the random faults of the job, adds the lasting ones, and begins to watch the job.
-    mutating func expectJob() {
+    mutating func beginWatchingJob() {
         for host in hosts.indices { endJobFaults(on: host) }
         beginOutage()
         if !plan.hasOnlyTolerableFaults { addLastingFaults() }
-        if setup.has(.labelWriter) {
-            let period = faultDice.pick(plan.heartbeat / 3...plan.heartbeat.onFastestClock)
+        if jobSetup.has(.labelWriter) {
+            let period = faultPRNG.pick(plan.heartbeat / 3...plan.heartbeat.onFastestClock)
             perform(.writeLabel(counter: 0, period: period))
         }
-        watchJob()
+        pollJob()
     }
 
     func beginOutage() {
-        let moves = jobWatch.leaderChanges.unreadyMoves
-        jobWatch.progress.running = nil
-        jobWatch.progress.outage = .zero
-        jobWatch.progress.backoffTime = .zero
-        jobWatch.progress.unreadyMoves = (atStart: moves, highest: moves)
-        jobWatch.progress.excuse = nil
+        let moves = jobHistory.leaderChanges.unreadyMoves
+        jobHistory.progress.running = nil
+        jobHistory.progress.outage = .zero
+        jobHistory.progress.backoffTime = .zero
+        jobHistory.progress.unreadyMoves = (atStart: moves, highest: moves)
+        jobHistory.progress.excuse = nil
     }
 
-    /// Looks at the job, and schedules the next look.
-    mutating func watchJob() {
-        guard jobWatch.progress.isWatched else { return }
-        schedule(.watchJob, after: Self.jobPollInterval)
-        if let release = jobWatch.progress.badRelease { return watch(release) }
+    /// Checks the state of the job, and schedules the next poll.
+    mutating func pollJob() {
+        guard jobHistory.progress.isWatched else { return }
+        schedule(.pollJob, after: Self.jobPollInterval)
+        if let release = jobHistory.progress.badRelease { return watch(release) }
         let host = hosts.indices.first { leads($0) && isJobUp($0) }
-        if host != jobWatch.progress.running?.host {
-            jobWatch.progress.running = host.map { ($0, now) }
+        if host != jobHistory.progress.running?.host {
+            jobHistory.progress.running = host.map { ($0, now) }
         }
         checkNoHostClaimsDeadJob()
-        if let (host, since) = jobWatch.progress.running {
+        if let (host, since) = jobHistory.progress.running {
             watchRunningJob(on: host, since: since)
         } else {
             watchOutage()
@@ -84,8 +84,8 @@ extension World {
 
     private mutating func watchRunningJob(on host: Int, since: Moment) {
         lostUnitsReturn(on: host)
-        if jobWatch.progress.isLastFaultDue {
-            if faultDice.one(in: 30) { injectLastFault(on: host) }
+        if jobHistory.progress.isLastFaultDue {
+            if faultPRNG.one(in: 30) { injectLastFault(on: host) }
         } else if now - since > Self.jobSettlingTime {
             isOver = true
             checkAllHostsReportJob(runningOn: host)
@@ -96,16 +96,16 @@ extension World {
     /// Lets the outage grow. Beyond its bound it needs an excuse, which every host must then report.
     private mutating func watchOutage() {
         countOutage()
-        let outage = jobWatch.progress.outage
+        let outage = jobHistory.progress.outage
         guard outage > outageBound else { return }
-        guard let excuse = jobWatch.progress.excuse ?? presentExcuse else {
+        guard let excuse = jobHistory.progress.excuse ?? presentExcuse else {
             return violate(
                 .jobRunsAgain,
                 "the job has run nowhere for \(outageBound); \(hostSummary)"
             )
         }
-        jobWatch.progress.excuse = excuse
-        jobWatch.progress.excuses.insert(excuse)
+        jobHistory.progress.excuse = excuse
+        jobHistory.progress.excuses.insert(excuse)
         if let host = firstHost(notReporting: excuse) {
             if outage > outageBound * 2 { violateJobState(of: host, although: excuse.rawValue) }
         } else {
@@ -114,21 +114,21 @@ extension World {
     }
 
     private func countOutage() {
-        var progress = jobWatch.progress
+        var progress = jobHistory.progress
         progress.outage += Self.jobPollInterval
         progress.longestOutage = max(progress.longestOutage, progress.outage)
         if waive(.abortedHandover, if: backsOffAfterAbort) {
             progress.backoffTime += Self.jobPollInterval
         }
-        if hosts.contains(where: \.machine.systemd.isServiceLeftDown) {
+        if hosts.contains(where: \.jobRuntime.systemd.isServiceLeftDown) {
             progress.wasServiceLeftDown = true
         }
         // Moves that go on after each host has had its turn must not extend the bound.
         let moves = min(
-            jobWatch.leaderChanges.unreadyMoves,
+            jobHistory.leaderChanges.unreadyMoves,
             progress.unreadyMoves.atStart + hosts.count
         )
         progress.unreadyMoves.highest = max(progress.unreadyMoves.highest, moves)
-        jobWatch.progress = progress
+        jobHistory.progress = progress
     }
 }

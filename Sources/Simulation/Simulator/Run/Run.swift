@@ -16,7 +16,7 @@ package struct Run: Sendable {
     package let stepCount: Int
     package let decreeCount: Int
     /// How often a job was ended although its host stayed the leader.
-    package let jobsEnded: Int
+    package let jobRestartCount: Int
 
     /// The time from the last fault until all hosts agreed; nil if they did not have to.
     package let electionTime: Span?
@@ -50,14 +50,14 @@ package struct Run: Sendable {
         eventCount = world.eventCount
         stepCount = world.stepCount
         decreeCount = world.histories.reduce(0) { $0 + $1.chosen.count }
-        jobsEnded = world.jobsEnded
-        electionTime = world.ending.electionTime
+        jobRestartCount = world.jobRestartCount
+        electionTime = world.timeline.electionTime
         electionBound = world.electionBound
-        longestOutage = world.jobWatch.progress.longestOutage
+        longestOutage = world.jobHistory.progress.longestOutage
         situations = world.situations
-        excuses = world.jobWatch.progress.excuses
+        excuses = world.jobHistory.progress.excuses
         waivers = world.waivers
-        if world.ending.wasLeaderless {
+        if world.timeline.wasLeaderless {
             failoverTime = electionTime
         } else {
             failoverTime = excuses.isEmpty && longestOutage > .zero ? longestOutage : nil

@@ -10,9 +10,9 @@ extension World {
     /// come last, because they need a cluster that has recovered from the random faults.
     mutating func run() {
         while violation == nil, !isOver, let next = queue.next() { handle(next.event, at: next.at) }
-        awaitNormality()
-        if plan.profile == .sick { playSicknessTrial() }
-        if setup.has(.livenessProbe), setup.has(.program) {
+        awaitReturnToNormal()
+        if plan.profile == .sick { playRecurringFaultTrial() }
+        if jobSetup.has(.livenessProbe), jobSetup.has(.program) {
             playLivenessProbeTrial()
         } else if plan.profile == .jobs {
             playBrokenPathTrial()

@@ -8,7 +8,7 @@ import Paxos
 /// must get through the narrow links. This is the state from before that request.
 struct DecreeTrial {
     let decree: Decree
-    let jobsEnded: Int
+    let jobRestartCount: Int
 }
 
 extension Plan {
@@ -32,9 +32,9 @@ extension World {
         guard !narrowLinks.isEmpty, decreeTrial == nil, hostsAgree, let leader,
             let decree = history.newest
         else { return false }
-        decreeTrial = DecreeTrial(decree: decree, jobsEnded: jobsEnded)
+        decreeTrial = DecreeTrial(decree: decree, jobRestartCount: jobRestartCount)
         let command = Command.settings([.autoReplace: SettingValue.off])
-        let ask = Ask(id: RequestID(faultDice.next()), command: command)
+        let ask = Ask(id: RequestID(faultPRNG.next()), command: command)
         log(.command, on: leader, "is asked: \(ask)")
         submit(ask, to: leader)
         return true
@@ -45,7 +45,7 @@ extension World {
         guard let trial = decreeTrial, let newest = history.newest else { return }
         if newest.slot == trial.decree.slot || !hostsAgree {
             violate(.decreesPassNarrowLinks, "a decree has not reached all hosts; \(hostSummary)")
-        } else if newest.epoch != trial.decree.epoch || jobsEnded != trial.jobsEnded {
+        } else if newest.epoch != trial.decree.epoch || jobRestartCount != trial.jobRestartCount {
             violate(.decreesPassNarrowLinks, "a decree has ended the job")
         }
     }

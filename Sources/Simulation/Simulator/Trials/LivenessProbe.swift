@@ -26,18 +26,18 @@ extension World {
 
     mutating func playLivenessProbeTrial() {
         guard violation == nil else { return }
-        jobWatch.progress.isWatched = false
-        jobWatch.protectedHost = nil
+        jobHistory.progress.isWatched = false
+        jobHistory.protectedHost = nil
         repairAllHosts()
-        var dice = Dice(seed: plan.seed, stream: .trial)
-        let candidates = possibleLeaders.map(\.index).shuffled(using: &dice)
+        var prng = PRNG(seed: plan.seed, stream: .trial)
+        let candidates = possibleLeaders.map(\.index).shuffled(using: &prng)
         if waive(.noProbe, if: !canElect || candidates.count < 2) { return }
         let probe = LivenessProbe(
             brokenHosts: Array(candidates.dropFirst().prefix(Self.brokenHostsMax)),
-            delay: dice.pick(Span.seconds(1)...Span.minutes(5)),
-            remedy: dice.pick(from: LivenessProbe.Remedy.allCases)
+            delay: prng.pick(Span.seconds(1)...Span.minutes(5)),
+            remedy: prng.pick(from: LivenessProbe.Remedy.allCases)
         )
-        if dice.one(in: 3) {
+        if prng.one(in: 3) {
             submit(.settings([.preemptAfter: SettingValue.duration(.seconds(10))]), to: leader)
         }
         moveJob(toPreferred: probe.brokenHosts)
@@ -48,7 +48,7 @@ extension World {
         cuts.removeAll()
         for host in hosts.indices {
             hosts[host].staysDown = false
-            hosts[host].machine.defect = nil
+            hosts[host].jobRuntime.defect = nil
             endJobFaults(on: host)
             startDaemon(on: host)
         }
@@ -61,7 +61,7 @@ extension World {
             submit(.set(name: host.node.name, MemberChange(priority: 1)), to: leader)
         }
         submit(.transfer(to: brokenHosts.first.map { hosts[$0].node.name }), to: leader)
-        advance(by: plan.lease + setup.holdLimit)
+        advance(by: plan.lease + jobSetup.holdLimit)
     }
 
     /// A job that a probe keeps stopping reaches a healthy host.

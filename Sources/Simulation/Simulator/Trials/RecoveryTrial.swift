@@ -50,7 +50,7 @@ extension World {
 
     mutating func beginRecoveryTrial() {
         // A host that has moved may not find the survivor, and R25 does not promise that it does.
-        guard plan.has(.recovery), !hasSeveralClusters, !plan.has(.move), !hasCopies, hostsAgree,
+        guard plan.has(.recovery), !hasSeveralClusters, !plan.has(.move), !hasCopiedDisks, hostsAgree,
             let newest = history.newest, newest.state.pause == nil, !newest.state.expectsPromotion
         else { return }
         let members = hosts.indices.filter { host in
@@ -58,9 +58,9 @@ extension World {
         }
         let voters = members.filter { newest.quorum.contains(hosts[$0].node) }
         guard voters.count >= Quorum.smallestFaultTolerantSize,
-            let survivor = voters.randomElement(using: &faultDice)
+            let survivor = voters.randomElement(using: &faultPRNG)
         else { return }
-        let kind: RecoveryTrial.Kind = faultDice.one(in: 2) ? .mistaken : .lostMajority
+        let kind: RecoveryTrial.Kind = faultPRNG.one(in: 2) ? .mistaken : .lostMajority
         if plan.pausesMajorityInTrial, let leader {
             // Only a survivor that has led leaves heartbeats in the sockets of the others.
             pause(members, except: leader, stopsClocks: false, newest: newest)
@@ -76,7 +76,7 @@ extension World {
         if trial.kind == .lostMajority {
             for host in trial.others { powerOff(host) }
         }
-        beginCluster(on: survivor)
+        runRecoverCommand(on: survivor)
         guard hasSeveralClusters, trial.kind == .lostMajority || canElect(in: Self.firstCluster)
         else {
             return
@@ -124,7 +124,7 @@ extension World {
             }
         case (.lostMajority, round: 0): bringBack(trial.others)
         case (.pausedMajority(let survivor, _, let stopsClocks), round: 0):
-            beginCluster(on: survivor)
+            runRecoverCommand(on: survivor)
             isOver = !hasSeveralClusters
             startDaemon(on: survivor)
             // A survivor that has run for long reveals the pause. Hosts whose clocks kept running must
@@ -152,7 +152,7 @@ extension World {
             log(.absence, on: host, "RETURNS")
             schedule(
                 .startDaemon(host: host),
-                after: faultDice.pickLog(.milliseconds(1)...plan.lease)
+                after: faultPRNG.pickLogUniform(.milliseconds(1)...plan.lease)
             )
         }
         schedule(.recoveryTrialRound, after: roundDuration)

@@ -16,7 +16,7 @@ extension World {
         guard violation == nil, let leader, let standby = standbyForBrokenPath(from: leader) else {
             return
         }
-        jobWatch.progress.isWatched = false
+        jobHistory.progress.isWatched = false
         for host in otherHosts(than: leader) where host != standby {
             submit(.drain(name: hosts[host].node.name), force: true, to: leader)
         }
@@ -24,24 +24,24 @@ extension World {
         guard leads(leader), isJobUp(leader) else { return }
         setPath(between: leader, and: standby, isBroken: true)
         // The job may fail before or after the standby is marked as down.
-        advance(by: faultDice.pick(.zero...plan.settings.downAfter * 2))
+        advance(by: faultPRNG.pick(.zero...plan.settings.downAfter * 2))
         breakJob(on: leader)
         jobCrossesBrokenPath(to: standby)
     }
 
     /// Returns nil unless a failed job would move at once without the cut, and leave nothing running.
     private func standbyForBrokenPath(from leader: Int) -> Int? {
-        let hasSecondService = setup.has(.sidecar) || setup.hasPromotion
-        let candidates = ableHosts.map(\.index).filter { !runsOlderRelease($0) }
-        guard setup.movesFailingJob, !hasSecondService, !plan.hasOnlyTolerableFaults,
+        let hasSecondService = jobSetup.has(.sidecar) || jobSetup.hasPromotion
+        let candidates = healthyCandidates.map(\.index).filter { !runsOlderRelease($0) }
+        guard jobSetup.movesFailingJob, !hasSecondService, !plan.hasOnlyTolerableFaults,
             candidates.contains(leader), let quorum = history.newest?.quorum,
             hosts.count(where: { !$0.staysDown && quorum.contains($0.node) }) > quorum.needed
         else { return nil }
         // A standby does not offer to run the job while a check fails, even if it fails everywhere.
-        return candidates.first { $0 != leader && !hosts[$0].machine.isSecondCheckFailing }
+        return candidates.first { $0 != leader && !hosts[$0].jobRuntime.isSecondCheckFailing }
     }
 
-    /// Breaks or mends both directions between two hosts, even after the random faults have ended.
+    /// Breaks or heals both directions between two hosts, even after the random faults have ended.
     mutating func setPath(between host: Int, and peer: Int, isBroken: Bool) {
         let text = "THE PATH TO \(hosts[peer].node) \(isBroken ? "BREAKS" : "WORKS")"
         log(isBroken ? .pathBreaks : .pathWorks, on: host, text)
@@ -52,7 +52,7 @@ extension World {
     mutating func jobCrossesBrokenPath(to standby: Int) {
         let settings = history.newest?.state.settings ?? plan.settings
         let timeToHandOver: Span = settings.downAfter + settings.lease * 6
-        let limit: Span = setup.moveAfter + Self.timeToNoticeAndMove + timeToHandOver
+        let limit: Span = jobSetup.moveAfter + Self.timeToNoticeAndMove + timeToHandOver
         let deadline = now + limit.onSlowestClock
         while now < deadline {
             if violation != nil || (leads(standby) && isJobUp(standby)) { return }

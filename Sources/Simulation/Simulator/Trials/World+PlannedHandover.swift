@@ -13,17 +13,17 @@ extension World {
     /// the hosts are still confirming it in any order. Afterwards it undoes its changes.
     mutating func playPlannedHandover() {
         guard violation == nil, let former = leader, hosts.count > 1 else { return }
-        var dice = Dice(seed: plan.seed, stream: .trial)
-        let preferred = dice.pick(from: otherHosts(than: former))
+        var prng = PRNG(seed: plan.seed, stream: .trial)
+        let preferred = prng.pick(from: otherHosts(than: former))
         let formerName = hosts[former].node.name
         // While a job stops, all hosts usually confirm the decree, so half of the worlds have no job.
-        if dice.one(in: 2) {
+        if prng.one(in: 2) {
             submit(.settings([.jobs: SettingValue.off]), to: former)
             advance(by: plan.lease * 2)
         }
         submit(.setPriority(MemberEntry.highPriority, of: hosts[preferred].node), to: former)
         advance(by: plan.heartbeat / 4)
-        switch dice.pick(from: HandoverCause.allCases) {
+        switch prng.pick(from: HandoverCause.allCases) {
         case .transfer: submit(.transfer(to: nil), to: former)
         case .drain: submit(.drain(name: formerName), to: former)
         case .stop: stopDaemon(on: former)

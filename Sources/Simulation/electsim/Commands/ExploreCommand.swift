@@ -56,7 +56,7 @@ struct ExploreCommand: ParsableCommand {
         let depthOption = depth.map { " --depth \($0)" } ?? ""
         TrapReporter.setCommand("electsim explore \(exploration.name)\(depthOption)")
         let stopwatch = Stopwatch()
-        let findings = exploration.run(depth: depth) { level in
+        let result = exploration.run(depth: depth) { level in
             guard progress else { return }
             printLine(
                 "  depth \(level.depth): \(level.totalStates) states, \(level.newStates) of this depth"
@@ -64,12 +64,12 @@ struct ExploreCommand: ParsableCommand {
         }
         let seconds = (stopwatch.seconds * 10).rounded() / 10
         let cells = [
-            "\(findings.states)", "\(findings.transitions)", "\(findings.depth)", "\(seconds)",
-            "\(stopwatch.ratePerSecond(of: findings.states))",
+            "\(result.states)", "\(result.transitions)", "\(result.depth)", "\(seconds)",
+            "\(stopwatch.ratePerSecond(of: result.states))",
         ]
-        printLine(row(exploration.name, cells) + "  " + Self.verdict(on: findings))
-        guard let violation = findings.violation else { return true }
-        for line in findings.counterexample { printLine(line) }
+        printLine(row(exploration.name, cells) + "  " + Self.verdict(on: result))
+        guard let violation = result.violation else { return true }
+        for line in result.counterexample { printLine(line) }
         printLine("BROKEN \(violation.property.rawValue): \(violation.detail)")
         return false
     }
@@ -82,12 +82,12 @@ struct ExploreCommand: ParsableCommand {
         return name.leftAligned(width: nameWidth) + aligned.joined()
     }
 
-    private static func verdict(on findings: Findings) -> String {
-        switch findings.outcome {
+    private static func verdict(on result: SearchResult) -> String {
+        switch result.outcome {
         case .complete:
-            "complete; chance that two states counted as one: \(text(ofChance: findings.collisionChance))"
-        case .bounded: "bounded: all states within \(findings.depth) steps"
-        case .broken: "BROKEN after \(findings.depth) steps"
+            "complete; chance that two states counted as one: \(text(ofChance: result.collisionChance))"
+        case .bounded: "bounded: all states within \(result.depth) steps"
+        case .broken: "BROKEN after \(result.depth) steps"
         }
     }
 

@@ -22,9 +22,9 @@ struct ScenarioCommand: ParsableCommand {
         guard let scenario = Scenario.named(name) else {
             throw ValidationError("there is no story \(name); 'electsim list' lists them")
         }
-        let performance = scenario.perform()
-        print(performance.text, terminator: "")
-        if let svg { try writeFile(performance.svg, to: svg) }
-        if !performance.holds { throw ExitCode.failure }
+        let result = scenario.perform()
+        print(result.text, terminator: "")
+        if let svg { try writeFile(result.svg, to: svg) }
+        if !result.holds { throw ExitCode.failure }
     }
 }

@@ -103,7 +103,7 @@ struct ShapeCommand: ParsableCommand {
 
     func run() throws {
         TrapReporter.install()
-        var shape = Shape(
+        var shape = ClusterShape(
             memberCount: members,
             roundTrip: roundTrip,
             syncTime: sync,
@@ -124,7 +124,7 @@ struct ShapeCommand: ParsableCommand {
         reportAdvice(shape.advised())
     }
 
-    private func report(_ failovers: Shape.FailoverOutcome) {
+    private func report(_ failovers: ClusterShape.FailoverOutcome) {
         if spareVoters > 0 {
             printRow(
                 "failover",
@@ -139,16 +139,16 @@ struct ShapeCommand: ParsableCommand {
         printRow("without a leader", "\(rounded) % of the time in which all hosts run")
     }
 
-    private func report(_ job: Shape.JobOutcome) {
+    private func report(_ job: ClusterShape.JobOutcome) {
         let outages = job.outageCount > 0 ? " with \(job.outageCount) silences" : ""
         printRow(
             "job ended",
-            "\(job.jobsEnded) times under the same leader, "
+            "\(job.jobRestartCount) times under the same leader, "
                 + "\(job.leaderChanges) by a new one, in \(text(watch))\(outages)"
         )
     }
 
-    private func reportMargin(of shape: Shape) {
+    private func reportMargin(of shape: ClusterShape) {
         let margin = shape.margin
         printRow(
             "job survives",
@@ -162,7 +162,7 @@ struct ShapeCommand: ParsableCommand {
         }
     }
 
-    private func reportAdvice(_ advised: Shape?) {
+    private func reportAdvice(_ advised: ClusterShape?) {
         guard let advised else { return printRow("lease to set", "none suits this cluster") }
         printRow("lease to set", text(advised.lease))
         printRow("heartbeat to set", text(advised.heartbeat))

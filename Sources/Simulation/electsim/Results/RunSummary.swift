@@ -13,7 +13,7 @@ struct RunSummary: BitwiseCopyable {
     let eventCount: Int
     let stepCount: Int
     let decreeCount: Int
-    let jobsEnded: Int
+    let jobRestartCount: Int
     let longestOutageMilliseconds: Int
     let electionPercentOfBound: Int?
     let failoverPercentOfLease: Int?
@@ -32,7 +32,7 @@ struct RunSummary: BitwiseCopyable {
         eventCount = run.eventCount
         stepCount = run.stepCount
         decreeCount = run.decreeCount
-        jobsEnded = run.jobsEnded
+        jobRestartCount = run.jobRestartCount
         longestOutageMilliseconds = Int(run.longestOutage.wholeMilliseconds)
         electionPercentOfBound = run.electionTime.map { percent($0, of: run.electionBound) }
         failoverPercentOfLease = run.failoverTime.map { percent($0, of: run.plan.lease) }

@@ -16,7 +16,7 @@ struct Tally {
     private var excusedCount = 0
     private var stepCount = 0
     private var decreeCount = 0
-    private var jobsEnded = 0
+    private var jobRestartCount = 0
 
     private var electionPercentsOfBound: [Int] = []
     private var failoverPercentsOfLease: [Int] = []
@@ -35,7 +35,7 @@ struct Tally {
         eventCount += run.eventCount
         stepCount += run.stepCount
         decreeCount += run.decreeCount
-        jobsEnded += run.jobsEnded
+        jobRestartCount += run.jobRestartCount
         hash &+= run.hash
         if let percent = run.electionPercentOfBound { electionPercentsOfBound.append(percent) }
         if let percent = run.failoverPercentOfLease { failoverPercentsOfLease.append(percent) }
@@ -102,7 +102,7 @@ struct Tally {
         "\(seedCount) seeds, \(eventCount) events, \(stepCount) steps, \(decreeCount) decrees; "
             + "\(electionPercentsOfBound.count) elections in the liveness phase, the slowest took "
             + "\(electionPercentsOfBound.max() ?? 0) % of its bound; "
-            + "\(jobsEnded) jobs were ended under the same leader"
+            + "\(jobRestartCount) jobs were ended under the same leader"
     }
 
     private static func row(_ count: String, _ text: String) -> String {

@@ -9,7 +9,7 @@ import Paxos
 private let hostNames = ["n1", "n2", "n3", "n4", "n5"]
 
 /// A node that votes for every candidate that asks it.
-private struct ForgetfulVoter: PaperRole {
+private struct ForgetfulVoter: UntimedNode {
     enum Message: String, CustomStringConvertible {
         case request = "may I lead?"
         case vote = "yes"
@@ -39,7 +39,7 @@ extension Scenario {
     ) { [naiveElection(), electionByBallot(), electionOfHosts()] }
 
     private static func naiveElection() -> Act {
-        var stage = PaperStage(hostNames) { _ in ForgetfulVoter() }
+        var stage = UntimedStage(hostNames) { _ in ForgetfulVoter() }
         stage.send(.request, from: "n1", to: "n1", "n2", "n3")
         stage.send(.request, from: "n5", to: "n5", "n4", "n3")
         stage.deliverAll()
@@ -52,11 +52,11 @@ extension Scenario {
             "n3 is in both majorities",
             stage["n1"].supporters.contains("n3") && stage["n5"].supporters.contains("n3")
         )
-        return stage.act("The naive protocol")
+        return stage.finishAct("The naive protocol")
     }
 
     private static func electionByBallot() -> Act {
-        var stage = PaperNode.stage(hostNames)
+        var stage = PaxosNode.stage(hostNames)
         stage.run(on: "n1") { $0.propose("A") }
         stage.run(on: "n5") { $0.propose("B") }
         // Both Prepares reach n3, and both candidates get three promises.
@@ -79,7 +79,7 @@ extension Scenario {
             stage["n5"].chosen == "B"
         )
         stage.claim("n1 has two of five, and knows that it has lost", stage["n1"].chosen == nil)
-        return stage.act("The same with ballots")
+        return stage.finishAct("The same with ballots")
     }
 
     private static func electionOfHosts() -> Act {
@@ -105,6 +105,6 @@ extension Scenario {
         )
         stage.run("# the cut heals", "heal")
         stage.claim("all follow n4", soon: stage.commonLeader == "n4")
-        return stage.act("The same with hosts")
+        return stage.finishAct("The same with hosts")
     }
 }

@@ -16,7 +16,7 @@ extension Scenario {
     ) { [duelWithoutSuccession(), duelWithSuccession()] }
 
     private static func duelWithoutSuccession() -> Act {
-        var stage = PaperNode.stage(["n1", "n2", "n3"])
+        var stage = PaxosNode.stage(["n1", "n2", "n3"])
         var proposer = (name: "n1", value: "A")
         var rival = (name: "n3", value: "B")
         let rounds = 4
@@ -37,9 +37,9 @@ extension Scenario {
         )
         stage.claim(
             "no host accepted the value of another one, and nothing is chosen",
-            stage["n2"].acceptor.accepted == nil && stage.roles.allSatisfy { $0.chosen == nil }
+            stage["n2"].acceptor.accepted == nil && stage.nodes.allSatisfy { $0.chosen == nil }
         )
-        return stage.act("Without succession")
+        return stage.finishAct("Without succession")
     }
 
     private static func duelWithSuccession() -> Act {
@@ -52,6 +52,6 @@ extension Scenario {
             "it took one ballot: the next round after the old leader's",
             newBallot.round == oldBallot.round + 1 && newBallot.owner.name == "n2"
         )
-        return stage.act("With succession")
+        return stage.finishAct("With succession")
     }
 }

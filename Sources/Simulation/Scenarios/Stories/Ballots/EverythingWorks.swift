@@ -21,6 +21,6 @@ extension Scenario {
             stage.hosts.allSatisfy { $0.slot == 1 && $0.record.decided == stage.decrees[1] }
         )
         stage.claim("the epoch is 1", stage["n1"].epoch == 1)
-        return [stage.act()]
+        return [stage.finishAct()]
     }
 }

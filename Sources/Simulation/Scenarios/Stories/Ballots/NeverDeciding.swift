@@ -39,6 +39,6 @@ extension Scenario {
             "within two leases after that, one host leads and the other follows",
             stage.now - adversaryStoppedAt < stage.settings.lease * 2
         )
-        return [stage.act()]
+        return [stage.finishAct()]
     }
 }

@@ -32,6 +32,6 @@ extension Scenario {
             stage.decrees[3].map { $0.leader.name == stage.commonLeader && $0.epoch == 3 } ?? false
         )
         stage.claim("no host ever led in epoch 2", !stage.ledEpochs.contains(2))
-        return [stage.act()]
+        return [stage.finishAct()]
     }
 }

@@ -33,7 +33,7 @@ extension Scenario {
             "the decision stays: both hold decree 2",
             stage.hosts.allSatisfy { $0.slot == 2 }
         )
-        return [stage.act()]
+        return [stage.finishAct()]
     }
 
     /// Plays a change up to the message with this number, and returns its sender just after that.

@@ -34,6 +34,6 @@ extension Scenario {
             "the change that n1 proposed alone was not chosen, and n1 did not report it as done",
             stage["n1"].member(named: "n3")?.addresses == [] && !isReportedAsDone
         )
-        return [stage.act()]
+        return [stage.finishAct()]
     }
 }

@@ -28,6 +28,6 @@ extension Scenario {
         )
         stage.run("# the switch works again", "heal")
         stage.claim("n3 follows n1, still in epoch 1", soon: stage.commonLeader == "n1")
-        return [stage.act()]
+        return [stage.finishAct()]
     }
 }

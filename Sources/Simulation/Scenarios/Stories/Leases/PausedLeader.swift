@@ -28,6 +28,6 @@ extension Scenario {
             "n1 follows n2, in epoch 2",
             soon: stage.commonLeader == "n2" && stage["n1"].epoch == 2
         )
-        return [stage.act()]
+        return [stage.finishAct()]
     }
 }

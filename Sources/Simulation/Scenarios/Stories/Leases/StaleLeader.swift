@@ -8,7 +8,7 @@ import Paxos
 // and the first one of the new leader (R8, R14 to R16).
 
 /// A node that leads from its election until it hears of a later one, and answers reads meanwhile.
-private struct LeaselessNode: PaperRole {
+private struct LeaselessNode: UntimedNode {
     enum Message: CustomStringConvertible {
         case requestVote
         case vote
@@ -59,7 +59,7 @@ extension Scenario {
     ) { [withoutLease(), withLease()] }
 
     private static func withoutLease() -> Act {
-        var stage = PaperStage(["n1", "n2", "n3", "reader"]) { LeaselessNode(leads: $0 == "n1") }
+        var stage = UntimedStage(["n1", "n2", "n3", "reader"]) { LeaselessNode(leads: $0 == "n1") }
         stage.annotate("n1 leads in term 1, x = 1; the cut: n1 and a reader | n2 n3")
         stage.send(.requestVote, from: "n2", to: "n1", "n3")
         stage.lose(from: "n2", to: "n1")
@@ -79,7 +79,7 @@ extension Scenario {
             "the reader gets x = 1 after a majority has stored x = 2",
             stage["reader"].valueRead == 1 && stage["n2"].x == 2 && stage["n3"].x == 2
         )
-        return stage.act("Without a lease")
+        return stage.finishAct("Without a lease")
     }
 
     private static func withLease() -> Act {
@@ -111,6 +111,6 @@ extension Scenario {
             "the epochs show which of the two is newer: 1 is less than 2",
             stage["n1"].epoch == 1 && stage["n2"].epoch == 2
         )
-        return stage.act("With a lease")
+        return stage.finishAct("With a lease")
     }
 }

@@ -23,6 +23,6 @@ extension Scenario {
         )
         stage.run("# the cut heals", "heal")
         stage.claim("one of them leads and the others follow it", soon: stage.commonLeader != nil)
-        return [stage.act()]
+        return [stage.finishAct()]
     }
 }

@@ -35,6 +35,6 @@ extension Scenario {
             stage["n2"].slot == 2 && stage["n3"].slot == 2
         )
         stage.claim("n2 leads, n3 follows", soon: stage.commonLeader == "n2")
-        return [stage.act()]
+        return [stage.finishAct()]
     }
 }

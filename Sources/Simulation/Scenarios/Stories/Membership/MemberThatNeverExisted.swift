@@ -47,6 +47,6 @@ extension Scenario {
         )
         stage.run("# n3 returns: the cluster is complete again", "start n3")
         stage.claim("n1 is followed by all", soon: stage.commonLeader == "n1")
-        return [stage.act()]
+        return [stage.finishAct()]
     }
 }

@@ -31,6 +31,6 @@ extension Scenario {
             "n2 leads by decree 3, which has the change that n1 reported as done",
             stage["n2"].slot == 3 && stage["n2"].member(named: "n3")?.addresses == ["n3:9999"]
         )
-        return [stage.act()]
+        return [stage.finishAct()]
     }
 }

@@ -15,7 +15,7 @@ extension Scenario {
     ) { [withForgetfulAcceptor(), withLostDisk()] }
 
     private static func withForgetfulAcceptor() -> Act {
-        var stage = PaperNode.stage(["n1", "n2", "n3"])
+        var stage = PaxosNode.stage(["n1", "n2", "n3"])
         stage.run(on: "n1") { $0.propose("A") }
         stage.deliver(from: "n1", to: "n2")
         stage.deliver(from: "n2", to: "n1")
@@ -37,7 +37,7 @@ extension Scenario {
             "n1 counted a majority for A, n3 one for B: two values are chosen",
             stage["n1"].chosen == "A" && stage["n3"].chosen == "B"
         )
-        return stage.act("An acceptor without a disk")
+        return stage.finishAct("An acceptor without a disk")
     }
 
     private static func withLostDisk() -> Act {
@@ -62,6 +62,6 @@ extension Scenario {
         )
         stage.run("start n1")
         stage.claim("with n1 back there is a leader again", soon: stage.leader != nil)
-        return stage.act("A host that has lost its disk")
+        return stage.finishAct("A host that has lost its disk")
     }
 }

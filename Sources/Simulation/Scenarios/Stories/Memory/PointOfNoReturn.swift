@@ -33,6 +33,6 @@ extension Scenario {
             "the new leader's decree has the change that was asked for",
             stage["n2"].slot == 3 && stage["n2"].member(named: "n3")?.addresses == ["n3:9999"]
         )
-        return [stage.act()]
+        return [stage.finishAct()]
     }
 }

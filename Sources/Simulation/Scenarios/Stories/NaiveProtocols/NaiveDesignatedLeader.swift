@@ -5,7 +5,7 @@
 // not impossible.
 
 /// A node that adopts the first decision that reaches it.
-private struct Follower: PaperRole {
+private struct Follower: UntimedNode {
     struct Message: CustomStringConvertible {
         let decision: String
 
@@ -28,19 +28,19 @@ extension Scenario {
     ) { [withoutDeputy(), withDeputy()] }
 
     private static func withoutDeputy() -> Act {
-        var stage = PaperStage(["n1", "n2", "n3"]) { _ in Follower() }
+        var stage = UntimedStage(["n1", "n2", "n3"]) { _ in Follower() }
         stage.crash("n1")
         stage.annotate("n2", .trouble, "waits for n1")
         stage.annotate("n3", .trouble, "waits for n1")
         stage.claim(
             "only n1 may decide, and it is dead: n2 and n3 wait forever",
-            stage.isQuiet && stage.roles.allSatisfy { $0.decided == nil }
+            stage.isQuiet && stage.nodes.allSatisfy { $0.decided == nil }
         )
-        return stage.act("Without a deputy")
+        return stage.finishAct("Without a deputy")
     }
 
     private static func withDeputy() -> Act {
-        var stage = PaperStage(["n1", "n2", "n3"]) { _ in Follower() }
+        var stage = UntimedStage(["n1", "n2", "n3"]) { _ in Follower() }
         stage.send(Follower.Message(decision: "A"), from: "n1")
         stage.annotate("n1's messages are slow, and n2 has heard nothing until its timeout")
         stage.annotate("n2", .candidacy, "takes over")
@@ -52,8 +52,8 @@ extension Scenario {
         }
         stage.claim(
             "n1 decided A, n2 and n3 decided B, and no host had crashed",
-            stage.roles.map(\.decided) == ["A", "B", "B"]
+            stage.nodes.map(\.decided) == ["A", "B", "B"]
         )
-        return stage.act("With a deputy and a timeout")
+        return stage.finishAct("With a deputy and a timeout")
     }
 }

@@ -5,7 +5,7 @@
 // of Paxos may accept several proposals, but only under the rules for ballots.
 
 /// A node that votes for the first value that is proposed to it, and for no other.
-private struct FirstComeVoter: PaperRole {
+private struct FirstComeVoter: UntimedNode {
     enum Message: CustomStringConvertible {
         case propose(String)
         case vote(String)
@@ -47,7 +47,7 @@ extension Scenario {
         "A naive protocol: vote for the first proposal. Three hosts propose at once, and the vote is split.",
         source: "L. Lamport, Paxos Made Simple, 2001, section 2.2"
     ) {
-        var stage = PaperStage(FirstComeVoter.names) { _ in FirstComeVoter() }
+        var stage = UntimedStage(FirstComeVoter.names) { _ in FirstComeVoter() }
         for (name, value) in [("n1", "A"), ("n2", "B"), ("n3", "C")] {
             stage.send(.propose(value), from: name)
         }
@@ -56,12 +56,12 @@ extension Scenario {
         stage.claim("no host has crashed, and every message has arrived", stage.isQuiet)
         stage.claim(
             "every vote is cast and known to all: A, B and C have one each",
-            stage.roles.allSatisfy { $0.votes == ["n1": "A", "n2": "B", "n3": "C"] }
+            stage.nodes.allSatisfy { $0.votes == ["n1": "A", "n2": "B", "n3": "C"] }
         )
         stage.claim(
             "nothing is chosen, and nothing ever can be",
-            !stage.roles.contains(where: \.knowsMajority)
+            !stage.nodes.contains(where: \.knowsMajority)
         )
-        return [stage.act()]
+        return [stage.finishAct()]
     }
 }

@@ -4,7 +4,7 @@
 // one may ask and propose as well. With ballots the acceptors would reject the older proposal.
 
 /// A node that asks a majority for a value before it proposes, and accepts every proposal.
-private struct BallotlessNode: PaperRole {
+private struct BallotlessNode: UntimedNode {
     enum Message: CustomStringConvertible {
         case query
         case report(String?)
@@ -56,7 +56,7 @@ extension Scenario {
         "A naive protocol: two phases without a ballot. Two values are chosen, one after the other.",
         source: "L. Lamport, Paxos Made Simple, 2001, section 2.2"
     ) {
-        var stage = PaperStage(BallotlessNode.names) {
+        var stage = UntimedStage(BallotlessNode.names) {
             BallotlessNode(ownValue: $0 == "n1" ? "A" : "B")
         }
         stage.send(.query, from: "n1")
@@ -82,6 +82,6 @@ extension Scenario {
             "n1 counted a majority for A, n3 one for B: two values are chosen",
             stage["n1"].chosen == "A" && stage["n3"].chosen == "B"
         )
-        return [stage.act()]
+        return [stage.finishAct()]
     }
 }

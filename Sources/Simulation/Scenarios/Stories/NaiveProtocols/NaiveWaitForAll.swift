@@ -4,7 +4,7 @@
 // cannot tell a dead host from a slow one. With more hosts it stops more often.
 
 /// A node that decides only when every node has agreed.
-private struct Unanimous: PaperRole {
+private struct Unanimous: UntimedNode {
     enum Message: String, CustomStringConvertible {
         case propose = "propose A"
         case agree = "yes to A"
@@ -37,7 +37,7 @@ extension Scenario {
         "A naive protocol: wait until all have agreed. One host dies, and all wait forever.",
         source: "J. Gray, Notes on Data Base Operating Systems, 1978"
     ) {
-        var stage = PaperStage(Unanimous.names) { _ in Unanimous() }
+        var stage = UntimedStage(Unanimous.names) { _ in Unanimous() }
         stage.send(.propose, from: "n1")
         stage.deliver(from: "n1", to: "n2")
         stage.crash("n3")
@@ -47,9 +47,9 @@ extension Scenario {
         stage.claim("no message is under way", stage.isQuiet)
         stage.claim(
             "no host has decided, and none ever will",
-            !stage.roles.contains(where: \.hasDecided)
+            !stage.nodes.contains(where: \.hasDecided)
         )
         stage.claim("two of three live, and agree", stage["n1"].supporters == ["n1", "n2"])
-        return [stage.act()]
+        return [stage.finishAct()]
     }
 }

@@ -8,7 +8,7 @@ import Paxos
 /// A documented reason for which the job may stay down. Every host must then say why it is down.
 package enum Excuse: String, CaseIterable, Sendable {
     case noLeader = "the hosts that are left can elect no leader"
-    case noAbleHost = "each host that may lead is broken, or lacks the job"
+    case noHealthyCandidate = "each host that may lead is broken, or lacks the job"
     case notInstalled = "the leader lacks the job, and an operator has chosen it"
     case busyMount = "a mount cannot be ended"
     case noDemotion = "a mount or a promotion cannot be ended without systemd or electd-switch"
@@ -22,72 +22,72 @@ extension World {
     /// Why the job may be down at this moment; nil if it must run.
     var presentExcuse: Excuse? {
         guard canElect else { return .noLeader }
-        guard !ableHosts.isEmpty else { return .noAbleHost }
-        guard let leader, setup.usesUnits else { return nil }
-        let machine = hosts[leader].machine
+        guard !healthyCandidates.isEmpty else { return .noHealthyCandidate }
+        guard let leader, jobSetup.usesUnits else { return nil }
+        let runtime = hosts[leader].jobRuntime
         // A leader whose systemd hangs must give way, even if an operator has chosen it.
-        if hasJob(leader), machine.defect == .silentSystemd {
-            let hasMount = machine.files.switchState.listed?.contains(JobSetup.mount) == true
-            return hasMount || isPromotedWithoutFence(machine) ? .noDemotion : nil
+        if hasJob(leader), runtime.defect == .silentSystemd {
+            let hasMount = runtime.files.switchState.listed?.contains(JobSetup.mount) == true
+            return hasMount || isPromotedWithoutFence(runtime) ? .noDemotion : nil
         }
-        if !hasService(leader), jobWatch.leaderChanges.isChosenByOperator { return .notInstalled }
+        if !hasService(leader), jobHistory.leaderChanges.isChosenByOperator { return .notInstalled }
         guard hasJob(leader) else { return nil }
         return excuseForBlockedHandover(from: leader) ?? excuseForStoppedService(on: leader)
     }
 
     /// The leader cannot hand over, because a part of its job cannot be ended.
     private func excuseForBlockedHandover(from leader: Int) -> Excuse? {
-        let machine = hosts[leader].machine
-        if machine.defect == .busyMount, !machine.systemd[JobSetup.mount].isDown,
+        let runtime = hosts[leader].jobRuntime
+        if runtime.defect == .busyMount, !runtime.systemd[JobSetup.mount].isDown,
             triesToHandOver(leader)
         {
             return .busyMount
         }
-        guard isPromotedWithoutFence(machine) else { return nil }
-        if hasLostSwitch(machine), machine.systemd[JobSetup.promotion].active == .failed {
+        guard isPromotedWithoutFence(runtime) else { return nil }
+        if hasLostSwitch(runtime), runtime.systemd[JobSetup.promotion].active == .failed {
             return .noDemotion
         }
         // Another leader would be a second primary, and this one may not run the job again.
-        let isForbidden = setup.ready.isStrict && machine.isCheckFailing
-        return machine.files.switchState.hasReportedFailedDemotion && isForbidden
+        let isForbidden = jobSetup.ready.isStrict && runtime.isCheckFailing
+        return runtime.files.switchState.hasReportedFailedDemotion && isForbidden
             ? .strictDemotion : nil
     }
 
     /// Only a leader that is unready or lacks the service tries again after an aborted hand-over. Without
     /// `MoveAfter=`, a dead service begins no hand-over at all.
     private func triesToHandOver(_ leader: Int) -> Bool {
-        let machine = hosts[leader].machine
+        let runtime = hosts[leader].jobRuntime
         let staysFailed =
-            machine.systemd.isServiceLeftDown && setup.moveAfter == .zero
-            && machine.files.isLeaderGateOpen
+            runtime.systemd.isServiceLeftDown && jobSetup.moveAfter == .zero
+            && runtime.files.isLeaderGateOpen
         return !staysFailed && (hasUnreadyReason(leader) || !hasService(leader))
     }
 
     /// The leader may run the job, but its service is down, and electd rightly leaves it so.
     private func excuseForStoppedService(on leader: Int) -> Excuse? {
-        let machine = hosts[leader].machine
-        let systemd = machine.systemd
-        guard machine.files.isLeaderGateOpen else { return nil }
-        if !hasLostSwitch(machine) {
+        let runtime = hosts[leader].jobRuntime
+        let systemd = runtime.systemd
+        guard runtime.files.isLeaderGateOpen else { return nil }
+        if !hasLostSwitch(runtime) {
             if systemd.isServiceLeftDown, systemd[JobSetup.service].mainExit == .clean {
                 return .cleanExit
             }
-            if hasSwitchMissedStop(machine) { return .missedStop }
+            if hasSwitchMissedStop(runtime) { return .missedStop }
         }
         let fails =
-            systemd.isServiceLeftDown || machine.defect == .failingService || hasLostSwitch(machine)
-        let canMove = setup.moveAfter > .zero && ableHosts.contains { $0.index != leader }
+            systemd.isServiceLeftDown || runtime.defect == .failingService || hasLostSwitch(runtime)
+        let canMove = jobSetup.moveAfter > .zero && healthyCandidates.contains { $0.index != leader }
         return fails && !canMove ? .noMove : nil
     }
 
     /// Whether a unit has ended while electd-switch was dead, or the service has stopped for a reason that
     /// electd-switch could not see. It must then assume that an administrator has stopped the unit.
-    private func hasSwitchMissedStop(_ machine: Machine) -> Bool {
-        let systemd = machine.systemd
-        let notes = machine.files.switchState.notes
-        let hasMissedEnd = (setup.leaderUnits + [JobSetup.dependency]).contains { unit in
+    private func hasSwitchMissedStop(_ runtime: JobRuntime) -> Bool {
+        let systemd = runtime.systemd
+        let notes = runtime.files.switchState.notes
+        let hasMissedEnd = (jobSetup.leaderUnits + [JobSetup.dependency]).contains { unit in
             systemd[unit].isDown && notes[unit]?.end?.kind == .unobserved
-                && systemd[unit].downAt < machine.electdSwitch.observation.receivesEventsSince
+                && systemd[unit].downAt < runtime.electdSwitch.observation.receivesEventsSince
         }
         let note = notes[JobSetup.service]
         let hasMissedCause =
@@ -96,12 +96,12 @@ extension World {
         return hasMissedEnd || hasMissedCause
     }
 
-    private func isPromotedWithoutFence(_ machine: Machine) -> Bool {
-        !setup.hasFence && !machine.files.switchState.promoted.isEmpty
+    private func isPromotedWithoutFence(_ runtime: JobRuntime) -> Bool {
+        !jobSetup.hasFence && !runtime.files.switchState.promoted.isEmpty
     }
 
     /// Whether electd-switch is dead on a host with a lasting defect, so that it may never return.
-    private func hasLostSwitch(_ machine: Machine) -> Bool {
-        machine.defect != nil && machine[.electdSwitch].isDead
+    private func hasLostSwitch(_ runtime: JobRuntime) -> Bool {
+        runtime.defect != nil && runtime[.electdSwitch].isDead
     }
 }

@@ -31,7 +31,7 @@ extension World {
     /// as missing if a working host has it, and may do so if only a broken host has it.
     func checkAllHostsReportJob(runningOn leader: Int) {
         let mayMissAddress = !hasVirtualIP(leader) && hosts.indices.contains(where: hasVirtualIP)
-        let mustMissAddress = mayMissAddress && ableHosts.contains { hasVirtualIP($0.index) }
+        let mustMissAddress = mayMissAddress && healthyCandidates.contains { hasVirtualIP($0.index) }
         for host in hosts.indices {
             guard let state = publishedJobState(on: host) else { continue }
             let missesAddress =
@@ -39,7 +39,7 @@ extension World {
                 && state.unit == JobSetup.virtualIP.text
             if state.kind == .running, !mustMissAddress { continue }
             if missesAddress, mayMissAddress { continue }
-            if state.kind == .unknown, hosts[leader].machine.defect != nil { continue }
+            if state.kind == .unknown, hosts[leader].jobRuntime.defect != nil { continue }
             let fact = mustMissAddress ? "the job runs without its virtual IP" : "the job runs"
             violateJobState(of: host, although: fact)
         }
@@ -49,10 +49,10 @@ extension World {
     /// each poll after the faults.
     func checkNoHostClaimsDeadJob() {
         guard let leader, isJobDown(onActiveLeader: leader) else {
-            return jobWatch.falseReportSince = [:]
+            return jobHistory.falseReportSince = [:]
         }
         let timeToNotice: Span =
-            switch hosts[leader].machine.defect {
+            switch hosts[leader].jobRuntime.defect {
             case .silentSystemd: JobTimeout.systemd
             case .noSwitch, .fullRun: JobTimeout.switchReport
             default: .zero
@@ -60,11 +60,11 @@ extension World {
         let timeout = (timeToNotice + plan.heartbeat).onSlowestClock + Self.reportingDelay
         for host in hosts.indices {
             guard publishedJobState(on: host)?.kind == .running else {
-                jobWatch.falseReportSince[host] = nil
+                jobHistory.falseReportSince[host] = nil
                 continue
             }
-            let since = jobWatch.falseReportSince[host] ?? now
-            jobWatch.falseReportSince[host] = since
+            let since = jobHistory.falseReportSince[host] ?? now
+            jobHistory.falseReportSince[host] = since
             if now - since > timeout { violateJobState(of: host, although: "no job runs") }
         }
     }
@@ -75,16 +75,16 @@ extension World {
         guard let process = hosts[leader].process, process.isStarted,
             !process.inspect({ $0.proposers.isEmpty }), hasService(leader) || !hasJob(leader)
         else { return false }
-        return setup.usesUnits ? !isJobUp(leader) : !runsJob(leader)
+        return jobSetup.usesUnits ? !isJobUp(leader) : !runsJob(leader)
     }
 
     /// When a busy mount makes a leader abort its hand-over, all hosts have named that mount.
     func checkBusyMountIsReported(of leader: Int) {
-        let machine = hosts[leader].machine
-        let requestedAt = jobWatch.stopRequestChangedAt
-        guard machine.defect == .busyMount, !injectsFaults, ending.faultsEndedAt < requestedAt,
+        let runtime = hosts[leader].jobRuntime
+        let requestedAt = jobHistory.stopRequestChangedAt
+        guard runtime.defect == .busyMount, !injectsFaults, timeline.faultsEndedAt < requestedAt,
             now - requestedAt > Self.timeToReportObstacle,
-            setup.units.leader.units.filter({ !machine.systemd[$0].hasEnded }) == [JobSetup.mount]
+            jobSetup.units.leader.units.filter({ !runtime.systemd[$0].hasEnded }) == [JobSetup.mount]
         else { return }
         for host in hosts.indices {
             guard let state = publishedJobState(on: host), state.reason.cause != .cannotEnd,
@@ -109,7 +109,7 @@ extension World {
         let namesService = state.unit == JobSetup.service.text
         switch excuse {
         case .noLeader: return false
-        case .noAbleHost: return reportsLackOfAbleHost(state)
+        case .noHealthyCandidate: return reportsNoHealthyCandidate(state)
         case .notInstalled: return state.kind == .absent
         case .busyMount: return state.kind == .stopping && state.unit == JobSetup.mount.text
         case .noDemotion: return blamesSwitch
@@ -121,9 +121,9 @@ extension World {
         }
     }
 
-    private func reportsLackOfAbleHost(_ state: JobState) -> Bool {
+    private func reportsNoHealthyCandidate(_ state: JobState) -> Bool {
         if state.kind == .none {
-            return setup.usesUnits && !hosts.contains { !$0.staysDown && hasJob($0.index) }
+            return jobSetup.usesUnits && !hosts.contains { !$0.staysDown && hasJob($0.index) }
         }
         // The virtual IP counts as the job until a host with the service has been heard.
         if let leader, hasJob(leader), !hasService(leader) { return true }

@@ -16,10 +16,10 @@ extension World {
 
     /// A job never starts while that of another host runs or is still ending.
     func jobsNeverOverlap(startingOn host: Int) {
-        guard let decree = hosts[host].machine.jobDecree else { return }
+        guard let decree = hosts[host].jobRuntime.jobDecree else { return }
         for other in hosts.indices
         where other != host && runsJob(other) && !hosts[other].runsFirstRelease {
-            guard let otherDecree = hosts[other].machine.jobDecree,
+            guard let otherDecree = hosts[other].jobRuntime.jobDecree,
                 otherDecree.cluster == decree.cluster
             else { continue }
             violate(
@@ -38,7 +38,7 @@ extension World {
             violate(.handOverWaitsForJob, "\(hosts[host].node) does not wait for its virtual IP")
         }
         // With `HoldLimit=0`, a command is killed without waiting, and needs a moment to die.
-        guard runsJob(host), setup.usesUnits || setup.holdLimit > .zero else { return }
+        guard runsJob(host), jobSetup.usesUnits || jobSetup.holdLimit > .zero else { return }
         violate(
             .handOverWaitsForJob,
             "\(hosts[host].node) may release the voters, and runs the job"
@@ -47,19 +47,19 @@ extension World {
 
     /// When a daemon gives up waiting for its units, they have at least been asked to stop.
     func handOverReachesUnits(on host: Int) {
-        let machine = hosts[host].machine
+        let runtime = hosts[host].jobRuntime
         let isDaemonStopping = hosts[host].process?.isStopping == true
         let isUpToGuard =
-            machine.files.stopRequest == .unattended
-            || (isDaemonStopping && machine[.electdSwitch].isDead)
-        let responsible = machine[isUpToGuard ? .guardian : .electdSwitch]
+            runtime.files.stopRequest == .unattended
+            || (isDaemonStopping && runtime[.electdSwitch].isDead)
+        let responsible = runtime[isUpToGuard ? .guardian : .electdSwitch]
         let couldActSince = max(
-            jobWatch.stopRequestChangedAt,
+            jobHistory.stopRequestChangedAt,
             responsible.absentUntil,
-            machine[.systemd].absentUntil,
-            machine.files.fullUntil
+            runtime[.systemd].absentUntil,
+            runtime.files.fullUntil
         )
-        guard leads(host), machine.files.isLeaderGateOpen, !responsible.isDead,
+        guard leads(host), runtime.files.isLeaderGateOpen, !responsible.isDead,
             responsible.wakesAt != nil,
             now > couldActSince + Self.timeToCloseGate
         else { return }
@@ -78,7 +78,7 @@ extension World {
 
     /// The gate opens without a lease only if the guard is absent, or is about to close it again.
     func gateOpensWithinLease(on host: Int) {
-        let guardian = hosts[host].machine[.guardian]
+        let guardian = hosts[host].jobRuntime[.guardian]
         let isGuardAbsent = guardian.isDead || guardian.absentUntil >= now
         let isGuardAboutToAct = guardian.wakesAt.map { $0 <= now + Self.reactionTime } ?? false
         guard leaseTimes(on: host) == nil, !isGuardAbsent, !isGuardAboutToAct else { return }
@@ -90,7 +90,7 @@ extension World {
     /// electd-switch does not start a service that an administrator has stopped.
     func stopIsRespected(on host: Int, startOf unit: UnitName) {
         let startsService = unit == Side.leader.target || unit == JobSetup.service
-        guard startsService, hosts[host].machine.systemd.isStoppedByHand else { return }
+        guard startsService, hosts[host].jobRuntime.systemd.isStoppedManually else { return }
         violate(.stopIsRespected, "\(hosts[host].node) starts what an administrator has stopped")
     }
 
@@ -104,7 +104,7 @@ extension World {
 
     /// No disturbance within the tolerated outage ends the job.
     func jobSurvivesRipples(stoppingOn host: Int) {
-        guard jobWatch.protectedHost == host else { return }
+        guard jobHistory.protectedHost == host else { return }
         violate(.jobSurvivesRipples, "\(hosts[host].node) ends the job after a short disturbance")
     }
 }

@@ -19,48 +19,48 @@ extension World {
     private static let longestDoubledWait = Span.minutes(120)
 
     var outageBound: Span {
-        let progress = jobWatch.progress
+        let progress = jobHistory.progress
         var time = Self.timeToStopAndStartUnits + waitBetweenMoves
         // A command may ignore SIGTERM, and with these defects the units do not stop.
-        if !setup.usesUnits || progress.defect == .busyMount || progress.defect == .silentSystemd {
+        if !jobSetup.usesUnits || progress.defect == .busyMount || progress.defect == .silentSystemd {
             time += longestWaitForJob
         }
         if installation.hasChanged { time += Placement.installationGrace }
         if progress.wasServiceLeftDown { time += timeToLeaveHost(with: .failingService) }
         if let defect = progress.defect { time += timeToLeaveHost(with: defect) }
-        if setup.has(.badRelease), setup.usesUnits {
-            let brokenCount = possibleLeaders.count - ableHosts.count
+        if jobSetup.has(.badRelease), jobSetup.usesUnits {
+            let brokenCount = possibleLeaders.count - healthyCandidates.count
             time += (timeToLeaveHost(with: .failingService) + JobTimeout.unitRetry) * brokenCount
         }
         return electionBound + progress.backoffTime + time.onSlowestClock
     }
 
     /// How long a hand-over waits for a job that does not end.
-    private var longestWaitForJob: Span { setup.holdLimit + JobTimeout.killedUnits }
+    private var longestWaitForJob: Span { jobSetup.holdLimit + JobTimeout.killedUnits }
 
     /// The sum of the waits that limit the rate of moves to hosts that have failed before.
     private var waitBetweenMoves: Span {
         // The sidecar may still be at work, so its host waits for a host that is ready.
-        if setup.has(.sidecar) { return Backoff.recovery.limit }
-        let moves = jobWatch.progress.unreadyMoves.highest
+        if jobSetup.has(.sidecar) { return Backoff.recovery.limit }
+        let moves = jobHistory.progress.unreadyMoves.highest
         guard moves > 0 else { return .zero }
-        guard setup.hasPromotion else { return Self.waitBeforeRetry }
+        guard jobSetup.hasPromotion else { return Self.waitBeforeRetry }
         // The promotion is a second service, so the waits double. The next one exceeds their sum.
-        let doubling = Backoff(from: setup.moveAfter, to: Self.longestDoubledWait)
+        let doubling = Backoff(from: jobSetup.moveAfter, to: Self.longestDoubledWait)
         return Self.waitBeforeRetry + doubling.delay(doublings: moves)
     }
 
     /// The time from the election of a broken host until the next host leads.
-    private func timeToLeaveHost(with defect: Machine.Defect) -> Span {
+    private func timeToLeaveHost(with defect: JobRuntime.Defect) -> Span {
         let timeToNotice: Span =
             switch defect {
             // Its command may ignore SIGTERM, as that of the previous leader may have done.
-            case .failingCheck: setup.ready.interval + (setup.usesUnits ? .zero : setup.holdLimit)
-            case .failingService: setup.moveAfter
+            case .failingCheck: jobSetup.ready.interval + (jobSetup.usesUnits ? .zero : jobSetup.holdLimit)
+            case .failingService: jobSetup.moveAfter
             case .busyMount: .zero
             case .noSwitch, .fullRun:
-                JobTimeout.switchReport + max(setup.moveAfter, toleratedOutage(roundTrip: .zero))
-            case .silentSystemd: JobTimeout.systemd + setup.holdLimit
+                JobTimeout.switchReport + max(jobSetup.moveAfter, toleratedOutage(roundTrip: .zero))
+            case .silentSystemd: JobTimeout.systemd + jobSetup.holdLimit
             }
         return timeToNotice + plan.lease * 2
     }
@@ -68,9 +68,9 @@ extension World {
     /// Notes an aborted hand-over if the random faults can have caused it. A wait that began during
     /// the faults may end after them.
     func recordAbortedHandover() {
-        guard injectsFaults || now < ending.faultsEndedAt + longestWaitForJob else { return }
-        let doubled = max(jobWatch.progress.lastAbort.backoff * 2, Self.abortBackoffs.lowerBound)
-        jobWatch.progress.lastAbort = (now, min(doubled, Self.abortBackoffs.upperBound))
+        guard injectsFaults || now < timeline.faultsEndedAt + longestWaitForJob else { return }
+        let doubled = max(jobHistory.progress.lastAbort.backoff * 2, Self.abortBackoffs.lowerBound)
+        jobHistory.progress.lastAbort = (now, min(doubled, Self.abortBackoffs.upperBound))
     }
 
     /// Whether the leader wants to hand over, but may still be waiting after its last attempt.
@@ -80,7 +80,7 @@ extension World {
         guard hasUnreadyReason(leader) || (hasJob(leader) && !hasService(leader)) else {
             return false
         }
-        let abort = jobWatch.progress.lastAbort
+        let abort = jobHistory.progress.lastAbort
         return now - abort.at < abort.backoff.onSlowestClock
     }
 }

@@ -15,16 +15,16 @@ extension World {
     /// A unit that has run after the faults does not stay lost while a ready host has all units. Must be
     /// called at each poll while the job is up.
     func lostUnitsReturn(on leader: Int) {
-        guard setup.has(.differentUnits) else { return }
-        if hasAllUnits(leader) { jobWatch.wasComplete = true }
-        let hasBetterHost = ableHosts.contains {
+        guard jobSetup.has(.differentUnits) else { return }
+        if hasAllUnits(leader) { jobHistory.wasComplete = true }
+        let hasBetterHost = healthyCandidates.contains {
             hasAllUnits($0.index) && $0.process != nil && !hasUnreadyReason($0.index)
         }
-        guard jobWatch.wasComplete, !hasAllUnits(leader), hasBetterHost,
-            hosts[leader].machine.defect == nil
-        else { return jobWatch.incompleteSince = nil }
-        let since = jobWatch.incompleteSince ?? now
-        jobWatch.incompleteSince = since
+        guard jobHistory.wasComplete, !hasAllUnits(leader), hasBetterHost,
+            hosts[leader].jobRuntime.defect == nil
+        else { return jobHistory.incompleteSince = nil }
+        let since = jobHistory.incompleteSince ?? now
+        jobHistory.incompleteSince = since
         let timeToHandOver: Span = plan.lease * 2 + .seconds(5)
         if now - since > timeToHandOver {
             violate(.lostUnitsReturn, "\(hosts[leader].node) keeps the job without its address")
@@ -36,8 +36,8 @@ extension World {
         // In a larger cluster, each host may finish its own back-off of a minute.
         var movesMax = max(Self.fruitlessMovesPerMinute, hosts.count) + Self.fruitlessMovesMargin
         // A failing service also moves once in each `MoveAfter=`.
-        if setup.usesUnits {
-            movesMax += Int(Span.minutes(1).nanoseconds / setup.moveAfter.nanoseconds)
+        if jobSetup.usesUnits {
+            movesMax += Int(Span.minutes(1).nanoseconds / jobSetup.moveAfter.nanoseconds)
         }
         guard moves > movesMax else { return }
         violate(.fruitlessMovesAreRare, "a failing job has moved \(moves) times in a minute")
@@ -46,9 +46,9 @@ extension World {
     /// Each host that could take over knows the last run of a persistent timer, because it would
     /// otherwise repeat that run.
     func votersKnowTimerRuns(of leader: Int) {
-        guard let lastRun = hosts[leader].machine.files.timerRuns.first else { return }
-        for host in ableHosts where host.process?.isStarted == true {
-            if host.machine.files.timerRuns.contains(where: { $0.time >= lastRun.time }) {
+        guard let lastRun = hosts[leader].jobRuntime.files.timerRuns.first else { return }
+        for host in healthyCandidates where host.process?.isStarted == true {
+            if host.jobRuntime.files.timerRuns.contains(where: { $0.time >= lastRun.time }) {
                 continue
             }
             violate(.votersKnowTimerRuns, "\(host.node) has missed the last run of the timer")

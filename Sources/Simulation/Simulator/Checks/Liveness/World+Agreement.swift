@@ -110,7 +110,7 @@ extension World {
     var isAnyHostAboutToGiveWay: Bool {
         // Both times are added up here, with a margin for slow clocks and for the meeting itself.
         let longestAbstention: Span = plan.lease * 8 + .seconds(13)
-        guard hasSeveralClusters, now < ending.faultsEndedAt + longestAbstention else {
+        guard hasSeveralClusters, now < timeline.faultsEndedAt + longestAbstention else {
             return false
         }
         return hosts.contains {

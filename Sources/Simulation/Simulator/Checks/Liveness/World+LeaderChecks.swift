@@ -9,7 +9,7 @@ extension World {
     /// A connected majority keeps its leader. The leader changes only if `preempt-after` is set, and the
     /// new one has a higher priority.
     func leadershipIsStable() {
-        for (cluster, slot) in ending.settledSlots.enumerated()
+        for (cluster, slot) in timeline.settledSlots.enumerated()
         where !hasSeveralClusters || canElect(in: cluster) {
             let decrees = histories[cluster].chosen
             for (old, new) in zip(decrees, decrees.dropFirst())
@@ -55,7 +55,7 @@ extension World {
     /// A ready host leads soon, if one may lead and has been ready since the hosts agreed.
     func readyHostLeads() {
         if hosts.contains(where: { $0.isReady && leads($0.index) }) { return }
-        if canElect, let ready = readyCandidates.first(where: ending.readyHosts.contains) {
+        if canElect, let ready = readyCandidates.first(where: timeline.readyHosts.contains) {
             violate(.readyHostLeads, "\(ready) is ready, and no ready host leads; \(hostSummary)")
         } else {
             waive(.noReadyHost)

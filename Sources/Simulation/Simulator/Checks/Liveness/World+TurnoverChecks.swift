@@ -25,7 +25,7 @@ extension World {
             waive(.unreachedLeader, if: hasOutsider)
             return false
         }
-        if now > ending.agreedAt + turnoverTimeout {
+        if now > timeline.agreedAt + turnoverTimeout {
             violate(finding.property, "\(finding.detail); \(hostSummary)")
         }
         return true

@@ -22,7 +22,7 @@ extension World {
     }
 
     /// No two decrees carry out the same command, and none does so after a definite result.
-    private func commandsTakeEffectOnce(_ record: CommandRecord, in slot: Slot) {
+    private func commandsTakeEffectOnce(_ record: SubmittedCommand, in slot: Slot) {
         var fact: String { "slot \(slot) carries out '\(record.ask.command)' of \(record.asker)" }
         if let earlierSlot = record.carriedOutIn {
             violate(.commandsTakeEffectOnce, "\(fact), as slot \(earlierSlot) did")
@@ -53,7 +53,7 @@ extension World {
     }
 
     /// Returns why the result cannot be true, as the end of a sentence; nil if it is true.
-    private func objection(to outcome: Outcome, of record: CommandRecord, on host: Int) -> String? {
+    private func objection(to outcome: Outcome, of record: SubmittedCommand, on host: Int) -> String? {
         if let earlier = record.result { return "after '\(earlier.text)'" }
         switch outcome {
         case .unknown: return nil
@@ -69,7 +69,7 @@ extension World {
         }
     }
 
-    private func isInForce(_ record: CommandRecord, in slot: Slot, of cluster: Int) -> Bool {
+    private func isInForce(_ record: SubmittedCommand, in slot: Slot, of cluster: Int) -> Bool {
         if let carriedOutIn = record.carriedOutIn { return carriedOutIn <= slot }
         guard let decree = histories[cluster].chosen(slot) else { return false }
         return record.isAlreadyInForce(in: decree.state)

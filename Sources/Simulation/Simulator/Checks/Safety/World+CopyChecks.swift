@@ -42,7 +42,7 @@ extension World {
 
     /// Nor does such a host count the grants of either copy towards its own lease.
     func checkCopiesGiveNoLease(to host: Int) {
-        guard hasCopies, leadsWithoutGrants(host) else { return }
+        guard hasCopiedDisks, leadsWithoutGrants(host) else { return }
         violate(.copiesAreNotCounted, "\(hosts[host].node) leads by the grants of copies")
     }
 

@@ -27,7 +27,7 @@ extension World {
 
     /// Only damage and failed syncs destroy a record; crashes never do.
     func lostMemoryHasACause(on host: Int, _ loss: StateLoss) {
-        guard !hosts[host].hasDamagedCopy, !hosts[host].hasFailedSync else { return }
+        guard !hosts[host].hasDamagedRecordCopy, !hosts[host].hasFailedSync else { return }
         violate(.lostMemoryHasACause, "\(hosts[host].node): \(loss.reason)")
     }
 

@@ -48,8 +48,8 @@ extension World {
         let page = hosts[host].page
         guard page.standing != .unsure, let decree = page.decree else { return }
         let cluster = clusterIndex(of: decree)
-        let shownEpoch = hostRecords[host].shownEpoch
-        let shownCluster = hostRecords[host].shownCluster
+        let shownEpoch = hostHistories[host].shownEpoch
+        let shownCluster = hostHistories[host].shownCluster
         // A host that was set up again may have joined a cluster that knows nothing of its last one.
         let areEpochsComparable =
             cluster == shownCluster || histories[cluster].parent == shownCluster
@@ -59,7 +59,7 @@ extension World {
                 "\(hostLabel(host)) shows epoch \(decree.epoch) after \(shownEpoch)"
             )
         }
-        hostRecords[host].shownEpoch = decree.epoch
-        hostRecords[host].shownCluster = cluster
+        hostHistories[host].shownEpoch = decree.epoch
+        hostHistories[host].shownCluster = cluster
     }
 }

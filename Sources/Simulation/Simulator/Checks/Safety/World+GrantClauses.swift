@@ -25,8 +25,8 @@ extension World {
                 end: end,
                 leaderBootCount: hosts[leader].bootCount
             )
-            hostRecords[voterHost].countedGrants.removeAll { $0.ballot == ballot }
-            hostRecords[voterHost].countedGrants.append(grant)
+            hostHistories[voterHost].countedGrants.removeAll { $0.ballot == ballot }
+            hostHistories[voterHost].countedGrants.append(grant)
         }
         if voterHost != leader, let voterProcess = hosts[voterHost].process, voterProcess.isStarted
         {
@@ -38,11 +38,11 @@ extension World {
     /// and even if the voter crashes now.
     /// R7, R8 and R15.
     func grantsBind(_ host: Int, _ state: VoterState) {
-        for index in hostRecords[host].countedGrants.indices.reversed() {
-            let grant = hostRecords[host].countedGrants[index]
+        for index in hostHistories[host].countedGrants.indices.reversed() {
+            let grant = hostHistories[host].countedGrants[index]
             let timeLeft = grant.end - localTime(on: grant.leaderHost)
             guard timeLeft > .zero, isInForce(grant, on: host, state) else {
-                hostRecords[host].countedGrants.remove(at: index)
+                hostHistories[host].countedGrants.remove(at: index)
                 continue
             }
             let grantEnd = state.grantedTo == grant.ballot.owner ? state.grantUntil : .zero

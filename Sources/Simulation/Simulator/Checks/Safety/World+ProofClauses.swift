@@ -13,7 +13,7 @@ extension World {
         _ input: Input,
         _ transcript: Effects
     ) {
-        guard !hasCopies else { return }
+        guard !hasCopiedDisks else { return }
         let node = hosts[host].node
         let state = process.inspect { $0.voterState }
         let cluster = clusterIndex(of: state.newest)
@@ -107,7 +107,7 @@ extension World {
     }
 
     /// A majority has promised the ballot of each proposal, and all founders that of the first one.
-    /// R10, founding; R13, proposing.
+    /// R10; R13, proposing.
     func proposalsArePrepared(_ accept: Accept<Decree>, in cluster: Int) {
         let previous = histories[cluster].chosen(accept.slot - 1)
         let asked = previous?.quorum.voters ?? accept.value.state.members.map(\.id)

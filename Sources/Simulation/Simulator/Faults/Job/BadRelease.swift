@@ -19,31 +19,31 @@ struct BadRelease {
 extension World {
     /// Makes the job fail on this host, now and after each start.
     mutating func breakJob(on host: Int) {
-        hosts[host].machine.defect = .failingService
+        hosts[host].jobRuntime.defect = .failingService
         wake(.program, on: host)
-        if setup.usesUnits { killUnits([JobSetup.service], on: host) }
+        if jobSetup.usesUnits { killUnits([JobSetup.service], on: host) }
     }
 
     mutating func installBadRelease() {
         for host in hosts.indices { breakJob(on: host) }
         var duration = BadRelease.usualDuration
-        if setup.usesUnits, faultDice.one(in: 2) {
+        if jobSetup.usesUnits, faultPRNG.one(in: 2) {
             // This rollback comes at about the time of the first moves.
-            duration = faultDice.pick(setup.moveAfter / 2...setup.moveAfter * 3)
+            duration = faultPRNG.pick(jobSetup.moveAfter / 2...jobSetup.moveAfter * 3)
         }
-        jobWatch.progress.badRelease = BadRelease(rollbackAt: now + duration)
+        jobHistory.progress.badRelease = BadRelease(rollbackAt: now + duration)
     }
 
     /// Counts the moves of the last minute, and rolls the release back when that is due.
     mutating func watch(_ release: BadRelease) {
         guard now >= release.rollbackAt - .minutes(1) else { return }
         let epochBeforeLastMinute = release.epochBeforeLastMinute ?? history.epoch
-        jobWatch.progress.badRelease?.epochBeforeLastMinute = epochBeforeLastMinute
+        jobHistory.progress.badRelease?.epochBeforeLastMinute = epochBeforeLastMinute
         guard now >= release.rollbackAt else { return }
         fruitlessMovesAreRare(movesInLastMinute: Int(history.epoch - epochBeforeLastMinute))
         log(.jobChange, on: leader ?? hosts.startIndex, "THE ROLLBACK")
-        jobWatch.progress.badRelease = nil
-        if setup.usesUnits { rollBackService() } else { rollBackCommand() }
+        jobHistory.progress.badRelease = nil
+        if jobSetup.usesUnits { rollBackService() } else { rollBackCommand() }
         beginOutage()
     }
 
@@ -51,14 +51,14 @@ extension World {
     private mutating func rollBackService() {
         let candidates = possibleLeaders
         guard !candidates.isEmpty else { return }
-        faultDice.pick(from: candidates).machine.defect = nil
-        jobWatch.progress.isLastFaultDue = true
+        faultPRNG.pick(from: candidates).jobRuntime.defect = nil
+        jobHistory.progress.isLastFaultDue = true
     }
 
     /// Repairs all hosts but the leader, so that the job has to move. If no other host may lead, it
     /// repairs the leader too.
     private mutating func rollBackCommand() {
-        for host in hosts.indices where host != leader { hosts[host].machine.defect = nil }
-        if ableHosts.isEmpty, let leader { hosts[leader].machine.defect = nil }
+        for host in hosts.indices where host != leader { hosts[host].jobRuntime.defect = nil }
+        if healthyCandidates.isEmpty, let leader { hosts[leader].jobRuntime.defect = nil }
     }
 }

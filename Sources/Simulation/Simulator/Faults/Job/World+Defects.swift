@@ -15,51 +15,51 @@ extension World {
 
     /// Ends everything that the random faults have left behind on the host.
     mutating func endJobFaults(on host: Int) {
-        let machine = hosts[host].machine
+        let runtime = hosts[host].jobRuntime
         let justNow = now - .nanosecond
-        machine.isCheckFailing = false
-        machine.isSecondCheckFailing = false
-        machine.files.fullUntil = min(machine.files.fullUntil, justNow)
-        for process in setup.processes {
-            machine[process].absentUntil = min(machine[process].absentUntil, justNow)
+        runtime.isCheckFailing = false
+        runtime.isSecondCheckFailing = false
+        runtime.files.fullUntil = min(runtime.files.fullUntil, justNow)
+        for process in jobSetup.processes {
+            runtime[process].absentUntil = min(runtime[process].absentUntil, justNow)
         }
         // The units that hang finish their step within a second.
-        machine.systemd.nextStepAt = machine.systemd.nextStepAt.mapValues {
+        runtime.systemd.nextStepAt = runtime.systemd.nextStepAt.mapValues {
             min($0, now + .seconds(1))
         }
-        machine.systemd.dependencyFailuresLeft = 0
-        if setup.definition.relation != nil { request(.start, of: JobSetup.dependency, on: host) }
-        startByHand(on: host)
+        runtime.systemd.dependencyFailuresLeft = 0
+        if jobSetup.definition.relation != nil { request(.start, of: JobSetup.dependency, on: host) }
+        startManually(on: host)
         wakeAllProcesses(on: host)
     }
 
     mutating func addLastingFaults() {
-        if setup.has(.badRelease) { return installBadRelease() }
-        if setup.has(.twoChecks), !setup.ready.isStrict, faultDice.one(in: 2) {
-            for host in hosts { host.machine.isSecondCheckFailing = true }
+        if jobSetup.has(.badRelease) { return installBadRelease() }
+        if jobSetup.has(.twoChecks), !jobSetup.ready.isStrict, faultPRNG.one(in: 2) {
+            for host in hosts { host.jobRuntime.isSecondCheckFailing = true }
         }
         let host = drawVictim()
-        guard !faultDice.one(in: 4), mayFail(.electdSwitch, on: host), !hosts[host].staysDown else {
+        guard !faultPRNG.one(in: 4), mayFail(.electdSwitch, on: host), !hosts[host].staysDown else {
             return
         }
         add(
-            setup.usesUnits ? faultDice.pick(from: Machine.Defect.allCases) : .failingCheck,
+            jobSetup.usesUnits ? faultPRNG.pick(from: JobRuntime.Defect.allCases) : .failingCheck,
             to: host
         )
     }
 
-    private mutating func add(_ defect: Machine.Defect, to host: Int) {
-        let machine = hosts[host].machine
+    private mutating func add(_ defect: JobRuntime.Defect, to host: Int) {
+        let runtime = hosts[host].jobRuntime
         log(.defect, on: host, "stays broken: \(defect)")
-        machine.defect = defect
-        jobWatch.progress.defect = defect
-        jobWatch.progress.isLastFaultDue = true
+        runtime.defect = defect
+        jobHistory.progress.defect = defect
+        jobHistory.progress.isLastFaultDue = true
         switch defect {
-        case .failingCheck: machine.isCheckFailing = true
+        case .failingCheck: runtime.isCheckFailing = true
         case .failingService: killUnits([JobSetup.service], on: host)
         case .busyMount: break
         case .noSwitch: kill(.electdSwitch, on: host, for: .seconds(1))
-        case .fullRun: machine.files.fullUntil = .distantFuture
+        case .fullRun: runtime.files.fullUntil = .distantFuture
         case .silentSystemd: stall(.systemd, on: host, for: .forever)
         }
     }
@@ -67,11 +67,11 @@ extension World {
     /// Ends the job on the leader in one of several ways. A transfer replaces those that do not apply.
     mutating func injectLastFault(on leader: Int) {
         log(.jobChange, on: leader, "THE LAST FAULT")
-        jobWatch.progress.isLastFaultDue = false
+        jobHistory.progress.isLastFaultDue = false
         beginOutage()
-        switch faultDice.pick(from: LastFault.allCases) {
-        case .endJob where setup.usesUnits: killUnits([JobSetup.service], on: leader)
-        case .endJob where setup.has(.program): deployProgram()
+        switch faultPRNG.pick(from: LastFault.allCases) {
+        case .endJob where jobSetup.usesUnits: killUnits([JobSetup.service], on: leader)
+        case .endJob where jobSetup.has(.program): deployProgram()
         case .stopDaemon: stopDaemon(on: leader)
         case .crashDaemon:
             // The lease runs out, and the broken host may be the next leader.

@@ -15,7 +15,7 @@ extension World {
             kill(
                 .program,
                 on: host,
-                for: faultDice.pickLog(Span.milliseconds(10)...Span.seconds(1))
+                for: faultPRNG.pickLogUniform(Span.milliseconds(10)...Span.seconds(1))
             )
         }
         submit(.transfer(to: nil), to: leader)

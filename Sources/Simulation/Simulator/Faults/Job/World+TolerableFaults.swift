@@ -30,17 +30,17 @@ extension World {
         guard let host = leader, isJobUp(host), let process = hosts[host].process,
             now.elapsed > Self.settlingTime
         else { return }
-        jobWatch.protectedHost = host
+        jobHistory.protectedHost = host
         let longest = toleratedOutage(roundTrip: plan.longestRoundTrip).onFastestClock
-        let duration = faultDice.one(in: 2) ? longest : faultDice.pick(longest / 2...longest)
-        switch faultDice.pick(from: TolerableFault.allCases) {
+        let duration = faultPRNG.one(in: 2) ? longest : faultPRNG.pick(longest / 2...longest)
+        switch faultPRNG.pick(from: TolerableFault.allCases) {
         case .networkOutage: cut(NetworkPath.between(host, and: hosts.indices), for: duration)
         case .stalledHost: stallHost(host, process, for: duration)
         case .daemonCrash:
             // The next daemon needs the rest of the time for its disk and its sessions.
             crash(host, losingPower: false)
             schedule(.startDaemon(host: host), after: min(duration / 4, Self.processRestartDelay))
-        case .silentSystemd where setup.usesUnits: stall(.systemd, on: host, for: duration)
+        case .silentSystemd where jobSetup.usesUnits: stall(.systemd, on: host, for: duration)
         case .lostCarrier: loseCarrier(on: host, process, for: duration)
         case .helperCrash, .silentSystemd: killHelper(on: host)
         }
@@ -49,7 +49,7 @@ extension World {
     private mutating func stallHost(_ host: Int, _ daemon: DaemonProcess, for duration: Span) {
         daemon.isPaused = true
         schedule(.resumeDaemon(host: host, run: daemon.run), after: duration)
-        for process in setup.processes where process != .daemon {
+        for process in jobSetup.processes where process != .daemon {
             stall(
                 process,
                 on: host,
@@ -71,8 +71,8 @@ extension World {
     }
 
     private mutating func killHelper(on host: Int) {
-        let helpers = setup.processes.filter { [.electdSwitch, .guardian, .checker].contains($0) }
+        let helpers = jobSetup.processes.filter { [.electdSwitch, .guardian, .checker].contains($0) }
         guard !helpers.isEmpty else { return }
-        kill(faultDice.pick(from: helpers), on: host, for: Self.processRestartDelay)
+        kill(faultPRNG.pick(from: helpers), on: host, for: Self.processRestartDelay)
     }
 }

@@ -10,17 +10,17 @@ import Paxos
 extension World {
     /// Fills /run for a while. electd-switch exits if it cannot write, so the guard must be working.
     mutating func fillRunDirectory(on host: Int, for duration: Span) {
-        guard setup.usesUnits, mayFail(.electdSwitch, on: host) else { return }
-        hosts[host].machine.files.fullUntil = now + duration
+        guard jobSetup.usesUnits, mayFail(.electdSwitch, on: host) else { return }
+        hosts[host].jobRuntime.files.fullUntil = now + duration
     }
 
     /// Lets a readiness check begin or cease to fail. The first check passes most of the time.
     mutating func toggleCheck(on host: Int) {
-        let machine = hosts[host].machine
-        if setup.has(.twoChecks), faultDice.one(in: 2) {
-            machine.isSecondCheckFailing.toggle()
+        let runtime = hosts[host].jobRuntime
+        if jobSetup.has(.twoChecks), faultPRNG.one(in: 2) {
+            runtime.isSecondCheckFailing.toggle()
         } else {
-            machine.isCheckFailing = !machine.isCheckFailing && faultDice.one(in: 2)
+            runtime.isCheckFailing = !runtime.isCheckFailing && faultPRNG.one(in: 2)
         }
     }
 }

@@ -19,7 +19,7 @@ enum CallerStep {
 extension World {
     /// Submits a command to the given host, or else to a random one.
     mutating func submit(_ command: Command, force: Bool = false, to host: Int? = nil) {
-        let ask = Ask(id: RequestID(faultDice.next()), command: command, force: force)
+        let ask = Ask(id: RequestID(faultPRNG.next()), command: command, force: force)
         submit(ask, to: host ?? drawVictim())
     }
 
@@ -35,29 +35,29 @@ extension World {
     ) {
         guard hosts[host].process?.isResponsive == true else { return }
         commands.add(ask, members: members, submittedTo: hosts[host].node)
-        var dice = Dice(seed: ask.id.number, stream: .caller)
-        let timeout = dice.pickLog(plan.lease / 2...plan.lease * 8)
+        var prng = PRNG(seed: ask.id.number, stream: .caller)
+        let timeout = prng.pickLogUniform(plan.lease / 2...plan.lease * 8)
         // After the faults, the checks of progress decide how long a command may take.
         if injectsFaults {
             schedule(.caller(.giveUp(ask.id, host: host)), after: timeout)
             if mayOverlap, plan.has(.membership) || plan.has(.turnover) {
-                scheduleOverlappingCommand(firstSubmittedTo: host, &dice)
+                scheduleOverlappingCommand(firstSubmittedTo: host, &prng)
             }
         }
         let membersRequest = members.map { LocalRequest.members($0, id: ask.id) }
         log(.command, on: host, "is asked: \(membersRequest ?? .command(ask))")
-        let retries = injectsFaults && dice.one(in: 2)
+        let retries = injectsFaults && prng.one(in: 2)
         step(host, .asked(membersRequest ?? .command(ask, retriesIfPostponed: retries)))
     }
 
     /// Sometimes the host with the first command also receives nothing until the leader has carried out
     /// both commands and restarted, because random faults almost never give that sequence.
-    private mutating func scheduleOverlappingCommand(firstSubmittedTo host: Int, _ dice: inout Dice)
+    private mutating func scheduleOverlappingCommand(firstSubmittedTo host: Int, _ prng: inout PRNG)
     {
-        let id = RequestID(dice.next())
-        let anyHost = dice.below(plan.hostCount)
-        let delay = dice.pickLog(.nanosecond...plan.lease)
-        guard let leader, leader != host, plan.has(.cut), plan.has(.crash), dice.one(in: 2) else {
+        let id = RequestID(prng.next())
+        let anyHost = prng.below(plan.hostCount)
+        let delay = prng.pickLogUniform(.nanosecond...plan.lease)
+        guard let leader, leader != host, plan.has(.cut), plan.has(.crash), prng.one(in: 2) else {
             return schedule(.caller(.submitOverlappingCommand(id, host: anyHost)), after: delay)
         }
         cut(otherHosts(than: host).map { NetworkPath(from: $0, to: host) }, for: plan.lease)

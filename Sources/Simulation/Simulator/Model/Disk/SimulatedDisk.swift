@@ -56,33 +56,33 @@ struct SimulatedDisk {
 
     // Faults. Unless `tearsWrites` is set, an unsynced write keeps all of its sectors or none.
 
-    mutating func losePower(tearsWrites: Bool, _ dice: inout Dice) {
-        flushRandomSectors(tearsWrites: tearsWrites, &dice)
+    mutating func losePower(tearsWrites: Bool, _ prng: inout PRNG) {
+        flushRandomSectors(tearsWrites: tearsWrites, &prng)
         dropCache()
     }
 
     /// After a failed sync the kernel regards all sectors as clean, and may show the written bytes
     /// or the old ones (fsync(2), "EIO").
-    mutating func failSync(tearsWrites: Bool, _ dice: inout Dice) {
-        flushRandomSectors(tearsWrites: tearsWrites, &dice)
-        if dice.one(in: 2) { dropCache() }
+    mutating func failSync(tearsWrites: Bool, _ prng: inout PRNG) {
+        flushRandomSectors(tearsWrites: tearsWrites, &prng)
+        if prng.one(in: 2) { dropCache() }
     }
 
-    mutating func flipRandomBit(in side: RecordSide, _ dice: inout Dice) {
-        let index = dice.below(self[side].platter.count)
-        self[side].platter[index] ^= 1 << UInt8(dice.below(UInt8.bitWidth))
+    mutating func flipRandomBit(in side: RecordSide, _ prng: inout PRNG) {
+        let index = prng.below(self[side].platter.count)
+        self[side].platter[index] ^= 1 << UInt8(prng.below(UInt8.bitWidth))
     }
 
     private mutating func dropCache() {
         for side in RecordSide.allCases { self[side].cache = nil }
     }
 
-    private mutating func flushRandomSectors(tearsWrites: Bool, _ dice: inout Dice) {
+    private mutating func flushRandomSectors(tearsWrites: Bool, _ prng: inout PRNG) {
         for side in RecordSide.allCases {
             guard let written = self[side].cache else { continue }
-            let keepsWholeWrite = dice.one(in: 2)
+            let keepsWholeWrite = prng.one(in: 2)
             for start in stride(from: 0, to: written.count, by: Self.sectorLength) {
-                guard tearsWrites ? dice.one(in: 2) : keepsWholeWrite else { continue }
+                guard tearsWrites ? prng.one(in: 2) : keepsWholeWrite else { continue }
                 let end = min(start + Self.sectorLength, written.count)
                 // The file was created full of zeros.
                 let missingCount = max(0, end - self[side].platter.count)

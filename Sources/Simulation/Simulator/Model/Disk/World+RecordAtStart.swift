@@ -34,7 +34,7 @@ extension World {
         if syncFailed {
             log(.startFailed, on: host, "cannot start: the state directory cannot be written")
             exitDaemon(on: host)
-            schedule(.startDaemon(host: host), after: Self.restartDelay)
+            schedule(.startDaemon(host: host), after: Self.daemonRestartDelay)
         } else if let write = remainingWrites.first {
             let laterWrites = Array(remainingWrites.dropFirst())
             beginDiskOperation(.start(remainingWrites: laterWrites), writing: write, on: host)
@@ -44,7 +44,7 @@ extension World {
     }
 
     /// Gives the host an empty state directory, and returns its first record. The host is then a new
-    /// node (R2, identity), which can only ask to join (R20, who may found).
+    /// node (R2, identity), which can only ask to join (R20).
     @discardableResult
     mutating func createIdentity(on host: Int) -> Record {
         // A copy of this state directory may already have used the next incarnation.
@@ -64,7 +64,7 @@ extension World {
         hosts[host].disk = SimulatedDisk(record)
         hosts[host].record = record
         hosts[host].syncedRecordID = record.id
-        hosts[host].hasDamagedCopy = false
+        hosts[host].hasDamagedRecordCopy = false
         hosts[host].hasFailedSync = false
         hosts[host].isRemoved = false
         hosts[host].clearPage()

@@ -101,15 +101,15 @@ extension World {
     private mutating func applySync(of operation: DiskOperation, on host: Int, fails: Bool) {
         let hadUnsyncedWrites = hosts[host].disk.hasUnsyncedWrites
         if fails {
-            diskDice = diskDiceByHost.next(for: host)
-            hosts[host].disk.failSync(tearsWrites: plan.has(.tornWrite), &diskDice)
+            diskPRNG = diskPRNGByHost.next(for: host)
+            hosts[host].disk.failSync(tearsWrites: plan.has(.tornWrite), &diskPRNG)
             hosts[host].hasFailedSync = true
         } else {
             hosts[host].disk.sync()
         }
         if case .secondCopy = operation.kind, !fails {
             // The second copy only repeats the first one, so the durable record stays the same.
-            hosts[host].hasDamagedCopy = false
+            hosts[host].hasDamagedRecordCopy = false
         } else if hadUnsyncedWrites {
             diskDidChange(on: host)
         }

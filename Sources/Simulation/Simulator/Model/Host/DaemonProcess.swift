@@ -53,7 +53,7 @@ final class DaemonProcess {
     var knowsOfFailedSync = false
 
     // The network.
-    /// The real sessions; nil in a world with sketched ones.
+    /// The real sessions; nil in a world with fake ones.
     var sessionLayer: SessionLayer?
     /// One entry for each host of the world.
     var peers: [PeerLink]

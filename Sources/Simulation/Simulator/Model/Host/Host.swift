@@ -19,7 +19,7 @@ struct Host {
     var addressNumber = HostAddress.firstNumber
     /// The daemon; nil while it is down.
     var process: DaemonProcess?
-    var machine = Machine()
+    var jobRuntime = JobRuntime()
 
     // Identity and release.
     /// The identity in the state directory. A host that loses its disk gets a new one.
@@ -46,7 +46,7 @@ struct Host {
     /// The newest write of this identity that has been synced.
     var syncedRecordID = RecordID(1)
     /// Whether a copy of the record was damaged since both were last written.
-    var hasDamagedCopy = false
+    var hasDamagedRecordCopy = false
     /// Whether a sync has failed, after which the disk may hold anything.
     var hasFailedSync = false
 
@@ -98,12 +98,12 @@ struct Host {
 
     /// Ends the daemon. The real one keeps its files up to date; here they are written only now.
     mutating func endProcess() {
-        guard let ending = process else { return }
-        let memory = ending.inspect { $0.policy.memory }
+        guard let exiting = process else { return }
+        let memory = exiting.inspect { $0.policy.memory }
         if memory.epoch > 0 { placementFile = (memory.text, bootCount) }
-        let survivors = ending.inspect { $0.outlived }
+        let survivors = exiting.inspect { $0.outlived }
         if !survivors.isEmpty { outlivedFile = (record?.cluster, survivors) }
-        if ending.isStarted { leavingFile = ending.inspect { $0.hasAskedToLeave } ? node : nil }
+        if exiting.isStarted { leavingFile = exiting.inspect { $0.hasAskedToLeave } ? node : nil }
         process = nil
     }
 

@@ -24,7 +24,7 @@ struct SecretKey {
 }
 
 extension NodeID {
-    /// Derives an identity from its private key. Sketched sessions need no cryptography, so without
+    /// Derives an identity from its private key. Fake sessions need no cryptography, so without
     /// real sessions the same bytes serve as the public key.
     init(name: String, secret: SecretKey, usesRealSessions: Bool) {
         let bytes =

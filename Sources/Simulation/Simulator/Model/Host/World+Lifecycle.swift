@@ -9,14 +9,14 @@ import Paxos
 
 extension World {
     /// How long the service manager waits before it restarts a daemon that has failed.
-    static let restartDelay = Span.milliseconds(20)
+    static let daemonRestartDelay = Span.milliseconds(20)
 
     mutating func startDaemon(on host: Int) {
         guard hosts[host].process == nil, !hosts[host].isRemoved, !hosts[host].staysDown else {
             return
         }
-        let run = faultDice.next()
-        let seed = faultDice.next()
+        let run = faultPRNG.next()
+        let seed = faultPRNG.next()
         hosts[host].process = DaemonProcess(run: run, seed: seed, hostCount: plan.hostCount)
         log(.start, on: host, detail: run, "process begins")
         readRecord(on: host)
@@ -28,7 +28,7 @@ extension World {
         process.isStarted = true
         process.syncedRecordID = record.id
         hosts[host].syncedRecordID = record.id
-        hosts[host].hasDamagedCopy = false
+        hosts[host].hasDamagedRecordCopy = false
         hosts[host].hasFailedSync = false
         if leads(host), let decided = record.decided, hosts[host].page.decree == decided {
             process.inheritedLeaseEnd = hosts[host].page.validUntil
@@ -111,11 +111,11 @@ extension World {
     /// Discards everything that the host had only in memory.
     private mutating func reboot(_ host: Int) {
         hosts[host].bootCount += 1
-        diskDice = diskDiceByHost.next(for: host)
-        hosts[host].disk.losePower(tearsWrites: plan.has(.tornWrite), &diskDice)
+        diskPRNG = diskPRNGByHost.next(for: host)
+        hosts[host].disk.losePower(tearsWrites: plan.has(.tornWrite), &diskPRNG)
         diskDidChange(on: host)
         hosts[host].clearPage()
-        hosts[host].machine = Machine()
+        hosts[host].jobRuntime = JobRuntime()
         restartClock(of: host)
     }
 }

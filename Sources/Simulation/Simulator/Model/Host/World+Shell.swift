@@ -9,7 +9,7 @@ import Paxos
 extension World {
     mutating func step(_ host: Int, _ input: Input) {
         stepCount += 1
-        stepDice = stepDiceByHost.next(for: host)
+        stepPRNG = stepPRNGByHost.next(for: host)
         guard let process = hosts[host].process else { return }
         countSituations(on: host, process, before: input)
         let effects = process.replica.step(input, at: localTime(on: host))
@@ -35,12 +35,12 @@ extension World {
         let count = effects.count
         guard injectsFaults, count > 1 else { return false }
         if isStepInterrupted(by: .halfStep, on: host, effectCount: count) {
-            perform(effects[..<stepDice.below(count)], on: host)
-            crashAndRestart(host, losingPower: plan.has(.power) && stepDice.one(in: 3))
+            perform(effects[..<stepPRNG.below(count)], on: host)
+            crashAndRestart(host, losingPower: plan.has(.power) && stepPRNG.one(in: 3))
             return true
         }
         if isStepInterrupted(by: .halfPause, on: host, effectCount: count) {
-            let performedCount = stepDice.below(count)
+            let performedCount = stepPRNG.below(count)
             perform(effects[..<performedCount], on: host)
             process.pendingEffects = effects[performedCount...]
             pauseDaemon(on: host)
@@ -51,7 +51,7 @@ extension World {
 
     private mutating func isStepInterrupted(by fault: Fault, on host: Int, effectCount: Int) -> Bool
     {
-        plan.has(fault) && stepDice.one(in: 400)
+        plan.has(fault) && stepPRNG.one(in: 400)
             && tryInject(fault, on: host, "of \(effectCount) effects not all are carried out")
     }
 
@@ -108,11 +108,11 @@ extension World {
         case .decided(let decree): hosts[host].historyFile.append(decree, unixTime: now.unixTime)
         case .stopped:
             exitDaemon(on: host)
-            let downtime = faultDice.pickLog(.milliseconds(1)...plan.lease * 3)
+            let downtime = faultPRNG.pickLogUniform(.milliseconds(1)...plan.lease * 3)
             schedule(.startDaemon(host: host), after: downtime)
         case .storageFailed:
             exitDaemon(on: host)
-            schedule(.startDaemon(host: host), after: Self.restartDelay)
+            schedule(.startDaemon(host: host), after: Self.daemonRestartDelay)
         case .removed:
             exitDaemon(on: host)
             hosts[host].isRemoved = true
@@ -123,7 +123,7 @@ extension World {
             // The host continues as if its disk were lost (R23a).
             exitDaemon(on: host)
             createIdentity(on: host)
-            schedule(.startDaemon(host: host), after: Self.restartDelay)
+            schedule(.startDaemon(host: host), after: Self.daemonRestartDelay)
         default: break
         }
     }

@@ -10,7 +10,7 @@ struct Installation {
     private enum MissingUnit { case virtualIP, service, none }
 
     /// Whether hosts may lack the whole job, as in a third of the worlds of the profile `jobs`.
-    let isUneven: Bool
+    let mayLackJob: Bool
     fileprivate var hostsWithoutJob: Set<Int> = []
     /// These two matter only with `JobFeature.differentUnits`.
     fileprivate var hostsWithoutVirtualIP: Set<Int> = []
@@ -19,15 +19,15 @@ struct Installation {
     fileprivate(set) var hasChanged = false
 
     init(_ plan: Plan) {
-        var dice = Dice(seed: plan.seed, stream: .installation)
-        isUneven = plan.profile == .jobs && !plan.hasOnlyTolerableFaults && dice.one(in: 3)
+        var prng = PRNG(seed: plan.seed, stream: .installation)
+        mayLackJob = plan.profile == .jobs && !plan.hasOnlyTolerableFaults && prng.one(in: 3)
         guard !plan.hasOnlyTolerableFaults else { return }
         let hosts = 0..<plan.hostCount
-        if isUneven { hostsWithoutJob = Set(hosts.filter { _ in dice.one(in: 3) }) }
+        if mayLackJob { hostsWithoutJob = Set(hosts.filter { _ in prng.one(in: 3) }) }
         for host in hosts {
-            switch dice.pick(weighted: [MissingUnit.virtualIP: 2, .service: 1, .none: 3]) {
+            switch prng.pick(weighted: [MissingUnit.virtualIP: 2, .service: 1, .none: 3]) {
             case .virtualIP: hostsWithoutVirtualIP.insert(host)
-            case .service: if host != hosts.first, !isUneven { hostsWithoutService.insert(host) }
+            case .service: if host != hosts.first, !mayLackJob { hostsWithoutService.insert(host) }
             case .none: break
             }
         }
@@ -37,47 +37,47 @@ struct Installation {
 extension World {
     /// Whether the host has any units for the leader.
     func hasJob(_ host: Int) -> Bool {
-        setup.usesUnits && !installation.hostsWithoutJob.contains(host)
+        jobSetup.usesUnits && !installation.hostsWithoutJob.contains(host)
     }
 
     func hasService(_ host: Int) -> Bool {
         hasJob(host)
-            && !(setup.has(.differentUnits) && installation.hostsWithoutService.contains(host))
+            && !(jobSetup.has(.differentUnits) && installation.hostsWithoutService.contains(host))
     }
 
     /// Whether the host has the virtual IP whenever the job is installed there.
     func hasVirtualIP(_ host: Int) -> Bool {
-        setup.leaderUnits.contains(JobSetup.virtualIP)
+        jobSetup.leaderUnits.contains(JobSetup.virtualIP)
             && !installation.hostsWithoutVirtualIP.contains(host)
     }
 
     func hasAllUnits(_ host: Int) -> Bool {
-        unitSet(of: host).leader.members.count == setup.leaderUnits.count
+        unitSet(of: host).leader.members.count == jobSetup.leaderUnits.count
     }
 
     /// Units that do not belong to the leader exist on every host.
     func isInstalled(_ unit: UnitName, on host: Int) -> Bool {
-        !setup.units.leader.units.contains(unit)
+        !jobSetup.units.leader.units.contains(unit)
             || (hasJob(host) && unitSet(of: host).leader.units.contains(unit))
     }
 
     /// The units as electd-switch finds them on this host.
     func unitSet(of host: Int) -> UnitSet {
-        guard hasJob(host) else { return setup.unitsWithoutJob }
-        guard hasService(host) else { return setup.unitsWithoutService }
+        guard hasJob(host) else { return jobSetup.unitsWithoutJob }
+        guard hasService(host) else { return jobSetup.unitsWithoutService }
         let lacksVirtualIP = installation.hostsWithoutVirtualIP.contains(host)
-        return lacksVirtualIP ? setup.unitsWithoutVirtualIP : setup.units
+        return lacksVirtualIP ? jobSetup.unitsWithoutVirtualIP : jobSetup.units
     }
 
     /// Installs or removes the job, unless electd-switch is acting for a leader on that host.
     mutating func toggleInstallation(on host: Int) {
-        let machine = hosts[host].machine
-        guard machine.files.switchState.listed == nil, machine.electdSwitch.pendingActions.isEmpty
+        let runtime = hosts[host].jobRuntime
+        guard runtime.files.switchState.listed == nil, runtime.electdSwitch.pendingActions.isEmpty
         else {
             return
         }
         // A unit that starts after its removal is an ordinary unit, which electd need not stop.
-        guard setup.units.leader.units.allSatisfy({ machine.systemd[$0].queuedJob != .start })
+        guard jobSetup.units.leader.units.allSatisfy({ runtime.systemd[$0].queuedJob != .start })
         else {
             return
         }

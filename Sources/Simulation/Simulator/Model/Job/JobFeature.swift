@@ -32,23 +32,23 @@ enum JobFeature: CaseIterable {
     static func random(seed: UInt64) -> [JobFeature] {
         var features = randomComposition(seed: seed)
         let isProgram = features.contains(.program)
-        var dice = Dice(seed: seed, stream: .jobCircumstances)
-        if dice.one(in: 4), !isProgram { features.append(.badRelease) }
-        if dice.one(in: 3) { features.append(.createdSettings) }
-        if dice.one(in: 8) { features.append(.labelWriter) }
-        if dice.one(in: 6), isProgram { features.append(.livenessProbe) }
+        var prng = PRNG(seed: seed, stream: .jobCircumstances)
+        if prng.one(in: 4), !isProgram { features.append(.badRelease) }
+        if prng.one(in: 3) { features.append(.createdSettings) }
+        if prng.one(in: 8) { features.append(.labelWriter) }
+        if prng.one(in: 6), isProgram { features.append(.livenessProbe) }
         return features
     }
 
     /// Draws what the job consists of. Half of the worlds keep the plain job.
     private static func randomComposition(seed: UInt64) -> [JobFeature] {
-        var dice = Dice(seed: seed, stream: .jobComposition)
-        if dice.one(in: 2) { return [] }
-        if dice.one(in: 2) {
+        var prng = PRNG(seed: seed, stream: .jobComposition)
+        if prng.one(in: 2) { return [] }
+        if prng.one(in: 2) {
             let options: [JobFeature] = [.persistentTimer, .twoChecks]
-            return [.differentUnits] + options.filter { _ in dice.one(in: 2) }
+            return [.differentUnits] + options.filter { _ in prng.one(in: 2) }
         }
         let options: [JobFeature] = [.twoChecks, .sidecar, .badRelease, .heldAddress]
-        return [.program] + options.filter { _ in dice.one(in: 3) }
+        return [.program] + options.filter { _ in prng.one(in: 3) }
     }
 }

@@ -39,16 +39,16 @@ extension World {
     /// Lets the process run at the given moment, or else as soon as it can react. An earlier wake-up
     /// stays, and a process that is absent runs when it is back.
     mutating func wake(_ process: JobProcess, on host: Int, at requested: Moment? = nil) {
-        guard plan.hasJobs, setup.processes.contains(process) else { return }
-        let machine = hosts[host].machine
-        let moment = max(requested ?? now + Self.reactionTime, now, machine[process].absentUntil)
-        if let earlier = machine[process].wakesAt, earlier <= moment { return }
-        machine[process].wakesAt = moment
+        guard plan.hasJobs, jobSetup.processes.contains(process) else { return }
+        let runtime = hosts[host].jobRuntime
+        let moment = max(requested ?? now + Self.reactionTime, now, runtime[process].absentUntil)
+        if let earlier = runtime[process].wakesAt, earlier <= moment { return }
+        runtime[process].wakesAt = moment
         queue.schedule(.runJobProcess(process, host: host), at: moment)
     }
 
     mutating func wakeAllProcesses(on host: Int) {
-        for process in setup.processes { wake(process, on: host, at: now) }
+        for process in jobSetup.processes { wake(process, on: host, at: now) }
     }
 
     /// Lets the process sleep until a time on its host's clock. A deadline in the past is a violation,
@@ -64,15 +64,15 @@ extension World {
 
     /// Runs the process if this is still the moment of its wake-up, and restarts it if it was dead.
     mutating func run(_ process: JobProcess, on host: Int) {
-        let machine = hosts[host].machine
-        guard machine[process].wakesAt == now else { return }
-        machine[process].wakesAt = nil
-        guard machine[process].absentUntil <= now else { return wake(process, on: host) }
-        if machine[process].isDead {
+        let runtime = hosts[host].jobRuntime
+        guard runtime[process].wakesAt == now else { return }
+        runtime[process].wakesAt = nil
+        guard runtime[process].absentUntil <= now else { return wake(process, on: host) }
+        if runtime[process].isDead {
             guard canStart(process, on: host) else {
                 return wake(process, on: host, at: now + Self.processRestartDelay)
             }
-            machine[process].isDead = false
+            runtime[process].isDead = false
             log(.processStarts, on: host, detail: process.rawValue, "the \(process) starts")
         }
         switch process {
@@ -87,12 +87,12 @@ extension World {
     }
 
     private func canStart(_ process: JobProcess, on host: Int) -> Bool {
-        guard systemdAnswers(on: host) else { return false }
+        guard isSystemdResponsive(on: host) else { return false }
         guard process == .electdSwitch else { return true }
         // electd-switch begins by writing a file, and `After=electd.service` makes its start wait for
         // a stop of electd.
-        let machine = hosts[host].machine
-        return machine.defect != .noSwitch && machine.files.fullUntil <= now
+        let runtime = hosts[host].jobRuntime
+        return runtime.defect != .noSwitch && runtime.files.fullUntil <= now
             && hosts[host].process?.isStopping != true
     }
 }

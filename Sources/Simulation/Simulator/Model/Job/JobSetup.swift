@@ -43,14 +43,14 @@ struct JobSetup {
     /// Draws the job of a world. Outside the profile `jobs`, it is always a plain command.
     init(_ plan: Plan) {
         guard plan.profile == .jobs else { return }
-        var dice = Dice(seed: plan.seed, stream: .jobSetup)
+        var prng = PRNG(seed: plan.seed, stream: .jobSetup)
         features = plan.jobFeatures
-        holdLimit = .seconds(dice.pick(from: [0, 2, 5, 5, 20]))
-        if dice.one(in: 2) {
+        holdLimit = .seconds(prng.pick(from: [0, 2, 5, 5, 20]))
+        if prng.one(in: 2) {
             ready.conditions = [Self.check]
-            ready.isStrict = dice.one(in: 2)
+            ready.isStrict = prng.one(in: 2)
         }
-        if !dice.one(in: 6), !has(.program) { drawUnits(&dice) }
+        if !prng.one(in: 6), !has(.program) { drawUnits(&prng) }
         applyFeatures()
     }
 
@@ -74,16 +74,16 @@ struct JobSetup {
     /// Whether a job that keeps failing moves to another host, which needs `MoveAfter=` or `Program=`.
     var movesFailingJob: Bool { usesUnits ? moveAfter > .zero : has(.program) }
 
-    private mutating func drawUnits(_ dice: inout Dice) {
-        leaderUnits = [Self.service] + [Self.mount, Self.promotion].filter { _ in dice.one(in: 2) }
+    private mutating func drawUnits(_ prng: inout PRNG) {
+        leaderUnits = [Self.service] + [Self.mount, Self.promotion].filter { _ in prng.one(in: 2) }
         if has(.differentUnits) { leaderUnits.append(Self.virtualIP) }
-        moveAfter = dice.one(in: 4) ? .zero : .seconds(3)
+        moveAfter = prng.one(in: 4) ? .zero : .seconds(3)
         let daemons = [.always, .onFailure, .no, nil].map { ServiceDefinition(restart: $0) }
-        definition = dice.pick(from: daemons + [ServiceDefinition(kind: .script)])
-        let hasFollowerService = dice.one(in: 2)
-        let hasFence = dice.one(in: 2)
-        if dice.one(in: 3) {
-            definition.relation = dice.pick(from: ServiceDefinition.Relation.allCases)
+        definition = prng.pick(from: daemons + [ServiceDefinition(kind: .script)])
+        let hasFollowerService = prng.one(in: 2)
+        let hasFence = prng.one(in: 2)
+        if prng.one(in: 3) {
+            definition.relation = prng.pick(from: ServiceDefinition.Relation.allCases)
         }
         defineUnits(hasFollowerService: hasFollowerService, hasFence: hasFence)
     }

@@ -31,7 +31,7 @@ extension World {
     private var timeToExit: Span { plan.lease / 6 }
 
     mutating func runProgram(on host: Int) {
-        let program = hosts[host].machine.program
+        let program = hosts[host].jobRuntime.program
         let time = localTime(on: host)
         for update in readHoldUpdates(on: host) {
             if update.state == .held, program.tenure == nil {
@@ -45,7 +45,7 @@ extension World {
         let leaderEpoch = leaseOnPage(of: host)?.epoch
         program.tenure?.recordLease(
             leaderEpoch: leaderEpoch,
-            writtenAt: hosts[host].machine.files.pageWrittenAt,
+            writtenAt: hosts[host].jobRuntime.files.pageWrittenAt,
             validUntil: hosts[host].page.validUntil,
             at: time
         )
@@ -57,9 +57,9 @@ extension World {
     }
 
     private mutating func keepCommandRunning(on host: Int, until deadline: Instant) {
-        let program = hosts[host].machine.program
+        let program = hosts[host].jobRuntime.program
         if !program.isCommandRunning {
-            guard hosts[host].machine.files.block == nil else { return exitProgram(on: host) }
+            guard hosts[host].jobRuntime.files.block == nil else { return exitProgram(on: host) }
             jobsStayOff(on: host)
             program.isCommandRunning = true
             program.crashesAt = .never
@@ -74,11 +74,11 @@ extension World {
     }
 
     private mutating func stopCommand(on host: Int, killAt: Instant) {
-        let program = hosts[host].machine.program
+        let program = hosts[host].jobRuntime.program
         let time = localTime(on: host)
         if program.isCommandRunning, program.exitsAt == nil {
             recordJobStop(on: host)
-            let ignoresSIGTERM = plan.has(.unit) && jobDice.one(in: 2)
+            let ignoresSIGTERM = plan.has(.unit) && jobPRNG.one(in: 2)
             program.exitsAt = ignoresSIGTERM ? .never : time + timeToExit
             if plan.jobSubmitsCommandWhenStopping { submitLastRequest(on: host) }
         }
@@ -92,28 +92,28 @@ extension World {
     private mutating func submitLastRequest(on host: Int) {
         guard let process = hosts[host].process, process.isResponsive else { return }
         let command = Command.setLabel("stops", to: "\(startedJobs.count)", of: hosts[host].node)
-        let ask = Ask(id: RequestID(jobDice.next()), command: command)
-        hosts[host].machine.program.lastRequest = (ask.id, process.run)
+        let ask = Ask(id: RequestID(jobPRNG.next()), command: command)
+        hosts[host].jobRuntime.program.lastRequest = (ask.id, process.run)
         submit(ask, to: host)
     }
 
     private func awaitsLastRequest(on host: Int) -> Bool {
-        guard let (id, run) = hosts[host].machine.program.lastRequest else { return false }
+        guard let (id, run) = hosts[host].jobRuntime.program.lastRequest else { return false }
         return hosts[host].process?.run == run && commands[id]?.result == nil
     }
 
     /// The command of a bad release soon exits, even if it ignores SIGTERM. Otherwise the first move
     /// could come so late that `fruitlessMovesAreRare` would count back-offs that are still growing.
     private func scheduleCrashOfBadRelease(on host: Int) {
-        let machine = hosts[host].machine
-        guard machine.defect == .failingService else { return }
+        let runtime = hosts[host].jobRuntime
+        guard runtime.defect == .failingService else { return }
         let crashTime = localTime(on: host) + Self.timeToCrash
-        machine.program.crashesAt = min(machine.program.crashesAt, crashTime)
+        runtime.program.crashesAt = min(runtime.program.crashesAt, crashTime)
     }
 
     /// Ends the program and its command. Its service manager soon starts it again.
     mutating func exitProgram(on host: Int) {
-        let program = hosts[host].machine.program
+        let program = hosts[host].jobRuntime.program
         program.tenure = nil
         program.isCommandRunning = false
         program.exitsAt = nil

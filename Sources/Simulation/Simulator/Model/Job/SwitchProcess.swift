@@ -29,11 +29,11 @@ final class SwitchProcess {
     var nextReportAt = Instant.zero
 
     /// Begins a new process, which remembers nothing of its predecessor.
-    func start(with setup: JobSetup, at now: Moment) {
-        supervisor = Supervisor(holdLimit: setup.holdLimit)
+    func start(with jobSetup: JobSetup, at now: Moment) {
+        supervisor = Supervisor(holdLimit: jobSetup.holdLimit)
         observation = Observation()
         observation.receivesEventsSince = now.timestamp
-        unitFailures = UnitFailures(moveAfter: setup.moveAfter)
+        unitFailures = UnitFailures(moveAfter: jobSetup.moveAfter)
         startObstacles = StartObstacles()
         systemdWatch = SystemdWatch()
         lastReport = Report()

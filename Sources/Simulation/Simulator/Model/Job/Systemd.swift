@@ -25,9 +25,9 @@ final class Systemd {
     /// Whether the service has exited or was killed, and its `Restart=` keeps it down.
     var isServiceLeftDown = false
     /// Whether an administrator has stopped the service since the gate opened.
-    var isStoppedByHand = false
+    var isStoppedManually = false
     /// The same even after the gate has closed, because the stop may outlast an aborted hand-over.
-    var awaitsStartByHand = false
+    var awaitsManualStart = false
     /// When the persistent timer last fired on this host.
     var timerFiredAt = Moment.zero
 

@@ -12,8 +12,8 @@ extension World {
 
     /// Must be called when a job is queued for the dependency, and when it restarts automatically.
     mutating func propagateToService(_ job: QueuedJob, on host: Int) {
-        guard setup.definition.relation?.propagatesStops == true else { return }
-        let service = hosts[host].machine.systemd[JobSetup.service]
+        guard jobSetup.definition.relation?.propagatesStops == true else { return }
+        let service = hosts[host].jobRuntime.systemd[JobSetup.service]
         let keepsRunning = service.sub == .running && service.queuedJob != .stop
         if job == .stop || (job == .restart && keepsRunning) {
             request(job, of: JobSetup.service, on: host)
@@ -22,25 +22,25 @@ extension World {
 
     /// With `BindsTo=`, the service also stops if its dependency exits by itself.
     mutating func stopBoundService(on host: Int) {
-        let isServiceDown = hosts[host].machine.systemd[JobSetup.service].isDown
-        if setup.definition.relation == .bindsTo, !isServiceDown {
+        let isServiceDown = hosts[host].jobRuntime.systemd[JobSetup.service].isDown
+        if jobSetup.definition.relation == .bindsTo, !isServiceDown {
             propagateToService(.stop, on: host)
         }
     }
 
     /// Notes if the dependency takes the service down while no electd-switch is there to see it.
     func recordStopOfDependency(on host: Int) {
-        let machine = hosts[host].machine
-        let service = machine.systemd[JobSetup.service]
-        guard service.queuedJob == .stop, machine.electdSwitch.supervisor == nil else { return }
-        machine.systemd.startBeforeMissedStop = service.startAttemptedAt
+        let runtime = hosts[host].jobRuntime
+        let service = runtime.systemd[JobSetup.service]
+        guard service.queuedJob == .stop, runtime.electdSwitch.supervisor == nil else { return }
+        runtime.systemd.startBeforeMissedStop = service.startAttemptedAt
     }
 
     /// Starts the dependency if the relation demands that, and returns whether the service may start
     /// now. Otherwise the start of the service waits, or fails for lack of the dependency.
     mutating func pullDependency(on host: Int) -> Bool {
-        guard let relation = setup.definition.relation else { return true }
-        let systemd = hosts[host].machine.systemd
+        guard let relation = jobSetup.definition.relation else { return true }
+        let systemd = hosts[host].jobRuntime.systemd
         if relation.startsDependency, !systemd.hasPulledDependency {
             request(.start, of: JobSetup.dependency, on: host)
         }

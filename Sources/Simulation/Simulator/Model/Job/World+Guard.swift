@@ -10,56 +10,56 @@ import Paxos
 
 extension World {
     mutating func runGuard(on host: Int) {
-        let machine = hosts[host].machine
-        if machine.pendingGuardActions.isEmpty {
-            let hasListedUnits = machine.files.switchState.listed != nil
-            machine.pendingGuardActions = machine.guardRules.step(
+        let runtime = hosts[host].jobRuntime
+        if runtime.pendingGuardActions.isEmpty {
+            let hasListedUnits = runtime.files.switchState.listed != nil
+            runtime.pendingGuardActions = runtime.guardRules.step(
                 hasListedUnits: hasListedUnits,
                 lease: leaseTimes(on: host),
                 getsNotifications: true,
-                isUnattended: hasListedUnits && machine.files.stopRequest == .unattended,
+                isUnattended: hasListedUnits && runtime.files.stopRequest == .unattended,
                 at: localTime(on: host)
             )
-            sleep(.guardian, on: host, until: machine.guardRules.deadline)
+            sleep(.guardian, on: host, until: runtime.guardRules.deadline)
         } else {
             // The guard continues after a stall, so it takes a fresh look once these actions are done.
             wake(.guardian, on: host)
         }
-        while !machine.pendingGuardActions.isEmpty {
+        while !runtime.pendingGuardActions.isEmpty {
             if tryInterrupt(.guardian, on: host, by: .halfAction) { return }
             performNextGuardAction(on: host)
         }
     }
 
     private mutating func performNextGuardAction(on host: Int) {
-        let machine = hosts[host].machine
-        let action = machine.pendingGuardActions.removeFirst()
+        let runtime = hosts[host].jobRuntime
+        let action = runtime.pendingGuardActions.removeFirst()
         log(.guardAction, on: host, "guard: \(action)")
         wake(.daemon, on: host)
         switch action {
         case .close: closeLeaderGate(on: host)
         case .readFiles:
-            machine.pendingGuardActions += machine.guardRules.end(readSwitchState(on: host))
+            runtime.pendingGuardActions += runtime.guardRules.end(readSwitchState(on: host))
         case .kill(let units, _): killUnits(units, on: host)
         case .removeAddresses: break
         case .fence: fence(host)
         case .stop(let units):
             if stopIfGateIsClosed(units, on: host) {
-                machine.guardRules.recordStop()
-            } else if machine.files.isLeaderGateOpen, jobDice.one(in: 2) {
+                runtime.guardRules.recordStop()
+            } else if runtime.files.isLeaderGateOpen, jobPRNG.one(in: 2) {
                 stopAfterStall(units, on: host)
             }
         case .stopInPlaceOfSwitch(let sparesPromotion):
             let isPromoting =
-                systemdAnswers(on: host) && machine.systemd[JobSetup.promotion].isStarting
+                isSystemdResponsive(on: host) && runtime.systemd[JobSetup.promotion].isStarting
             if !(sparesPromotion && isPromoting) { stopInPlaceOfSwitch(on: host) }
-        case .retract: machine.files.verdicts = [:]
+        case .retract: runtime.files.verdicts = [:]
         }
     }
 
     /// Returns whether systemd has taken the requests.
     private mutating func stopIfGateIsClosed(_ units: [UnitName], on host: Int) -> Bool {
-        guard systemdAnswers(on: host), !hosts[host].machine.files.isLeaderGateOpen else {
+        guard isSystemdResponsive(on: host), !hosts[host].jobRuntime.files.isLeaderGateOpen else {
             return false
         }
         for unit in units { request(.stop, of: unit, on: host) }
@@ -70,13 +70,13 @@ extension World {
     /// already, so no further one interrupts its remaining actions.
     private mutating func stopAfterStall(_ units: [UnitName], on host: Int) {
         for unit in units { request(.stop, of: unit, on: host) }
-        while !hosts[host].machine.pendingGuardActions.isEmpty { performNextGuardAction(on: host) }
+        while !hosts[host].jobRuntime.pendingGuardActions.isEmpty { performNextGuardAction(on: host) }
     }
 
     /// Stops the listed units, and tells the daemon through a file how far that has come.
     private mutating func stopInPlaceOfSwitch(on host: Int) {
-        let files = hosts[host].machine.files
-        let systemd = hosts[host].machine.systemd
+        let files = hosts[host].jobRuntime.files
+        let systemd = hosts[host].jobRuntime.systemd
         let units = files.switchState.listed ?? []
         var states: [UnitName: UnitState]?
         if stopIfGateIsClosed(units, on: host) {
@@ -90,7 +90,7 @@ extension World {
         }
         let progress = GuardRules.progress(
             files.switchState,
-            hasFence: setup.hasFence,
+            hasFence: jobSetup.hasFence,
             report: files.unitReport,
             states: states
         )

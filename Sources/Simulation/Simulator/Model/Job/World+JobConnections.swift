@@ -21,14 +21,14 @@ enum JobConnection {
 extension World {
     /// Returns the replies to the holder's call of `Hold`, and makes a new call if none is open.
     mutating func readHoldUpdates(on host: Int) -> [HoldUpdate] {
-        let machine = hosts[host].machine
-        let updates = machine.unreadHoldUpdates
-        machine.unreadHoldUpdates = []
-        let needsNewCall = !machine.isHoldOpen || updates.last?.state == .lost
+        let runtime = hosts[host].jobRuntime
+        let updates = runtime.unreadHoldUpdates
+        runtime.unreadHoldUpdates = []
+        let needsNewCall = !runtime.isHoldOpen || updates.last?.state == .lost
         if needsNewCall, let process = hosts[host].process, process.isStarted {
-            machine.isHoldOpen = true
+            runtime.isHoldOpen = true
             process.job.control.hold(JobConnection.hold)
-            if setup.has(.program) {
+            if jobSetup.has(.program) {
                 reportReady(JobSetup.program, on: host, over: JobConnection.hold)
             }
             wake(.daemon, on: host)
@@ -38,20 +38,20 @@ extension World {
 
     /// The holder closes its connection, which tells the daemon that the job has ended.
     mutating func closeHold(on host: Int) {
-        hosts[host].machine.isHoldOpen = false
-        hosts[host].machine.unreadHoldUpdates = []
+        hosts[host].jobRuntime.isHoldOpen = false
+        hosts[host].jobRuntime.unreadHoldUpdates = []
         hosts[host].process?.job.control.close(JobConnection.hold)
         wake(.daemon, on: host)
     }
 
     /// Closes all connections, because the daemon has ended.
     mutating func disconnectJob(on host: Int) {
-        let machine = hosts[host].machine
-        machine.isHoldOpen = false
-        machine.unreadHoldUpdates = []
-        machine.electdSwitch.observation.hold = .none
-        machine.program.holdsVirtualIP = false
-        for process in [setup.holder, .guardian] { wake(process, on: host) }
+        let runtime = hosts[host].jobRuntime
+        runtime.isHoldOpen = false
+        runtime.unreadHoldUpdates = []
+        runtime.electdSwitch.observation.hold = .none
+        runtime.program.holdsVirtualIP = false
+        for process in [jobSetup.holder, .guardian] { wake(process, on: host) }
     }
 
     /// A program that `Program=` names says that it is ready, for as long as its connection is open.
@@ -67,20 +67,20 @@ extension World {
     }
 
     mutating func runChecker(on host: Int) {
-        let machine = hosts[host].machine
+        let runtime = hosts[host].jobRuntime
         let time = localTime(on: host)
-        for check in setup.ready.checks {
+        for check in jobSetup.ready.checks {
             let fails =
-                check == JobSetup.check ? machine.isCheckFailing : machine.isSecondCheckFailing
+                check == JobSetup.check ? runtime.isCheckFailing : runtime.isSecondCheckFailing
             hosts[host].process?.job.control.readiness.record(
                 check.name,
                 failure: fails ? "it fails" : nil,
-                for: setup.ready.validity,
+                for: jobSetup.ready.validity,
                 from: JobConnection.builtIn,
                 at: time
             )
         }
         wake(.daemon, on: host)
-        sleep(.checker, on: host, until: time + setup.ready.interval)
+        sleep(.checker, on: host, until: time + jobSetup.ready.interval)
     }
 }

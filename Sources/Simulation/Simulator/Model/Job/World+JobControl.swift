@@ -13,13 +13,13 @@ extension World {
 
     /// Sets up the rules of a starting daemon from what its predecessor has left in /run.
     mutating func startJobControl(on host: Int, _ process: DaemonProcess, _ record: Record) {
-        let files = hosts[host].machine.files
+        let files = hosts[host].jobRuntime.files
         let time = localTime(on: host)
-        let control = JobControl(holdLimit: setup.holdLimit, block: files.block)
+        let control = JobControl(holdLimit: jobSetup.holdLimit, block: files.block)
         process.job = JobHost(control, timerRuns: files.timerRuns)
-        process.job.moveAfter = setup.moveAfter
+        process.job.moveAfter = jobSetup.moveAfter
         process.job.control.configure(
-            setup.ready,
+            jobSetup.ready,
             leads: process.inheritedLeaseEnd != nil,
             at: time
         )
@@ -53,7 +53,7 @@ extension World {
     /// if the contents of the page stay the same.
     mutating func prepareJob(for page: Page, on host: Int) {
         guard plan.hasJobs, let process = hosts[host].process else { return }
-        let files = hosts[host].machine.files
+        let files = hosts[host].jobRuntime.files
         let previous = hosts[host].page
         if page.standing != .leader {
             process.job.control.withdraw()
@@ -62,7 +62,7 @@ extension World {
             files.leaseRenewedAt = process.renewedAt
         }
         if page.standing != previous.standing || page.validUntil < previous.validUntil {
-            for reader in [setup.holder, .guardian] { wake(reader, on: host) }
+            for reader in [jobSetup.holder, .guardian] { wake(reader, on: host) }
         }
     }
 
@@ -79,7 +79,7 @@ extension World {
             let surroundings = readSurroundings(on: host, process)
             let time = localTime(on: host)
             let effects = process.inspect { process.job.step($0, surroundings, at: time) }
-            let files = hosts[host].machine.files
+            let files = hosts[host].jobRuntime.files
             files.timerRuns = process.job.timerRuns
             files.holderCount = process.job.control.holderCount
             if effects.isEmpty {
@@ -97,7 +97,7 @@ extension World {
     }
 
     private func readSurroundings(on host: Int, _ process: DaemonProcess) -> JobHost.Surroundings {
-        let files = hosts[host].machine.files
+        let files = hosts[host].jobRuntime.files
         process.jobFiles.updateUnits(
             listed: files.switchState.listed,
             isGateOpen: files.isLeaderGateOpen,
@@ -110,18 +110,18 @@ extension World {
         surroundings.files = process.jobFiles
         surroundings.files.hasJob = hasJob(host)
         surroundings.files.report = files.unitReport
-        surroundings.switchConnection = setup.usesUnits ? JobConnection.hold : nil
+        surroundings.switchConnection = jobSetup.usesUnits ? JobConnection.hold : nil
         surroundings.wallClock = now.unixMicroseconds
         return surroundings
     }
 
     private mutating func perform(_ effect: JobControl.Effect, on host: Int) {
-        let machine = hosts[host].machine
-        let files = machine.files
+        let runtime = hosts[host].jobRuntime
+        let files = runtime.files
         log(.jobEffect, on: host, "job rules: \(effect)")
         switch effect {
         case .write(let block, let stopRequest):
-            if stopRequest != files.stopRequest { jobWatch.stopRequestChangedAt = now }
+            if stopRequest != files.stopRequest { jobHistory.stopRequestChangedAt = now }
             // A full /run can take the empty file, but not its text.
             files.block = now < files.fullUntil && block != nil ? .stopped : block
             files.stopRequest = stopRequest
@@ -130,8 +130,8 @@ extension World {
         case .promise(let end): files.promisedUntil = max(files.promisedUntil ?? .zero, end)
         case .log, .warn: break
         case .reply(let update, _):
-            machine.unreadHoldUpdates.append(update)
-            wake(setup.holder, on: host)
+            runtime.unreadHoldUpdates.append(update)
+            wake(jobSetup.holder, on: host)
         case .ask(.update(let localJob)):
             if !localJob.isHeld { handOverWaitsForJob(on: host) }
             report(localJob, to: host)

@@ -17,21 +17,21 @@ extension World {
     /// Whether any part of the job is active on the host, even if it is only starting or stopping.
     /// Without `Fence=`, electd promises nothing about a primary whose demotion fails or is late.
     func runsJob(_ host: Int) -> Bool {
-        guard setup.usesUnits else { return hosts[host].machine.program.isCommandRunning }
-        let systemd = hosts[host].machine.systemd
+        guard jobSetup.usesUnits else { return hosts[host].jobRuntime.program.isCommandRunning }
+        let systemd = hosts[host].jobRuntime.systemd
         return (systemd[JobSetup.service].hasProcesses && !systemd.runsOnlyStopCommand)
             || systemd[JobSetup.timedService].hasProcesses
-            || (systemd.isPrimary && setup.hasFence)
+            || (systemd.isPrimary && jobSetup.hasFence)
     }
 
     /// Whether all of the job works on the host, and has not been asked to stop.
     func isJobUp(_ host: Int) -> Bool {
-        let machine = hosts[host].machine
-        guard setup.usesUnits else {
-            return machine.program.isCommandRunning && machine.program.exitsAt == nil
+        let runtime = hosts[host].jobRuntime
+        guard jobSetup.usesUnits else {
+            return runtime.program.isCommandRunning && runtime.program.exitsAt == nil
         }
-        return machine.files.isLeaderGateOpen && machine.systemd[JobSetup.service].hasProcesses
-            && unitSet(of: host).leader.members.allSatisfy { machine.systemd[$0].active == .active }
+        return runtime.files.isLeaderGateOpen && runtime.systemd[JobSetup.service].hasProcesses
+            && unitSet(of: host).leader.members.allSatisfy { runtime.systemd[$0].active == .active }
     }
 
     /// Whether the host's daemon has a reason to call the host unready.
@@ -42,30 +42,30 @@ extension World {
     /// The hosts that may lead and have the job, even if it is broken there.
     var possibleLeaders: [Host] {
         hosts.filter { host in
-            !host.staysDown && (hasService(host.index) || !setup.usesUnits)
+            !host.staysDown && (hasService(host.index) || !jobSetup.usesUnits)
                 && history.newest?.state.member(host.node)?.mayLead == true
         }
     }
 
     /// The possible leaders on which the job would work.
-    var ableHosts: [Host] { possibleLeaders.filter { $0.machine.defect == nil } }
+    var healthyCandidates: [Host] { possibleLeaders.filter { $0.jobRuntime.defect == nil } }
 
     /// The lease of this host as its page shows it, even if it has expired.
     func leaseOnPage(of host: Int) -> JobControl.Lease? {
         let page = hosts[host].page
         guard page.standing == .leader, let epoch = page.decree?.epoch else { return nil }
-        let writtenAt = hosts[host].machine.files.pageWrittenAt
+        let writtenAt = hosts[host].jobRuntime.files.pageWrittenAt
         return JobControl.Lease(epoch: epoch, writtenAt: writtenAt, validUntil: page.validUntil)
     }
 
     /// Must be called whenever the command or one of the leader's units starts.
     mutating func recordJobStart(on host: Int) {
-        let machine = hosts[host].machine
-        guard let decree = hosts[host].page.decree ?? machine.jobDecree else { return }
+        let runtime = hosts[host].jobRuntime
+        guard let decree = hosts[host].page.decree ?? runtime.jobDecree else { return }
         log(.jobStart, on: host, detail: decree.epoch, "the job starts under epoch \(decree.epoch)")
-        if !setup.usesUnits, machine.jobDecree?.epoch == decree.epoch { jobsEnded += 1 }
+        if !jobSetup.usesUnits, runtime.jobDecree?.epoch == decree.epoch { jobRestartCount += 1 }
         startedJobs.append(JobStart(host: host, epoch: decree.epoch, moment: now))
-        machine.jobDecree = decree
+        runtime.jobDecree = decree
         jobsNeverOverlap(startingOn: host)
     }
 

@@ -17,17 +17,17 @@ extension World {
     private static let idlePollInterval = Span.milliseconds(250)
 
     mutating func runSwitch(on host: Int) {
-        let machine = hosts[host].machine
-        let electdSwitch = machine.electdSwitch
+        let runtime = hosts[host].jobRuntime
+        let electdSwitch = runtime.electdSwitch
         if electdSwitch.supervisor == nil {
-            electdSwitch.start(with: setup, at: now)
-            machine.systemd.acceptNewSwitch()
+            electdSwitch.start(with: jobSetup, at: now)
+            runtime.systemd.acceptNewSwitch()
         }
         for _ in 0..<Self.supervisorStepsMax {
             while !electdSwitch.pendingActions.isEmpty {
                 if tryInterrupt(.electdSwitch, on: host, by: .halfAction) { return }
                 perform(electdSwitch.pendingActions.removeFirst(), on: host)
-                if machine[.electdSwitch].isDead { return }
+                if runtime[.electdSwitch].isDead { return }
             }
             updateObservation(on: host)
             let time = localTime(on: host)
@@ -48,20 +48,20 @@ extension World {
 
     /// The files of electd-switch, and the file in which systemd names the promotion's invocation.
     func readSwitchState(on host: Int) -> SwitchState {
-        var state = hosts[host].machine.files.switchState
-        let start = hosts[host].machine.systemd[JobSetup.promotion].lastStart
+        var state = hosts[host].jobRuntime.files.switchState
+        let start = hosts[host].jobRuntime.systemd[JobSetup.promotion].lastStart
         state.invocations[JobSetup.promotion] = start.isOver ? nil : start.id
         return state
     }
 
     private mutating func updateObservation(on host: Int) {
-        let machine = hosts[host].machine
-        let electdSwitch = machine.electdSwitch
+        let runtime = hosts[host].jobRuntime
+        let electdSwitch = runtime.electdSwitch
         electdSwitch.observation.files = readSwitchState(on: host)
-        electdSwitch.observation.isCurrent = systemdAnswers(on: host)
+        electdSwitch.observation.isCurrent = isSystemdResponsive(on: host)
         if electdSwitch.observation.isCurrent {
             electdSwitch.observation.set = unitSet(of: host)
-            electdSwitch.observation.units = machine.systemd.readUnits()
+            electdSwitch.observation.units = runtime.systemd.readUnits()
         }
         switch readHoldUpdates(on: host).last?.state {
         case nil: break
@@ -70,8 +70,8 @@ extension World {
         case .letGo: electdSwitch.observation.hold = .letGo
         }
         let lease = leaseTimes(on: host)
-        electdSwitch.observation.stopRequest = machine.files.stopRequest
-        electdSwitch.observation.isJobAllowed = machine.files.block == nil
+        electdSwitch.observation.stopRequest = runtime.files.stopRequest
+        electdSwitch.observation.isJobAllowed = runtime.files.block == nil
         electdSwitch.observation.lease = lease
         electdSwitch.observation.environments = environments(on: host, lease: lease)
     }
@@ -87,7 +87,7 @@ extension World {
     }
 
     private mutating func reportAndSleep(on host: Int) {
-        let electdSwitch = hosts[host].machine.electdSwitch
+        let electdSwitch = hosts[host].jobRuntime.electdSwitch
         let time = localTime(on: host)
         reportReadiness(on: host)
         guard writeUnitReport(on: host) else {
@@ -102,9 +102,9 @@ extension World {
     }
 
     private mutating func reportReadiness(on host: Int) {
-        let electdSwitch = hosts[host].machine.electdSwitch
+        let electdSwitch = hosts[host].jobRuntime.electdSwitch
         let time = localTime(on: host)
-        let isSystemdSilent = !systemdAnswers(on: host)
+        let isSystemdSilent = !isSystemdResponsive(on: host)
         var report = SwitchProcess.Report()
         report.unitFailure = electdSwitch.unitFailures.step(electdSwitch.observation, at: time)
         report.systemdFailure = electdSwitch.systemdWatch.failure(
@@ -135,20 +135,20 @@ extension World {
 
     /// Returns false if the report has changed, but /run is too full to take it.
     private mutating func writeUnitReport(on host: Int) -> Bool {
-        let machine = hosts[host].machine
-        let observation = machine.electdSwitch.observation
+        let runtime = hosts[host].jobRuntime
+        let observation = runtime.electdSwitch.observation
         guard observation.isCurrent else { return true }
-        let hasTimer = setup.has(.persistentTimer) && hasService(host)
+        let hasTimer = jobSetup.has(.persistentTimer) && hasService(host)
         let lastRuns =
-            hasTimer ? [JobSetup.timer: machine.systemd.timerFiredAt.unixMicroseconds] : [:]
+            hasTimer ? [JobSetup.timer: runtime.systemd.timerFiredAt.unixMicroseconds] : [:]
         let report = UnitReport(
             observation.targetLine + observation.states
                 + observation.memberLines(lastRuns: lastRuns)
-                + machine.electdSwitch.unitFailures.lines
+                + runtime.electdSwitch.unitFailures.lines
         )
-        guard report != machine.files.unitReport else { return true }
-        guard machine.files.fullUntil <= now else { return false }
-        machine.files.unitReport = report
+        guard report != runtime.files.unitReport else { return true }
+        guard runtime.files.fullUntil <= now else { return false }
+        runtime.files.unitReport = report
         wake(.daemon, on: host)
         return true
     }

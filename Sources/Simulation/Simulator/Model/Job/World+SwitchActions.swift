@@ -12,8 +12,8 @@ extension World {
     private static let switchStopDuration = Span.seconds(5)
 
     mutating func perform(_ action: Supervisor.Action, on host: Int) {
-        let machine = hosts[host].machine
-        let files = machine.files
+        let runtime = hosts[host].jobRuntime
+        let files = runtime.files
         log(.switchAction, on: host, "electd-switch: \(action.traceText)")
         if now < files.fullUntil, action.needsSpace {
             return kill(.electdSwitch, on: host, for: Self.processRestartDelay)
@@ -38,11 +38,11 @@ extension World {
         case .startAlone(let unit):
             request(.start, of: unit, on: host, ignoringDependencies: true)
             // The administrator's start has had to wait for the gate.
-            if !injectsFaults { startByHand(on: host) }
+            if !injectsFaults { startManually(on: host) }
         case .restart(let unit): request(.restart, of: unit, on: host)
         case .stop(let unit, _): request(.stop, of: unit, on: host)
         case .terminate(let unit):
-            let obeysSIGTERM = jobDice.one(in: 2)
+            let obeysSIGTERM = jobPRNG.one(in: 2)
             if obeysSIGTERM { killUnits([unit], on: host) }
         case .kill(let units): killUnits(units, on: host)
         case .fence: fence(host)
@@ -54,7 +54,7 @@ extension World {
             files.switchState.hasReportedFailedDemotion = false
             files.verdicts = [:]
         case .letGo:
-            machine.electdSwitch.observation.hold = .none
+            runtime.electdSwitch.observation.hold = .none
             closeHold(on: host)
         case .exit:
             kill(.electdSwitch, on: host, for: injectsFaults ? Self.switchStopDuration : .zero)
@@ -64,34 +64,34 @@ extension World {
 
     /// The leader's gate opens only if its file has been prepared, and the guard has not removed it.
     private mutating func openGate(of side: Side, on host: Int) {
-        let machine = hosts[host].machine
+        let runtime = hosts[host].jobRuntime
         switch side {
         case .leader:
-            guard let gate = machine.files.switchState.opening.take() else { return }
+            guard let gate = runtime.files.switchState.opening.take() else { return }
             gateOpensWithinLease(on: host)
-            machine.files.switchState.gates[.leader] = gate
+            runtime.files.switchState.gates[.leader] = gate
         case .follower:
-            machine.files.switchState.gates[.follower] = OpenGate(epoch: 0, since: now.timestamp)
+            runtime.files.switchState.gates[.follower] = OpenGate(epoch: 0, since: now.timestamp)
         }
-        machine.systemd.stopTracker.keepOnly([])
+        runtime.systemd.stopTracker.keepOnly([])
         wake(.guardian, on: host)
     }
 
     func closeLeaderGate(on host: Int) {
-        let machine = hosts[host].machine
-        machine.files.switchState.opening = nil
-        machine.systemd.isStoppedByHand = false
-        if machine.files.switchState.gates.removeValue(forKey: .leader) != nil {
+        let runtime = hosts[host].jobRuntime
+        runtime.files.switchState.opening = nil
+        runtime.systemd.isStoppedManually = false
+        if runtime.files.switchState.gates.removeValue(forKey: .leader) != nil {
             recordJobStop(on: host)
         }
     }
 
     /// Kills the units that `Fence=` names, which ends a primary without its demotion.
     func fence(_ host: Int) {
-        let machine = hosts[host].machine
-        guard setup.hasFence, !machine.files.switchState.isFenced else { return }
-        machine.systemd.isPrimary = false
-        machine.files.switchState.isFenced = true
+        let runtime = hosts[host].jobRuntime
+        guard jobSetup.hasFence, !runtime.files.switchState.isFenced else { return }
+        runtime.systemd.isPrimary = false
+        runtime.files.switchState.isFenced = true
     }
 }
 

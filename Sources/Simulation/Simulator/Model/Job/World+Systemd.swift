@@ -21,7 +21,7 @@ enum UnitDeath: CaseIterable {
 }
 
 extension World {
-    func systemdAnswers(on host: Int) -> Bool { hosts[host].machine[.systemd].absentUntil <= now }
+    func isSystemdResponsive(on host: Int) -> Bool { hosts[host].jobRuntime[.systemd].absentUntil <= now }
 
     /// Asks systemd to start, stop or restart a unit together with the units that it needs.
     mutating func request(
@@ -31,8 +31,8 @@ extension World {
         ignoringDependencies: Bool = false
     ) {
         // A silent systemd either reads the request later, or loses it with the connection.
-        guard systemdAnswers(on: host) || jobDice.one(in: 2) else { return }
-        let dependencies = ignoringDependencies ? [] : setup.units[unit].needs
+        guard isSystemdResponsive(on: host) || jobPRNG.one(in: 2) else { return }
+        let dependencies = ignoringDependencies ? [] : jobSetup.units[unit].needs
         for affected in [unit] + dependencies where isInstalled(affected, on: host) {
             enqueue(job, for: affected, on: host)
         }
@@ -40,7 +40,7 @@ extension World {
     }
 
     private mutating func enqueue(_ job: QueuedJob, for unit: UnitName, on host: Int) {
-        let systemd = hosts[host].machine.systemd
+        let systemd = hosts[host].jobRuntime.systemd
         let state = systemd[unit]
         let hasNothingToDo = job == .start ? state.active == .active : state.isDown
         if hasNothingToDo, state.queuedJob == nil { return }
@@ -55,14 +55,14 @@ extension World {
 
     /// The kernel ends the processes at once, and systemd notices that in its next step.
     mutating func killUnits(_ units: [UnitName], on host: Int, by death: UnitDeath = .crash) {
-        let systemd = hosts[host].machine.systemd
+        let systemd = hosts[host].jobRuntime.systemd
         for unit in units where systemd[unit].hasProcesses {
             systemd[unit].hasProcesses = false
             wake(.electdSwitch, on: host)
             guard !systemd[unit].isDown else { continue }
             log(.unitDies, on: host, "\(unit) has lost its processes")
             let isSuccess =
-                death == .cleanExit || (death == .signal && !setup.units[unit].isOneshot)
+                death == .cleanExit || (death == .signal && !jobSetup.units[unit].isOneshot)
             systemd[unit].result = isSuccess ? .success : .signal
             systemd[unit].mainExit = death == .cleanExit ? .clean : .signal
             systemd[unit].sub = .killed
@@ -72,7 +72,7 @@ extension World {
     }
 
     mutating func runSystemd(on host: Int) {
-        let systemd = hosts[host].machine.systemd
+        let systemd = hosts[host].jobRuntime.systemd
         let dueUnits = systemd.nextStepAt.filter { $0.value <= now }.keys.sorted()
         for unit in dueUnits {
             systemd.nextStepAt[unit] = nil
@@ -89,7 +89,7 @@ extension World {
 
     /// Updates the timestamps of a unit after a step, and sends the signals for it.
     private func announceChange(of unit: UnitName, from previous: UnitState, on host: Int) {
-        let systemd = hosts[host].machine.systemd
+        let systemd = hosts[host].jobRuntime.systemd
         let state = systemd[unit]
         if previous.active == .active, state.active != .active {
             systemd[unit].leftAt = now.timestamp

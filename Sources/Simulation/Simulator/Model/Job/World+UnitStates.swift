@@ -17,7 +17,7 @@ extension World {
     private static let unitRestartDelay = Span.seconds(1)
 
     mutating func takeNextStep(of unit: UnitName, on host: Int) {
-        let systemd = hosts[host].machine.systemd
+        let systemd = hosts[host].jobRuntime.systemd
         let state = systemd[unit]
         let mustStop = state.queuedJob == .stop || state.queuedJob == .restart
         if state.sub == .killed {
@@ -41,26 +41,26 @@ extension World {
 
     /// Lets a command of the unit take a random time, which the fault `unit` may make much longer.
     mutating func scheduleNextStep(of unit: UnitName, on host: Int) {
-        var duration = jobDice.pickLog(Span.microseconds(100)...Span.milliseconds(50))
-        if injectsFaults, plan.has(.unit), jobDice.one(in: 8),
+        var duration = jobPRNG.pickLogUniform(Span.microseconds(100)...Span.milliseconds(50))
+        if injectsFaults, plan.has(.unit), jobPRNG.one(in: 8),
             tryInject(.unit, on: host, "the next step of a unit is late")
         {
-            duration = jobDice.pickLog(.milliseconds(100)...Self.unitTimeout)
+            duration = jobPRNG.pickLogUniform(.milliseconds(100)...Self.unitTimeout)
         }
-        hosts[host].machine.systemd.nextStepAt[unit] = now + duration
+        hosts[host].jobRuntime.systemd.nextStepAt[unit] = now + duration
     }
 
     /// Returns whether the fault `unit` makes the unit's start or stop command fail.
     private mutating func tryFailCommand(of unit: UnitName, on host: Int) -> Bool {
-        injectsFaults && plan.has(.unit) && !unit.isTarget && jobDice.one(in: 8)
+        injectsFaults && plan.has(.unit) && !unit.isTarget && jobPRNG.one(in: 8)
             && tryInject(.unit, on: host, "a command of \(unit) fails")
     }
 
     // Starting.
 
     private mutating func beginStart(of unit: UnitName, on host: Int) {
-        let systemd = hosts[host].machine.systemd
-        let files = hosts[host].machine.files
+        let systemd = hosts[host].jobRuntime.systemd
+        let files = hosts[host].jobRuntime.files
         let isForFollower = unit == JobSetup.followerService || unit == Side.follower.target
         let side: Side = isForFollower ? .follower : .leader
         let isRestart = systemd[unit].awaitsRestart
@@ -85,7 +85,7 @@ extension World {
         if unit == JobSetup.promotion { promote(host) }
         if unit == JobSetup.service {
             systemd.isServiceLeftDown = false
-            systemd.awaitsStartByHand = false
+            systemd.awaitsManualStart = false
             systemd.runsOnlyStopCommand = false
             systemd.timerFiredAt = now
         }
@@ -93,7 +93,7 @@ extension World {
     }
 
     private func promote(_ host: Int) {
-        let systemd = hosts[host].machine.systemd
+        let systemd = hosts[host].jobRuntime.systemd
         checkMarkerBeforePromotion(on: host)
         systemd.isPrimary = true
         systemd.promotionCount += 1
@@ -103,18 +103,18 @@ extension World {
     }
 
     private mutating func finishStart(of unit: UnitName, on host: Int) {
-        let systemd = hosts[host].machine.systemd
+        let systemd = hosts[host].jobRuntime.systemd
         systemd[unit].queuedJob = nil
         let isFailingDependency = unit == JobSetup.dependency && systemd.dependencyFailuresLeft > 0
         let isFailingService =
-            unit == JobSetup.service && hosts[host].machine.defect == .failingService
+            unit == JobSetup.service && hosts[host].jobRuntime.defect == .failingService
         if isFailingDependency { systemd.dependencyFailuresLeft -= 1 }
         if isFailingDependency || isFailingService || tryFailCommand(of: unit, on: host) {
             systemd[unit].hasProcesses = false
             systemd[unit].result = .exitCode
             return handleExit(of: unit, on: host)
         }
-        systemd[unit].active = setup.units[unit].isTask ? .activating : .active
+        systemd[unit].active = jobSetup.units[unit].isTask ? .activating : .active
         systemd[unit].sub = .running
         systemd[unit].hadProcesses = unit == JobSetup.service
         if unit == JobSetup.promotion {
@@ -136,7 +136,7 @@ extension World {
     // Stopping.
 
     private mutating func beginStop(of unit: UnitName, on host: Int) {
-        let systemd = hosts[host].machine.systemd
+        let systemd = hosts[host].jobRuntime.systemd
         if unit == JobSetup.service { systemd.runsOnlyStopCommand = !systemd[unit].hasProcesses }
         systemd[unit].active = .deactivating
         systemd[unit].sub = .other("stop")
@@ -145,8 +145,8 @@ extension World {
     }
 
     private mutating func finishStop(of unit: UnitName, on host: Int) {
-        let systemd = hosts[host].machine.systemd
-        let isBusyMount = unit.isMount && hosts[host].machine.defect == .busyMount
+        let systemd = hosts[host].jobRuntime.systemd
+        let isBusyMount = unit.isMount && hosts[host].jobRuntime.defect == .busyMount
         if isBusyMount || tryFailCommand(of: unit, on: host) {
             // A mount that cannot be unmounted stays in use.
             systemd[unit].active = unit.isMount ? .active : .failed
@@ -166,9 +166,9 @@ extension World {
 
     /// Handles a unit whose processes have ended by themselves, or were killed.
     private mutating func handleExit(of unit: UnitName, on host: Int) {
-        let systemd = hosts[host].machine.systemd
+        let systemd = hosts[host].jobRuntime.systemd
         let state = systemd[unit]
-        if unit == JobSetup.service, setup.definition.kind == .script, state.active == .active {
+        if unit == JobSetup.service, jobSetup.definition.kind == .script, state.active == .active {
             systemd[unit].sub = .exited
             systemd[unit].result = .success
             return
@@ -180,7 +180,7 @@ extension World {
         guard !wasStopping else { return }
         if state.active == .activating { systemd[unit].queuedJob = nil }
         if unit == JobSetup.dependency { stopBoundService(on: host) }
-        let policy = unit == JobSetup.dependency ? .onFailure : setup.units[unit].restart
+        let policy = unit == JobSetup.dependency ? .onFailure : jobSetup.units[unit].restart
         if policy == .always || (policy == .onFailure && state.result != .success) {
             systemd[unit].active = .activating
             systemd[unit].sub = .autoRestart

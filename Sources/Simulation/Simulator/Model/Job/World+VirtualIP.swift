@@ -13,17 +13,17 @@ extension World {
     private static let virtualIPExpiryDelay = Span.milliseconds(1500)
 
     mutating func holdVirtualIP(on host: Int) {
-        let machine = hosts[host].machine
-        guard setup.has(.heldAddress), machine.isHoldOpen, !machine.program.holdsVirtualIP else {
+        let runtime = hosts[host].jobRuntime
+        guard jobSetup.has(.heldAddress), runtime.isHoldOpen, !runtime.program.holdsVirtualIP else {
             return
         }
-        machine.program.holdsVirtualIP = true
+        runtime.program.holdsVirtualIP = true
         hosts[host].process?.job.control.holdAddress(Self.virtualIP, on: JobConnection.virtualIP)
         stepJobControl(on: host)
     }
 
     mutating func releaseVirtualIP(on host: Int) {
-        let program = hosts[host].machine.program
+        let program = hosts[host].jobRuntime.program
         guard program.holdsVirtualIP else { return }
         program.holdsVirtualIP = false
         hosts[host].process?.job.control.holdAddress(nil, on: JobConnection.virtualIP)
@@ -31,7 +31,7 @@ extension World {
 
     /// The holder is killed, so its connection closes although the address is still in use.
     mutating func abandonVirtualIP(on host: Int) {
-        let program = hosts[host].machine.program
+        let program = hosts[host].jobRuntime.program
         guard program.holdsVirtualIP, program.exitsAt == nil, let lease = leaseOnPage(of: host),
             let process = hosts[host].process, !process.isPaused
         else { return }
@@ -42,7 +42,7 @@ extension World {
 
     /// Whether an address that was abandoned in the host's present epoch has not expired yet.
     func hasAbandonedVirtualIP(_ host: Int) -> Bool {
-        guard let address = hosts[host].machine.program.abandonedVirtualIP else { return false }
+        guard let address = hosts[host].jobRuntime.program.abandonedVirtualIP else { return false }
         return address.epoch == leaseOnPage(of: host)?.epoch
             && localTime(on: host) < address.expiresAt
     }

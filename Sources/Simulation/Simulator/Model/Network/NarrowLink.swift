@@ -27,17 +27,17 @@ struct NarrowLink: Sendable, CustomStringConvertible {
 
     /// Draws links for the first host and for about half of the others. Each queue has room for one
     /// full datagram and the heartbeats to all hosts, and for at most 50 ms of traffic beyond that.
-    static func random(hostCount: Int, _ dice: inout Dice) -> [NarrowLink] {
+    static func random(hostCount: Int, _ prng: inout PRNG) -> [NarrowLink] {
         let lowestRatePerHost: Int64 = 200_000
         let highestRate: Int64 = 20_000_000
         let datagramBytes: Int64 = 2000
         let heartbeatBytes: Int64 = 400
-        let isUplink = dice.one(in: 2)
+        let isUplink = prng.one(in: 2)
         return (0..<hostCount).compactMap { host in
-            guard host == 0 || dice.one(in: 2) else { return nil }
-            let rate = dice.pickLog(lowestRatePerHost * Int64(hostCount)...highestRate)
+            guard host == 0 || prng.one(in: 2) else { return nil }
+            let rate = prng.pickLogUniform(lowestRatePerHost * Int64(hostCount)...highestRate)
             let bytesIn50Milliseconds = rate / bitsPerByte / 20
-            let spareBytes = dice.pick(0...bytesIn50Milliseconds)
+            let spareBytes = prng.pick(0...bytesIn50Milliseconds)
             return NarrowLink(
                 host: host,
                 isUplink: isUplink,

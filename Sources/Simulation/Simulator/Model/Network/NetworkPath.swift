@@ -34,7 +34,7 @@ struct PathCuts {
 
     mutating func remove(_ path: NetworkPath) { counts[path.index(hostCount: hostCount)] -= 1 }
 
-    /// Cuts or mends a path, however many cuts it had.
+    /// Cuts or heals a path, however many cuts it had.
     mutating func set(_ path: NetworkPath, isCut: Bool) {
         counts[path.index(hostCount: hostCount)] = isCut ? 1 : 0
     }

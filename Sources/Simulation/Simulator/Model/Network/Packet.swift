@@ -7,11 +7,11 @@ import Wire
 /// A UDP packet on its way from one host to another.
 struct Packet: CustomStringConvertible {
     enum Content {
-        /// The first message of a sketched handshake. `session` is an index of `sketchedSessions`.
+        /// The first message of a fake handshake. `session` is an index of `fakeSessions`.
         case initiation(session: Int)
-        /// The second message of a sketched handshake, with the run of the responder.
+        /// The second message of a fake handshake, with the run of the responder.
         case response(session: Int, run: UInt64)
-        case sketched(SketchedMessage, session: Int)
+        case unencrypted(FakeSessionMessage, session: Int)
         /// Anything that a real session sends.
         case encrypted(Datagram)
     }
@@ -38,7 +38,7 @@ struct Packet: CustomStringConvertible {
     var message: Message? {
         let bytes: [UInt8]? =
             switch content {
-            case .sketched(let sketched, _): sketched.bytes
+            case .unencrypted(let payload, _): payload.bytes
             case .encrypted(let datagram): datagram.plaintext
             case .initiation, .response: nil
             }
@@ -54,19 +54,19 @@ struct Packet: CustomStringConvertible {
         switch content {
         case .initiation: return "handshake"
         case .response: return "handshake answered"
-        case .sketched(let sketched, _):
-            guard let text = sketched.patchDescription ?? message?.description else {
-                return "\(sketched.bytes.count) bytes"
+        case .unencrypted(let payload, _):
+            guard let text = payload.patchDescription ?? message?.description else {
+                return "\(payload.bytes.count) bytes"
             }
-            return sketched.attempt > 0 ? "\(text) (again, \(sketched.attempt))" : text
+            return payload.attempt > 0 ? "\(text) (again, \(payload.attempt))" : text
         case .encrypted(let datagram):
             return "datagram \(datagram.serial), \(datagram.bytes.count) bytes"
         }
     }
 }
 
-/// An encoded message in a sketched session.
-struct SketchedMessage {
+/// An encoded message in a fake session.
+struct FakeSessionMessage {
     var bytes: [UInt8]
     /// Describes a message that is encoded as a patch, because the trace cannot decode one.
     var patchDescription: String?

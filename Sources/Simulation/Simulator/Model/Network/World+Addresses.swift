@@ -29,7 +29,7 @@ extension World {
         return member?.allAddresses.contains(hosts[host].address.text) ?? false
     }
 
-    /// A sketched session, like a real one, replies to the source address of the newest packet.
+    /// A fake session, like a real one, replies to the source address of the newest packet.
     func rememberSource(of packet: Packet) {
         guard plan.has(.move), let process = hosts[packet.to].process,
             packet.sentAt >= process.peers[packet.from].newestPacketSentAt

@@ -55,7 +55,7 @@ extension World {
             at: key == nil ? contact.endpoints : [],
             expecting: key,
             at: localTime(on: host),
-            using: &keyDice
+            using: &keyPRNG
         )
         if let effects { perform(effects, on: host) }
     }

@@ -5,17 +5,17 @@ import Paxos
 import Wire
 
 // Between the replica and its sessions. Every message is encoded and decoded by the real code, with
-// real sessions as well as with sketched ones.
+// real sessions as well as with fake ones.
 
 extension World {
     mutating func send(_ envelope: Envelope, from host: Int) {
         checkSent(envelope, by: host)
         let bytes = envelope.encoded()
-        if ending.isIdle { countIdleTraffic(byteCount: bytes.count, from: host, to: envelope.to) }
+        if timeline.isIdle { countIdleTraffic(byteCount: bytes.count, from: host, to: envelope.to) }
         if plan.usesRealSessions {
             sendEncrypted(envelope, bytes, from: host)
         } else {
-            sendSketched(envelope, bytes, from: host)
+            sendUnencrypted(envelope, bytes, from: host)
         }
     }
 
@@ -27,8 +27,8 @@ extension World {
         case .initiation(let session): receiveInitiation(of: session, in: packet, by: process)
         case .response(let session, let run):
             receiveResponse(of: session, fromRun: run, in: packet, by: process)
-        case .sketched(let message, let session):
-            receiveSketched(message, session: session, in: packet, by: process)
+        case .unencrypted(let message, let session):
+            receiveUnencrypted(message, session: session, in: packet, by: process)
         }
     }
 
@@ -39,7 +39,7 @@ extension World {
         return nil
     }
 
-    /// A real session would drop a damaged packet at once. A sketched one first shows it to the
+    /// A real session would drop a damaged packet at once. A fake one first shows it to the
     /// decoder, which must not trap and must refuse a truncated message.
     func dropDamaged(_ bytes: [UInt8], damage: Packet.Damage, on host: Int) {
         if decode(bytes, on: host) != nil, damage == .truncated {

@@ -3,7 +3,7 @@
 import Election
 import Paxos
 
-// The way of a packet through the network:
+// How a packet travels through the network:
 //
 //     transmit ── cuts and other faults ──▶ propagate ── narrow links, delay ──▶ arrive
 
@@ -16,13 +16,13 @@ extension World {
         var packet = packet
         packet.sourceAddressNumber = hosts[packet.from].addressNumber
         packet.targetAddressNumber = number
-        networkDice = networkDiceByPath.next(for: packet.path.index(hostCount: plan.hostCount))
-        if cuts.contains(packet.path) || sickness?.drops(packet) == true {
+        networkPRNG = networkPRNGByPath.next(for: packet.path.index(hostCount: plan.hostCount))
+        if cuts.contains(packet.path) || recurringFault?.drops(packet) == true {
             return logLoss(of: packet)
         }
         if injectsFaults { return transmitWithFaults(packet) }
-        var delay = networkDice.pick(plan.packetDelay)
-        if let sickness { delay += sickness.delay(of: packet) }
+        var delay = networkPRNG.pick(plan.packetDelay)
+        if let recurringFault { delay += recurringFault.delay(of: packet) }
         propagate(packet, delay: delay)
     }
 
@@ -49,14 +49,14 @@ extension World {
 
     /// Such a packet is dropped, because the checks of progress assume that the faults are over.
     private func isDelayedBeyondFaults(_ packet: Packet) -> Bool {
-        !injectsFaults && packet.sentAt < ending.faultsEndedAt
-            && now > ending.faultsEndedAt + plan.packetDelay.upperBound
+        !injectsFaults && packet.sentAt < timeline.faultsEndedAt
+            && now > timeline.faultsEndedAt + plan.packetDelay.upperBound
     }
 
     /// With the fault `hint`, the kernel of a host without a daemon may answer by ICMP.
     private mutating func replyPortUnreachable(to packet: Packet) {
         guard plan.has(.hint), hosts[packet.from].process?.isResponsive == true,
-            !cuts.contains(packet.path.reversed), networkDice.one(in: 2),
+            !cuts.contains(packet.path.reversed), networkPRNG.one(in: 2),
             tryInject(.hint, on: packet.from, "no process runs on \(hostLabel(packet.to))")
         else { return }
         step(packet.from, .unreachable(hosts[packet.to].node))

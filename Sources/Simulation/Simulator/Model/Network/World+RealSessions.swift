@@ -35,9 +35,9 @@ extension World {
             name: hosts[host].node.name,
             versions: hosts[host].protocolVersions,
             ring: KeyRing(clusterKey),
-            using: &keyDice
+            using: &keyPRNG
         )
-        let layer = SessionLayer(sessions: sessions, firstMessageNumber: keyDice.next())
+        let layer = SessionLayer(sessions: sessions, firstMessageNumber: keyPRNG.next())
         hosts[host].process?.sessionLayer = layer
     }
 
@@ -61,14 +61,14 @@ extension World {
             send(datagram, from: host, plaintext: isFragmented ? nil : bytes)
         }
         if envelope.needsNewHandshake,
-            let effects = process.sessionLayer?.sessions.suspect(key, at: time, using: &keyDice)
+            let effects = process.sessionLayer?.sessions.suspect(key, at: time, using: &keyPRNG)
         {
             perform(effects, on: host)
         }
         if let effects = process.sessionLayer?.sessions.connectOnDemand(
             key,
             at: time,
-            using: &keyDice
+            using: &keyPRNG
         ) {
             perform(effects, on: host)
         }
@@ -100,7 +100,7 @@ extension World {
             datagram.bytes,
             from: packet.sourceAddress.endpoint,
             at: localTime(on: host),
-            using: &keyDice
+            using: &keyPRNG
         )
         guard let effects else { return }
         if let drops = process.sessionLayer?.sessions.drops, drops.total > earlierDropCount {
@@ -162,7 +162,7 @@ extension World {
         }
         process.sessionLayer?.timerAt = nil
         let time = localTime(on: host)
-        if let effects = process.sessionLayer?.sessions.wake(at: time, using: &keyDice) {
+        if let effects = process.sessionLayer?.sessions.wake(at: time, using: &keyPRNG) {
             perform(effects, on: host)
         }
         setSessionTimer(on: host)

@@ -11,7 +11,7 @@ extension World {
     /// Gives a host that has just booted a clock with a random reading and rate.
     mutating func restartClock(of host: Int) {
         let longestUptime = Span.seconds(1_000_000)
-        let uptime = faultDice.pickLog(Span.milliseconds(1)...longestUptime)
+        let uptime = faultPRNG.pickLogUniform(Span.milliseconds(1)...longestUptime)
         hosts[host].clock = HostClock(at: now, reading: .zero + uptime, ppm: drawClockRate())
     }
 
@@ -19,8 +19,8 @@ extension World {
     /// results are at an end of the range, where mistakes in the arithmetic show.
     mutating func drawClockRate() -> Int64 {
         let limit = plan.clockPPM
-        let ppm = faultDice.pick(-limit...limit)
-        guard faultDice.one(in: 2) else { return ppm }
-        return faultDice.one(in: 2) ? limit : -limit
+        let ppm = faultPRNG.pick(-limit...limit)
+        guard faultPRNG.one(in: 2) else { return ppm }
+        return faultPRNG.one(in: 2) ? limit : -limit
     }
 }

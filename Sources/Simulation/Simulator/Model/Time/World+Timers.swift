@@ -15,10 +15,10 @@ extension World {
         guard let process = hosts[host].process else { return }
         var moment = max(now, hosts[host].clock.moment(of: deadline))
         if let timerAt = process.timerAt, timerAt <= moment { return }
-        if plan.has(.lateTimer), injectsFaults, stepDice.one(in: 10),
+        if plan.has(.lateTimer), injectsFaults, stepPRNG.one(in: 10),
             tryInject(.lateTimer, on: host, "the timer set now")
         {
-            moment += stepDice.pickLog(.microseconds(10)...plan.lease)
+            moment += stepPRNG.pickLogUniform(.microseconds(10)...plan.lease)
         }
         process.timerAt = moment
         queue.schedule(.replicaTimer(host: host, run: process.run), at: moment)

@@ -31,87 +31,87 @@ extension Plan {
     }
 
     init(seed: UInt64, profile: Profile, overrides: Overrides) {
-        var dice = Dice(seed: seed, stream: .plan)
-        var detailDice = Dice(seed: seed, stream: .profileDetails)
-        let usualCount = dice.pick(weighted: [1: 1, 2: 1, 3: 6, 4: 1, 5: 2, 7: 1])
-        self.init(seed: seed, profile: profile, faults: profile.drawFaults(&dice))
+        var prng = PRNG(seed: seed, stream: .plan)
+        var detailPRNG = PRNG(seed: seed, stream: .profileDetails)
+        let usualCount = prng.pick(weighted: [1: 1, 2: 1, 3: 6, 4: 1, 5: 2, 7: 1])
+        self.init(seed: seed, profile: profile, faults: profile.drawFaults(&prng))
         self.overrides = overrides
-        drawFounders(usualCount: usualCount, &detailDice)
+        drawFounders(usualCount: usualCount, &detailPRNG)
         if profile == .clones { copyCount = 2 }
         if profile == .jobs { jobFeatures = JobFeature.random(seed: seed) }
         // With all faults at once, half of the worlds would otherwise end without a majority.
-        keepsMajority = profile == .storm && !detailDice.one(in: 5)
+        keepsMajority = profile == .storm && !detailPRNG.one(in: 5)
 
         // A mistake in the arithmetic of clocks shows only if the lease is long, the clocks are bad
         // and the network is fast.
-        let stressesClocks = has(.drift) && dice.one(in: 2)
-        drawSettings(stressesClocks: stressesClocks, &dice)
-        drawDelays(stressesClocks: stressesClocks, &dice)
-        if has(.loss) { lossPPM = Int(dice.pickLog(Self.packetFaultPPMs)) }
-        if has(.duplication) { duplicationPPM = Int(dice.pickLog(Self.packetFaultPPMs)) }
-        let leaseCount: Int = dice.pick(20...60)
+        let stressesClocks = has(.drift) && prng.one(in: 2)
+        drawSettings(stressesClocks: stressesClocks, &prng)
+        drawDelays(stressesClocks: stressesClocks, &prng)
+        if has(.loss) { lossPPM = Int(prng.pickLogUniform(Self.packetFaultPPMs)) }
+        if has(.duplication) { duplicationPPM = Int(prng.pickLogUniform(Self.packetFaultPPMs)) }
+        let leaseCount: Int = prng.pick(20...60)
         faultDuration = overrides.faultDuration ?? lease * leaseCount
 
         if profile == .passing {
-            let wantedHostCount: Int = dice.pick(5...8)
+            let wantedHostCount: Int = prng.pick(5...8)
             spareCount = max(1, wantedHostCount - founderCount)
-            drawLimits(&detailDice)
+            drawLimits(&detailPRNG)
         } else if has(.membership) {
-            spareCount = dice.pick(1...3)
+            spareCount = prng.pick(1...3)
         }
     }
 
-    private mutating func drawFounders(usualCount: Int, _ dice: inout Dice) {
+    private mutating func drawFounders(usualCount: Int, _ prng: inout PRNG) {
         // The longest possible decree needs the most founders, each with the most labels.
-        let hasLongestDecree = profile == .narrow && dice.one(in: 10)
+        let hasLongestDecree = profile == .narrow && prng.one(in: 10)
         var count = usualCount
         if profile == .narrow || profile == .sick {
             count = max(count, Quorum.smallestFaultTolerantSize)
         }
         if hasLongestDecree { count = Self.founderCountMax }
         count = overrides.founderCount ?? count
-        if profile == .narrow { narrowLinks = NarrowLink.random(hostCount: count, &dice) }
+        if profile == .narrow { narrowLinks = NarrowLink.random(hostCount: count, &prng) }
         let labelCount =
-            hasLongestDecree ? MemberEntry.labelLimit : dice.pick(0...MemberEntry.labelLimit)
-        var founderDice = Dice(seed: seed, stream: .founders)
+            hasLongestDecree ? MemberEntry.labelLimit : prng.pick(0...MemberEntry.labelLimit)
+        var founderPRNG = PRNG(seed: seed, stream: .founders)
         founderEntries = (0..<count).map { host in
-            drawFounder(isFirst: host == 0, narrowLabelCount: labelCount, &founderDice)
+            drawFounder(isFirst: host == 0, narrowLabelCount: labelCount, &founderPRNG)
         }
     }
 
-    private func drawFounder(isFirst: Bool, narrowLabelCount: Int, _ dice: inout Dice)
+    private func drawFounder(isFirst: Bool, narrowLabelCount: Int, _ prng: inout PRNG)
         -> MemberEntry
     {
         var member = MemberEntry(id: .nobody)
         guard profile != .sick else { return member }
         // The first host can always lead.
         if !isFirst {
-            if dice.one(in: 8) { member.role = .witness }
-            if dice.one(in: 10) { member.role = .observer }
-            if dice.one(in: 10) { member.priority = 0 }
+            if prng.one(in: 8) { member.role = .witness }
+            if prng.one(in: 10) { member.role = .observer }
+            if prng.one(in: 10) { member.priority = 0 }
         }
-        if dice.one(in: 4), member.priority > 0 { member.priority = MemberEntry.highPriority }
+        if prng.one(in: 4), member.priority > 0 { member.priority = MemberEntry.highPriority }
         // Labels make decrees so long that real sessions need several datagrams for them.
         if profile == .narrow {
             member.labels = (0..<narrowLabelCount).map {
                 .filler(number: $0, length: Label.fillerLengthMax)
             }
-        } else if usesRealSessions, dice.one(in: 3) {
-            let count = dice.pick(1...Label.manyCount)
+        } else if usesRealSessions, prng.one(in: 3) {
+            let count = prng.pick(1...Label.manyCount)
             member.labels = (0..<count).map {
-                .filler(number: $0, length: dice.below(Label.longValueLength))
+                .filler(number: $0, length: prng.below(Label.longValueLength))
             }
         }
         return member
     }
 
-    private mutating func drawSettings(stressesClocks: Bool, _ dice: inout Dice) {
+    private mutating func drawSettings(stressesClocks: Bool, _ prng: inout PRNG) {
         // The job's rules have fixed timeouts, which fit only the leases of real clusters.
         let leaseMilliseconds =
             profile == .jobs ? [500, 2000, 2000, 2000, 10_000] : [20, 50, 100, 500, 500]
         let needsLongLease = stressesClocks || profile == .narrow || profile == .passing
         var lease =
-            needsLongLease ? Self.longLease : .milliseconds(dice.pick(from: leaseMilliseconds))
+            needsLongLease ? Self.longLease : .milliseconds(prng.pick(from: leaseMilliseconds))
         var heartbeat = lease / 5
         if jobFeatures.contains(.createdSettings) || profile == .sick {
             lease = Self.createdLease
@@ -120,38 +120,38 @@ extension Plan {
         settings = Settings(
             leaseMilliseconds: SettingValue.duration(lease),
             heartbeatMilliseconds: SettingValue.duration(heartbeat),
-            driftPPM: stressesClocks ? 50_000 : dice.pick(from: [100, 1000, 1000, 10_000])
+            driftPPM: stressesClocks ? 50_000 : prng.pick(from: [100, 1000, 1000, 10_000])
         )
         // The default of `down-after` is longer than many runs.
-        let leasesUntilDown: Int = dice.pick(1...6)
+        let leasesUntilDown: Int = prng.pick(1...6)
         settings.downAfterMilliseconds = SettingValue.duration(lease * leasesUntilDown)
     }
 
-    private mutating func drawDelays(stressesClocks: Bool, _ dice: inout Dice) {
+    private mutating func drawDelays(stressesClocks: Bool, _ prng: inout PRNG) {
         var longest = stressesClocks ? Span.microseconds(400) : lease / 20
         if profile == .jobs || profile == .sick { longest = min(longest, .milliseconds(5)) }
         if profile == .far {
-            let leaseCount: Int = dice.pick(1...3)
+            let leaseCount: Int = prng.pick(1...3)
             longest = lease * leaseCount
         }
         func drawRange(from shortest: Span) -> ClosedRange<Span> {
-            let lowerBound = dice.pickLog(shortest...longest / 2)
-            return lowerBound...dice.pickLog(lowerBound...longest)
+            let lowerBound = prng.pickLogUniform(shortest...longest / 2)
+            return lowerBound...prng.pickLogUniform(lowerBound...longest)
         }
         packetDelay = drawRange(from: .microseconds(20))
         syncTime = drawRange(from: .microseconds(50))
     }
 
     /// Gives half of the worlds limits that are so small that their few hosts reach them.
-    private mutating func drawLimits(_ dice: inout Dice) {
-        settings.maxVoters = dice.pick(from: [3, 5, 5, 7])
-        let leasesReserved: Int = dice.pick(2...9)
+    private mutating func drawLimits(_ prng: inout PRNG) {
+        settings.maxVoters = prng.pick(from: [3, 5, 5, 7])
+        let leasesReserved: Int = prng.pick(2...9)
         limits.nameReservationTime = lease * leasesReserved
-        guard dice.one(in: 2) else { return }
+        guard prng.one(in: 2) else { return }
         let bytesWithoutMembers = 300
-        let bytesPerMember: Int = dice.pick(70...129)
+        let bytesPerMember: Int = prng.pick(70...129)
         limits.decreeSizeBudget = bytesWithoutMembers + memberCount * bytesPerMember
-        limits.pendingJoinsMax = dice.pick(1...2)
-        limits.nonMemberPeersMax = dice.pick(1...3)
+        limits.pendingJoinsMax = prng.pick(1...2)
+        limits.nonMemberPeersMax = prng.pick(1...3)
     }
 }

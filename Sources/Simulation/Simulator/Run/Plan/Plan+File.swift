@@ -42,7 +42,7 @@ extension Plan {
             line(.maxVoters, [settings.maxVoters]),
             line(.decreeSizeBudget, [limits.decreeSizeBudget]),
             line(.pendingJoinsMax, [limits.pendingJoinsMax]),
-            line(.strangers, [limits.nonMemberPeersMax]),
+            line(.nonMemberPeersMax, [limits.nonMemberPeersMax]),
             line(.nameReservationTime, [limits.nameReservationTime.millisecondsUp]),
             "# role, priority, and the length of each label",
         ]
@@ -99,7 +99,7 @@ extension Plan {
             in: 1...Limits().decreeSizeBudget
         )
         limits.pendingJoinsMax = try file.number(.pendingJoinsMax, in: Self.peerLimits)
-        limits.nonMemberPeersMax = try file.number(.strangers, in: Self.peerLimits)
+        limits.nonMemberPeersMax = try file.number(.nonMemberPeersMax, in: Self.peerLimits)
         limits.nameReservationTime = .milliseconds(try file.number(.nameReservationTime) as UInt32)
     }
 

@@ -6,7 +6,7 @@ import Paxos
 /// Everything that is decided before a world begins: its hosts, its settings, its network and disks,
 /// and the kinds of fault that it has.
 ///
-/// A plan is drawn from a seed, read from a `PlanFile`, or derived from a `Shape`.
+/// A plan is drawn from a seed, read from a `PlanFile`, or derived from a `ClusterShape`.
 package struct Plan: Sendable {
     /// What the options of `electsim` have set, in place of what the seed or the file says.
     struct Overrides: Equatable {
@@ -94,7 +94,7 @@ package struct Plan: Sendable {
     /// Whether the job must survive all faults of this world.
     var hasOnlyTolerableFaults: Bool { has(.ripple) }
 
-    // The seed decides the following without dice, so a saved plan gets them from its seed too.
+    // The seed decides the following without a PRNG, so a saved plan gets them from its seed too.
 
     /// Whether leaders run a job. In the other half of the worlds, a hand-over waits for nothing.
     var hasJobs: Bool {

@@ -5,7 +5,7 @@
 package struct PlanFile {
     /// The first word of a line. Existing files depend on these texts.
     enum Key: String {
-        case profile, faults, spares, copies, strangers
+        case profile, faults, spares, copies
         case keepsMajority = "keeps-majority"
         case faultDuration = "safety-ms"
         case packetDelay = "delay-ns"
@@ -20,6 +20,7 @@ package struct PlanFile {
         case maxVoters = "max-voters"
         case decreeSizeBudget = "room-bytes"
         case pendingJoinsMax = "new-names"
+        case nonMemberPeersMax = "strangers"
         case nameReservationTime = "place-kept-ms"
         // These may occur several times.
         case founder, job, uplink, downlink

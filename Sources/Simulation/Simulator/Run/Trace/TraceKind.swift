@@ -54,7 +54,7 @@ struct TraceKind {
     static let packetLost = TraceKind(10, isRoutine: true)
     static let received = TraceKind(11, isRoutine: true)
     static let cut = TraceKind(14)
-    static let mend = TraceKind(15)
+    static let heal = TraceKind(15)
     static let damagedPacket = TraceKind(27)
     static let replay = TraceKind(28)
     static let session = TraceKind(29)

@@ -48,7 +48,7 @@ extension World {
         }
     }
 
-    /// Logs a message that has come over a sketched session.
+    /// Logs a message that has come over a fake session.
     func logArrival(of decoded: DecodedMessage, in packet: Packet, number: UInt64) {
         log(.received, on: packet.to, detail: number, topic: decoded.topic, "hears \(packet)")
     }

@@ -3,7 +3,7 @@
 import Election
 import Paxos
 
-// How a `SketchedSession` is established. The timeouts imitate those of the real sessions.
+// How a `FakeSession` is established. The timeouts imitate those of the real sessions.
 
 extension World {
     /// An initiation is repeated at intervals that double from the first to the longest.
@@ -17,15 +17,15 @@ extension World {
         guard let process = hosts[host].process, process.isStarted, !plan.usesRealSessions,
             process.peers[peer].openHandshake == nil
         else { return }
-        let initiator = SketchedSession.End(
+        let initiator = FakeSession.End(
             host: host,
             node: hosts[host].node,
             run: process.run,
             startedAt: localTime(on: host)
         )
-        let responder = SketchedSession.End(host: peer, node: hosts[peer].node)
-        let index = sketchedSessions.count
-        sketchedSessions.append(SketchedSession(initiator: initiator, responder: responder))
+        let responder = FakeSession.End(host: peer, node: hosts[peer].node)
+        let index = fakeSessions.count
+        fakeSessions.append(FakeSession(initiator: initiator, responder: responder))
         process.peers[peer].openHandshake = index
         sendInitiation(of: index, attempt: 0)
     }
@@ -48,10 +48,10 @@ extension World {
 
     /// Sends the first message of a handshake that is still open, and schedules its repetition.
     mutating func sendInitiation(of index: Int, attempt: Int) {
-        let host = sketchedSessions[index].initiator.host
-        let peer = sketchedSessions[index].responder.host
+        let host = fakeSessions[index].initiator.host
+        let peer = fakeSessions[index].responder.host
         guard let process = hosts[host].process,
-            process.run == sketchedSessions[index].initiator.run,
+            process.run == fakeSessions[index].initiator.run,
             process.peers[peer].openHandshake == index
         else { return }
         guard attempt < Self.attemptsPerHandshake else {
@@ -66,12 +66,12 @@ extension World {
 
     mutating func receiveInitiation(of index: Int, in packet: Packet, by process: DaemonProcess) {
         let host = packet.to
-        if sketchedSessions[index].responder.run != process.run {
+        if fakeSessions[index].responder.run != process.run {
             // An earlier process has already finished this handshake, so this is a late duplicate.
-            guard !sketchedSessions[index].initiator.isEstablished else { return }
-            sketchedSessions[index].responder.run = process.run
-            sketchedSessions[index].responder.node = hosts[host].node
-            sketchedSessions[index].responder.startedAt = localTime(on: host)
+            guard !fakeSessions[index].initiator.isEstablished else { return }
+            fakeSessions[index].responder.run = process.run
+            fakeSessions[index].responder.node = hosts[host].node
+            fakeSessions[index].responder.startedAt = localTime(on: host)
         }
         let content = Packet.Content.response(session: index, run: process.run)
         let response = Packet(from: host, to: packet.from, content: content, sentAt: now)
@@ -84,11 +84,11 @@ extension World {
         in packet: Packet,
         by process: DaemonProcess
     ) {
-        let session = sketchedSessions[index]
+        let session = fakeSessions[index]
         guard session.initiator.run == process.run, !session.initiator.isEstablished,
             session.responder.run == responderRun
         else { return }
-        sketchedSessions[index].initiator.isEstablished = true
+        fakeSessions[index].initiator.isEstablished = true
         process.peers[packet.from].establishedSession = index
         process.peers[packet.from].openHandshake = nil
         rememberSource(of: packet)
@@ -98,15 +98,15 @@ extension World {
     /// Handles the third message at the responder. If it comes again, the initiator has missed the
     /// responder's Hello, so the Hello is repeated.
     mutating func receiveCompletion(of index: Int, in packet: Packet, by process: DaemonProcess) {
-        if !sketchedSessions[index].responder.isEstablished {
-            sketchedSessions[index].responder.isEstablished = true
+        if !fakeSessions[index].responder.isEstablished {
+            fakeSessions[index].responder.isEstablished = true
             process.peers[packet.from].establishedSession = index
-        } else if now - sketchedSessions[index].lastHelloAt >= Self.firstRetryInterval {
+        } else if now - fakeSessions[index].lastHelloAt >= Self.firstRetryInterval {
             process.peers[packet.from].replySession = index
         } else {
             return
         }
-        sketchedSessions[index].lastHelloAt = now
+        fakeSessions[index].lastHelloAt = now
         step(packet.to, .connected(hosts[packet.from].node))
     }
 }

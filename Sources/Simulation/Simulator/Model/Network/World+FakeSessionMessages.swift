@@ -4,11 +4,11 @@ import Election
 import Paxos
 import Wire
 
-// How the replica's messages travel over a `SketchedSession`.
+// How the replica's messages travel over a `FakeSession`.
 
 extension World {
     /// Without a session, the message is dropped and a handshake begins. The replica sends it again.
-    mutating func sendSketched(_ envelope: Envelope, _ bytes: [UInt8], from host: Int) {
+    mutating func sendUnencrypted(_ envelope: Envelope, _ bytes: [UInt8], from host: Int) {
         // A message for the host's own name is meant for one of its earlier identities.
         guard let peer = hosts.firstIndex(where: { $0.node.name == envelope.to.name }),
             peer != host,
@@ -20,16 +20,16 @@ extension World {
             return beginHandshake(from: host, to: peer)
         }
         // Another node may have taken over the name.
-        guard sketchedSessions[index].peer(of: host) == envelope.to else { return }
-        let isInitiator = sketchedSessions[index].initiator.host == host
-        let message = SketchedMessage(
+        guard fakeSessions[index].peer(of: host) == envelope.to else { return }
+        let isInitiator = fakeSessions[index].initiator.host == host
+        let message = FakeSessionMessage(
             bytes: bytes,
             patchDescription: envelope.patch == nil ? nil : envelope.message.description,
             number: envelope.number,
             attempt: envelope.attempt,
-            completesHandshake: isInitiator && !sketchedSessions[index].isConfirmed
+            completesHandshake: isInitiator && !fakeSessions[index].isConfirmed
         )
-        sendToKnownAddress(.sketched(message, session: index), from: host, to: peer)
+        sendToKnownAddress(.unencrypted(message, session: index), from: host, to: peer)
     }
 
     /// Sends nothing if the host knows only an outdated address of its peer.
@@ -39,16 +39,16 @@ extension World {
         transmit(packet, toAddress: hosts[peer].addressNumber)
     }
 
-    mutating func receiveSketched(
-        _ message: SketchedMessage,
+    mutating func receiveUnencrypted(
+        _ message: FakeSessionMessage,
         session index: Int,
         in packet: Packet,
         by process: DaemonProcess
     ) {
         let host = packet.to
-        let isInitiator = sketchedSessions[index].initiator.host == host
+        let isInitiator = fakeSessions[index].initiator.host == host
         let ownEnd =
-            isInitiator ? sketchedSessions[index].initiator : sketchedSessions[index].responder
+            isInitiator ? fakeSessions[index].initiator : fakeSessions[index].responder
         // A real daemon could not decrypt a message for an earlier process.
         guard ownEnd.run == process.run else { return suspectSession(from: host, to: packet.from) }
         if let damage = packet.damage {
@@ -57,14 +57,14 @@ extension World {
         guard let decoded = decodeIntact(message.bytes, on: host) else { return }
         rememberSource(of: packet)
         if isInitiator {
-            sketchedSessions[index].isConfirmed = true
+            fakeSessions[index].isConfirmed = true
         } else if message.completesHandshake {
             receiveCompletion(of: index, in: packet, by: process)
         } else if !ownEnd.isEstablished {
             return suspectSession(from: host, to: packet.from)
         }
         logArrival(of: decoded, in: packet, number: message.number)
-        let sender = sketchedSessions[index].peer(of: host)
+        let sender = fakeSessions[index].peer(of: host)
         observe(packet.sourceAddress, of: sender, on: host)
         // The steps above may have ended or paused the process.
         guard hosts[host].process === process, !process.isPaused else { return }

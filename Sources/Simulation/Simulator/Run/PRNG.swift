@@ -2,12 +2,12 @@
 
 import Election
 
-/// A seeded source of random choices.
+/// A seeded pseudorandom number generator, from which a world draws its random choices.
 ///
-/// Each part of a world has dice of its own, so that leaving out one fault does not change the others.
-/// Any change in the order of the throws gives every seed another meaning.
-struct Dice: RandomNumberGenerator {
-    /// What the dice are for. Two streams of the same seed are independent.
+/// Each part of a world has a PRNG of its own, so that leaving out one fault does not change the others.
+/// Any change in the order of the draws gives every seed another meaning.
+struct PRNG: RandomNumberGenerator {
+    /// What the generator is for. Two streams of the same seed are independent.
     enum Stream: UInt64 {
         case plan = 1
         case founders = 2
@@ -25,7 +25,7 @@ struct Dice: RandomNumberGenerator {
         case installation = 21
         case jobComposition = 22
         case jobCircumstances = 23
-        case sickness = 24
+        case recurringFault = 24
         case trial = 25
     }
 
@@ -40,13 +40,13 @@ struct Dice: RandomNumberGenerator {
 
     init(seed: UInt64, stream: Stream) { self.init(seed: seed, key: stream.rawValue) }
 
-    /// Dice for one occasion of one user of a stream, such as the fifth sync of the second host.
+    /// A generator for one occasion of one user of a stream, such as the fifth sync of the second host.
     init(seed: UInt64, stream: Stream, user: Int, occasion: Int) {
         // The key has one byte for the stream, three for the user, and four for the occasion.
         self.init(seed: seed, key: stream.rawValue << 56 | UInt64(user) << 32 | UInt64(occasion))
     }
 
-    /// The dice of one fault decide its host, its duration, and when the next of its kind comes.
+    /// The generator of one fault decides its host, its duration, and when the next of its kind comes.
     init(seed: UInt64, for injected: InjectedFault) {
         self.init(
             seed: seed,
@@ -65,7 +65,7 @@ struct Dice: RandomNumberGenerator {
 
     mutating func one(in count: Int) -> Bool { below(count) == 0 }
 
-    /// A chance of zero throws no dice.
+    /// A chance of zero draws no number.
     mutating func chance(ppm: Int) -> Bool { ppm > 0 && below(1_000_000) < ppm }
 
     mutating func chance(percent: Int) -> Bool { chance(ppm: percent * 10_000) }
@@ -91,7 +91,7 @@ struct Dice: RandomNumberGenerator {
     }
 
     /// Picks a positive number so that each order of magnitude is equally likely.
-    mutating func pickLog(_ range: ClosedRange<Int64>) -> Int64 {
+    mutating func pickLogUniform(_ range: ClosedRange<Int64>) -> Int64 {
         let lowest = max(range.lowerBound, 1)
         var doublingsMax: Int64 = 0
         while lowest << (doublingsMax + 1) <= range.upperBound { doublingsMax += 1 }
@@ -99,26 +99,26 @@ struct Dice: RandomNumberGenerator {
         return pick(start...max(start, min(start * 2, range.upperBound)))
     }
 
-    mutating func pickLog(_ range: ClosedRange<Span>) -> Span {
-        Span(nanoseconds: pickLog(range.lowerBound.nanoseconds...range.upperBound.nanoseconds))
+    mutating func pickLogUniform(_ range: ClosedRange<Span>) -> Span {
+        Span(nanoseconds: pickLogUniform(range.lowerBound.nanoseconds...range.upperBound.nanoseconds))
     }
 }
 
-/// Hands out fresh dice to each of several users, such as the network paths or the disks. What happens
-/// to one user then does not depend on how often the others have thrown theirs.
-struct DiceSupply {
+/// Hands out a fresh PRNG to each of several users, such as the network paths or the disks. What happens
+/// to one user then does not depend on how many numbers the others have drawn.
+struct PRNGFactory {
     private let seed: UInt64
-    private let stream: Dice.Stream
+    private let stream: PRNG.Stream
     private var occasions: [Int]
 
-    init(seed: UInt64, stream: Dice.Stream, users: Int) {
+    init(seed: UInt64, stream: PRNG.Stream, users: Int) {
         self.seed = seed
         self.stream = stream
         occasions = Array(repeating: 0, count: users)
     }
 
-    mutating func next(for user: Int) -> Dice {
+    mutating func next(for user: Int) -> PRNG {
         occasions[user] += 1
-        return Dice(seed: seed, stream: stream, user: user, occasion: occasions[user])
+        return PRNG(seed: seed, stream: stream, user: user, occasion: occasions[user])
     }
 }

@@ -4,7 +4,7 @@ import Election
 import Paxos
 
 /// One episode of a fault that keeps returning to the same host.
-struct Sickness {
+struct RecurringFault {
     enum Symptom: CaseIterable {
         case paused
         /// The host receives no packets.
@@ -42,37 +42,37 @@ struct Sickness {
 // The trial of the profile `sick`. Random faults choose a new victim each time, so no host stays sick.
 // Here, once the cluster is back to normal after them, one host has the same fault again and again.
 extension World {
-    private enum Patient { case everyLeader, follower, leader }
+    private enum Victim { case everyLeader, follower, leader }
 
     private static let episodesOfOneHost = 12
     /// When every leader falls sick, the trial has this many episodes for each host.
     private static let episodesPerLeader = 5
     private static let restartsAllowedToSickLeader = 4
 
-    mutating func playSicknessTrial() {
+    mutating func playRecurringFaultTrial() {
         playPlannedHandover()
-        faultDice = Dice(seed: plan.seed, stream: .sickness)
+        faultPRNG = PRNG(seed: plan.seed, stream: .recurringFault)
         if plan.jobSubmitsCommandWhenStopping { playHandoverOfBusyJob() }
         guard violation == nil, let leader else { return }
-        switch faultDice.pick(weighted: [Patient.everyLeader: 1, .follower: 1, .leader: 6]) {
+        switch faultPRNG.pick(weighted: [Victim.everyLeader: 1, .follower: 1, .leader: 6]) {
         case .everyLeader: sickenEveryLeader()
         case .follower: sicken((leader + 1) % hosts.count, allowedRestarts: 0)
         case .leader: sicken(leader, allowedRestarts: Self.restartsAllowedToSickLeader)
         }
-        awaitNormality()
+        awaitReturnToNormal()
     }
 
     private mutating func sicken(_ host: Int, allowedRestarts: Int) {
-        if leads(host), faultDice.one(in: 3) {
+        if leads(host), faultPRNG.one(in: 3) {
             // Even a higher priority must not keep bringing the job back to the sick host.
             submit(.setPriority(MemberEntry.highPriority, of: hosts[host].node), to: host)
             submit(.settings([.preemptAfter: SettingValue.duration(.seconds(2))]), to: host)
             advance(by: plan.lease)
         }
-        let episode = Sickness(
+        let episode = RecurringFault(
             host: host,
-            symptom: faultDice.pick(from: Sickness.Symptom.allCases),
-            duration: faultDice.pick(plan.lease / 2...plan.lease * 3 / 2)
+            symptom: faultPRNG.pick(from: RecurringFault.Symptom.allCases),
+            duration: faultPRNG.pick(plan.lease / 2...plan.lease * 3 / 2)
         )
         let earlierStartCount = startedJobs.count
         for _ in 0..<Self.episodesOfOneHost { play(episode) }
@@ -94,17 +94,17 @@ extension World {
         let firstEpoch = history.epoch
         for _ in 0..<hosts.count * Self.episodesPerLeader {
             let host = leader ?? hosts.startIndex
-            play(Sickness(host: host, symptom: .paused, duration: plan.lease * 2 / 3))
+            play(RecurringFault(host: host, symptom: .paused, duration: plan.lease * 2 / 3))
         }
         sickClusterMovesOneRound(moves: Int(history.epoch - firstEpoch))
     }
 
     /// Plays one episode, and the healthy time after it.
-    private mutating func play(_ episode: Sickness) {
+    private mutating func play(_ episode: RecurringFault) {
         let host = episode.host
         guard violation == nil, let process = hosts[host].process else { return }
         log(.fallsSick, on: host, "IS SICK: \(episode.symptom), \(episode.duration)")
-        sickness = episode
+        recurringFault = episode
         process.isPaused = episode.symptom == .paused
         if episode.symptom == .slowDisk {
             // Only a decree makes an idle host use its disk.
@@ -114,9 +114,9 @@ extension World {
         let isDelay = episode.symptom == .latePackets || episode.symptom == .slowDisk
         advance(by: isDelay ? plan.lease * 8 : episode.duration)
         log(.getsWell, on: host, "IS WELL")
-        sickness = nil
+        recurringFault = nil
         resumeDaemon(on: host, run: process.run)
-        advance(by: faultDice.pick(plan.lease...plan.lease * 5))
+        advance(by: faultPRNG.pick(plan.lease...plan.lease * 5))
     }
 
     /// A leader that stays sick restarts the job at most four times, and a sick follower never

@@ -6,7 +6,7 @@ import JobRules
 import Paxos
 
 /// What the checks remember about the job.
-struct JobWatch {
+struct JobHistory {
     /// The host on which the job must keep running, because the world has only tolerable faults.
     var protectedHost: Int?
     /// When a daemon last asked the job to stop, or withdrew that request.
@@ -33,17 +33,17 @@ extension World {
     /// Notes the cause of a new epoch, if there is one.
     func recordLeaderChange() {
         guard plan.profile == .jobs, let state = history.newest?.state,
-            state.epoch != jobWatch.leaderChanges.epoch
+            state.epoch != jobHistory.leaderChanges.epoch
         else { return }
-        var changes = jobWatch.leaderChanges
+        var changes = jobHistory.leaderChanges
         changes.epoch = state.epoch
         changes.isChosenByOperator = state.cause == .transfer && state.initiator.memberName != nil
         switch state.reason.map(MoveReason.init) {
         case .unready, .shutdown: changes.unreadyMoves += 1
         default: changes.unreadyMoves = 0
         }
-        jobWatch.leaderChanges = changes
+        jobHistory.leaderChanges = changes
         // An operator may choose a host that lacks some of the units.
-        if changes.isChosenByOperator { jobWatch.wasComplete = false }
+        if changes.isChosenByOperator { jobHistory.wasComplete = false }
     }
 }

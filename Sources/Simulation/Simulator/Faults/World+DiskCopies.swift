@@ -51,7 +51,7 @@ extension World {
     }
 
     private mutating func installCopy(of disk: SimulatedDisk, on host: Int) {
-        hasCopies = true
+        hasCopiedDisks = true
         hosts[host].disk = disk
         hosts[host].disk.sync()
         // The checks can no longer expect any particular write on this disk.

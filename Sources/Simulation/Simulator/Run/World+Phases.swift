@@ -4,7 +4,7 @@ import Election
 import JobRules
 import Paxos
 
-// The events that take a world through the phases of its `Ending`.
+// The events that take a world through the phases of its `Timeline`.
 
 extension World {
     /// How long the hosts may need to write a new address into the decree.
@@ -22,7 +22,7 @@ extension World {
     // Convergence.
 
     mutating func endFaults() {
-        ending.beginConvergence(at: now)
+        timeline.beginConvergence(at: now)
         log(.faultsEnd, "THE FAULTS ARE OVER")
         cuts.removeAll()
         if plan.profile != .sick { keepMinorityDown() }
@@ -36,9 +36,9 @@ extension World {
             }
         }
         if plan.has(.control) {
-            schedule(.restoreControl(.inspect), after: electionBound)
+            schedule(.undoSuspensions(.inspect), after: electionBound)
         } else if plan.profile == .jobs {
-            expectJob()
+            beginWatchingJob()
         } else {
             schedule(.agreementDeadline, after: electionBound)
             detectAgreement()
@@ -47,11 +47,11 @@ extension World {
 
     /// In half of the worlds a minority of the voters stays down, because a majority must be enough.
     private mutating func keepMinorityDown() {
-        guard plan.spareCount == 0, !hasLostDisks, !plan.has(.recovery), faultDice.one(in: 2),
+        guard plan.spareCount == 0, !hasLostDisks, !plan.has(.recovery), faultPRNG.one(in: 2),
             let quorum = history.newest?.quorum
         else { return }
         let minorityCount = quorum.voters.count - quorum.needed
-        for host in hosts.indices.shuffled(using: &faultDice).prefix(minorityCount) {
+        for host in hosts.indices.shuffled(using: &faultPRNG).prefix(minorityCount) {
             powerOff(host)
             log(.staysDown, on: host, "stays down")
         }
@@ -59,11 +59,11 @@ extension World {
 
     /// Begins the settling once all hosts agree. Must be called whenever a page has changed.
     mutating func detectAgreement() {
-        guard ending.phase == .convergence, !hasCopies, plan.profile != .jobs else { return }
-        if leader == nil { ending.wasLeaderless = true }
+        guard timeline.phase == .convergence, !hasCopiedDisks, plan.profile != .jobs else { return }
+        if leader == nil { timeline.wasLeaderless = true }
         guard hostsAgree else { return }
-        ending.beginSettling(at: now, readyHosts: readyCandidates)
-        let electionTime = now - ending.faultsEndedAt
+        timeline.beginSettling(at: now, readyHosts: readyCandidates)
+        let electionTime = now - timeline.faultsEndedAt
         log(
             .agreement,
             detail: electionTime.nanoseconds,
@@ -83,11 +83,11 @@ extension World {
 
     /// Ends a world whose hosts have not agreed in time, which is a violation unless they could not.
     mutating func handleAgreementDeadline() {
-        if waive(.copies, if: hasCopies) {
+        if waive(.copies, if: hasCopiedDisks) {
             isOver = true
             return livingCopiesAreFound()
         }
-        guard ending.phase == .convergence else { return }
+        guard timeline.phase == .convergence else { return }
         if !canElect, !plan.has(.turnover) {
             waive(history.newest == nil ? .lostFounder : .lostMajority)
             isOver = true
@@ -107,7 +107,7 @@ extension World {
     mutating func beginObservation() {
         // A leader that restarts before a new address is written does not find that member, and may
         // lose its lease.
-        let addressDeadline = ending.faultsEndedAt + Self.newAddressTimeout
+        let addressDeadline = timeline.faultsEndedAt + Self.newAddressTimeout
         if !hostsAgree, !areAddressesInDecree, canElect, now < addressDeadline {
             waive(.newAddress)
             return schedule(.beginObservation, after: plan.lease)
@@ -119,7 +119,7 @@ extension World {
         }
         decreesPassNarrowLinks()
         // The hosts disagree while a new decree is under way, and the cluster is not idle then.
-        ending.beginObservation(at: now, slots: histories.map(\.highestSlot), isIdle: hostsAgree)
+        timeline.beginObservation(at: now, slots: histories.map(\.highestSlot), isIdle: hostsAgree)
         schedule(.endObservation, after: observationTime)
     }
 
@@ -136,24 +136,24 @@ extension World {
         leadershipIsStable()
         if !hostsAgree { violate(.leadershipIsStable, "all hosts agreed, and no longer do") }
         removedHostsLeave()
-        let wasIdle = !hasSeveralClusters && ending.settledSlots == [history.highestSlot]
+        let wasIdle = !hasSeveralClusters && timeline.settledSlots == [history.highestSlot]
         if !waive(.notIdle, if: !wasIdle || plan.profile == .far) {
-            idleIsCheap(for: now - ending.settledAt)
+            idleIsCheap(for: now - timeline.settledAt)
         }
         beginRecoveryTrial()
     }
 
     private mutating func reasonToExtendObservation() -> Waiver? {
-        if !hostsAgree, ending.extendObservation(for: histories.map(\.highestSlot)) {
+        if !hostsAgree, timeline.extendObservation(for: histories.map(\.highestSlot)) {
             return .newDecree
         }
-        guard now < ending.settledAt + settlingTimeout else { return nil }
+        guard now < timeline.settledAt + settlingTimeout else { return nil }
         // New addresses are written after some seconds, and a removed host asks ever less often.
         if !areAddressesInDecree { return .newAddress }
         if lingeringHost != nil { return .removal }
         guard !hostsAgree else { return nil }
         // A leader that sometimes loses its lease makes the lease longer after a while.
         if plan.profile == .far { return .longerLease }
-        return hasSeveralClusters && now < ending.settledAt + Self.givingWayDelay ? .givingWay : nil
+        return hasSeveralClusters && now < timeline.settledAt + Self.givingWayDelay ? .givingWay : nil
     }
 }

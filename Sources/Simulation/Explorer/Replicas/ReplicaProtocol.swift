@@ -5,7 +5,7 @@ import Paxos
 
 /// The interface of `Replica`, so that a test can replace the real one with one that breaks a rule, and
 /// show that the search finds the mistake.
-protocol Replicating: Hashable, Sendable {
+protocol ReplicaProtocol: Hashable, Sendable {
     init(seed: UInt64)
     mutating func step(_ input: Input, at now: Instant) -> Effects
     var deadline: Instant? { get }
@@ -15,12 +15,12 @@ protocol Replicating: Hashable, Sendable {
 }
 
 /// The real replica, without the job.
-typealias RealReplica = Replica<WordDigest, NoPolicy>
+typealias RealReplica = Replica<MixDigest, NoPolicy>
 
-extension RealReplica: Replicating {}
+extension RealReplica: ReplicaProtocol {}
 
 /// A weak but fast digest, which is enough because no host forges decrees here.
-struct WordDigest: DigestFunction {
+struct MixDigest: DigestFunction {
     static func digest(_ bytes: [UInt8]) -> Digest {
         var high: UInt64 = 0
         var low: UInt64 = 1

@@ -4,7 +4,7 @@
 ///
 /// A step is one event: a message arrives, a write reaches the disk, a host dies, or time passes. An
 /// event may also never happen, so lost messages need no steps of their own.
-protocol SmallWorld {
+protocol SearchState {
     /// Two states with the same fingerprint count as one.
     var fingerprint: UInt64 { get }
 
@@ -19,7 +19,7 @@ protocol SmallWorld {
     func describeStep(_ number: Int) -> [String]
 }
 
-extension SmallWorld {
+extension SearchState {
     func successor(_ number: Int) -> Self {
         var successors: [Self] = []
         forEachSuccessor { successors.append($0) }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// The result of a search.
-package struct Findings: Sendable {
+package struct SearchResult: Sendable {
     package enum Outcome: Sendable {
         /// Every state was visited, and all properties hold.
         case complete

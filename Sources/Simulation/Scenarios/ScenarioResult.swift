@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// The result of playing a scenario: a diagram and some checked claims for each of its acts.
-package struct Performance {
+package struct ScenarioResult {
     let scenario: String
     let summary: String
     let source: String

@@ -4,13 +4,13 @@ import Election
 import Paxos
 
 /// What the checks remember about one command that an operator has submitted.
-struct CommandRecord {
+struct SubmittedCommand {
     let ask: Ask
     /// A whole list of members, if that was requested in place of the command.
     let members: [MemberEntry]?
     /// The node to which the command was submitted.
     let asker: NodeID
-    /// The value of `CommandRecords.reportedSlots` at that time. The result must not name an older slot.
+    /// The value of `CommandHistory.reportedSlots` at that time. The result must not name an older slot.
     let earlierReportedSlots: [Int: Slot]
     var carriedOutIn: Slot?
     var result: Outcome?
@@ -42,8 +42,8 @@ struct CommandRecord {
 }
 
 /// All commands of a world.
-struct CommandRecords {
-    private var records: [UInt32: CommandRecord] = [:]
+struct CommandHistory {
+    private var records: [UInt32: SubmittedCommand] = [:]
     /// For each cluster, the newest slot that any result has named.
     var reportedSlots: [Int: Slot] = [:]
     /// The nodes that have asked for their own removal.
@@ -52,13 +52,13 @@ struct CommandRecords {
     var haveLeft: Set<NodeID> = []
 
     /// All attempts of a command share the lower half of their number, and so find the same record.
-    subscript(id: RequestID) -> CommandRecord? {
+    subscript(id: RequestID) -> SubmittedCommand? {
         get { records[UInt32(truncatingIfNeeded: id.number)] }
         set { records[UInt32(truncatingIfNeeded: id.number)] = newValue }
     }
 
     mutating func add(_ ask: Ask, members: [MemberEntry]?, submittedTo node: NodeID) {
-        self[ask.id] = CommandRecord(
+        self[ask.id] = SubmittedCommand(
             ask: ask,
             members: members,
             asker: node,

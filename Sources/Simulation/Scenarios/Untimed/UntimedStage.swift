@@ -3,7 +3,7 @@
 import Election
 
 /// A node in a story without clocks, which only reacts to messages. Nodes know each other by name.
-protocol PaperRole {
+protocol UntimedNode {
     associatedtype Message: CustomStringConvertible
 
     /// Takes a message, and returns what the node sends.
@@ -19,29 +19,29 @@ enum Outgoing<Message> {
 
 /// The world of a story as papers tell it: there are no timeouts, and a message arrives when the script
 /// says so. The naive protocols run here, and so do the bare roles of Paxos.
-struct PaperStage<Role: PaperRole> {
+struct UntimedStage<Node: UntimedNode> {
     private struct Packet {
         let from: String
         let to: String
-        let message: Role.Message
+        let message: Node.Message
     }
 
     private let names: [String]
-    private(set) var roles: [Role]
+    private(set) var nodes: [Node]
     private var inFlight: [Packet] = []
     /// Advances with each step of the script, because only events of one step may share a row.
     private var time = Span.zero
     private var diagram: Diagram
     private var claims: [Claim] = []
 
-    /// - Parameter role: Makes the node of each name.
-    init(_ names: [String], role: (String) -> Role) {
+    /// - Parameter makeNode: Makes the node of each name.
+    init(_ names: [String], makeNode: (String) -> Node) {
         self.names = names
-        roles = names.map(role)
+        nodes = names.map(makeNode)
         diagram = Diagram(hostNames: names, states: names.map { _ in .follower }, showsTime: false)
     }
 
-    subscript(name: String) -> Role { roles[column(of: name)] }
+    subscript(name: String) -> Node { nodes[column(of: name)] }
 
     /// Whether no message is under way to a living node, so that nothing more can happen.
     var isQuiet: Bool { inFlight.allSatisfy { isDown($0.to) } }
@@ -49,12 +49,12 @@ struct PaperStage<Role: PaperRole> {
     // The steps of a script.
 
     /// Lets a node take the initiative, and sends the messages that it returns.
-    mutating func run(on name: String, _ action: (inout Role) -> [Outgoing<Role.Message>]) {
-        dispatch(action(&roles[column(of: name)]), from: name)
+    mutating func run(on name: String, _ action: (inout Node) -> [Outgoing<Node.Message>]) {
+        dispatch(action(&nodes[column(of: name)]), from: name)
     }
 
     /// Lets a node send a message to the given receivers, or else to all nodes.
-    mutating func send(_ message: Role.Message, from sender: String, to receivers: String...) {
+    mutating func send(_ message: Node.Message, from sender: String, to receivers: String...) {
         dispatch(
             receivers.isEmpty ? [.broadcast(message)] : receivers.map { .send(message, to: $0) },
             from: sender
@@ -66,7 +66,7 @@ struct PaperStage<Role: PaperRole> {
         from sender: String,
         to receivers: String...,
         late: Bool = false,
-        where matches: (Role.Message) -> Bool = { _ in true }
+        where matches: (Node.Message) -> Bool = { _ in true }
     ) {
         beginStep()
         for receiver in receivers {
@@ -113,13 +113,13 @@ struct PaperStage<Role: PaperRole> {
     }
 
     /// Ends the story.
-    consuming func act(_ title: String? = nil) -> Act {
+    consuming func finishAct(_ title: String? = nil) -> Act {
         Act(title: title, diagram: diagram, claims: claims)
     }
 
     // The network.
 
-    private mutating func dispatch(_ sent: [Outgoing<Role.Message>], from sender: String) {
+    private mutating func dispatch(_ sent: [Outgoing<Node.Message>], from sender: String) {
         for outgoing in sent {
             switch outgoing {
             case .broadcast(let message):
@@ -136,7 +136,7 @@ struct PaperStage<Role: PaperRole> {
     private mutating func takeOldest(
         from sender: String,
         to receiver: String,
-        where matches: (Role.Message) -> Bool = { _ in true }
+        where matches: (Node.Message) -> Bool = { _ in true }
     ) -> Packet {
         guard
             let index = inFlight.firstIndex(where: {

@@ -11,8 +11,8 @@ import Paxos
 ///               ── Hello, completing the handshake ────▶
 ///               ◀──────────────────────────── Hello ──
 ///
-/// The session ends with the process at either end.
-struct SketchedSession {
+/// The session ends with the process at either end. `electsim replay` shows these sessions as `sketched`.
+struct FakeSession {
     struct End {
         let host: Int
         /// The authenticated identity. A host that loses its disk later is another node.
@@ -35,8 +35,8 @@ struct SketchedSession {
     func peer(of host: Int) -> NodeID { initiator.host == host ? responder.node : initiator.node }
 }
 
-/// What a daemon with sketched sessions knows about one other host. Each session is given by its
-/// index in `World.sketchedSessions`.
+/// What a daemon with fake sessions knows about one other host. Each session is given by its
+/// index in `World.fakeSessions`.
 struct PeerLink {
     var establishedSession: Int?
     /// The session for the next message only, because its initiator still waits for a reply there.

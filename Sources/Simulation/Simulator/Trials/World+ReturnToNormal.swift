@@ -17,8 +17,8 @@ extension World {
         return plan.profile == .sick || (isSampled && tlaWriter == nil)
     }
 
-    mutating func awaitNormality() {
-        guard violation == nil, !hasSeveralClusters, !hasCopies, canElect, abnormality != nil else {
+    mutating func awaitReturnToNormal() {
+        guard violation == nil, !hasSeveralClusters, !hasCopiedDisks, canElect, abnormality != nil else {
             return
         }
         if waive(.longRecovery, if: !affordsWaitForNormality) { return }

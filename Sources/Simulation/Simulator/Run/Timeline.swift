@@ -3,10 +3,10 @@
 import Election
 import Paxos
 
-/// How far a world has come towards its end, and what the checks of progress must remember.
+/// The phase that a world is in, and what the checks of progress must remember.
 ///
 ///     faults ──▶ convergence ── all hosts agree ──▶ settling ──▶ observation
-struct Ending {
+struct Timeline {
     enum Phase {
         /// Random faults strike, so only safety is checked.
         case faults

@@ -14,7 +14,7 @@ import Paxos
 ///                  checker                         └─▶ GuardRules ─┘
 ///
 /// Most profiles have only the command. The profile `jobs` has all these processes, and their faults.
-final class Machine {
+final class JobRuntime {
     /// How a host stays broken after the random faults have ended.
     enum Defect: CaseIterable {
         case failingCheck, failingService, busyMount, noSwitch, fullRun, silentSystemd

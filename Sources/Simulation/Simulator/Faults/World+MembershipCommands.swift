@@ -17,15 +17,15 @@ extension World {
     private enum MemberEdit { case remove, togglePriority, makeWitness, toggleVote }
 
     mutating func submitRandomRequest() {
-        if faultDice.one(in: 2) { return submitRandomMemberList() }
-        submit(drawCommand(), force: faultDice.one(in: 2))
+        if faultPRNG.one(in: 2) { return submitRandomMemberList() }
+        submit(drawCommand(), force: faultPRNG.one(in: 2))
     }
 
     /// Returns the name of any host, which need not be a member.
-    mutating func drawName() -> String { hosts[faultDice.below(plan.hostCount)].node.name }
+    mutating func drawName() -> String { hosts[faultPRNG.below(plan.hostCount)].node.name }
 
     private mutating func drawCommand() -> Command {
-        let kind: CommandKind = faultDice.pick(weighted: [
+        let kind: CommandKind = faultPRNG.pick(weighted: [
             .remove: 2, .setRole: 2, .setPriority: 1, .replace: 1, .admit: 1, .drain: 2,
             .undrain: 2,
             .pause: 1, .resume: 1, .setLabels: 1, .setAddresses: 2, .changeSettings: 3,
@@ -35,18 +35,18 @@ extension World {
         case .setRole:
             return .set(
                 name: drawName(),
-                MemberChange(role: faultDice.pick(from: VotingRole.allCases))
+                MemberChange(role: faultPRNG.pick(from: VotingRole.allCases))
             )
         case .setPriority:
             let raised = MemberEntry.defaultPriority * 3 / 2
-            return .set(name: drawName(), MemberChange(priority: faultDice.one(in: 3) ? 0 : raised))
+            return .set(name: drawName(), MemberChange(priority: faultPRNG.one(in: 3) ? 0 : raised))
         case .replace: return .replace(name: drawName(), by: drawName())
-        case .admit: return .admit(name: drawName(), role: faultDice.one(in: 2) ? .voter : .witness)
+        case .admit: return .admit(name: drawName(), role: faultPRNG.one(in: 2) ? .voter : .witness)
         case .drain: return .drain(name: drawName())
         case .undrain: return .undrain(name: drawName())
         case .pause:
             let longest = (plan.lease * 2).wholeMilliseconds
-            return .pause(milliseconds: UInt64(faultDice.pick(1...longest)))
+            return .pause(milliseconds: UInt64(faultPRNG.pick(1...longest)))
         case .resume: return .resume
         case .setLabels: return drawLabelChange()
         case .setAddresses: return drawAddressChange()
@@ -58,22 +58,22 @@ extension World {
         // Long decrees matter only to real sessions, which send them in fragments.
         let countMax = plan.usesRealSessions ? Label.manyCount : 3
         let lengthLimit = plan.usesRealSessions ? Label.longValueLength : 20
-        let count = faultDice.pick(0...countMax)
+        let count = faultPRNG.pick(0...countMax)
         let labels = (0..<count).map { number in
-            Label.filler(number: number, length: faultDice.below(lengthLimit), character: "w")
+            Label.filler(number: number, length: faultPRNG.below(lengthLimit), character: "w")
         }
         return .set(name: drawName(), MemberChange(labels: labels))
     }
 
     /// The first address always stays in the list, because a host that has moved may return to it.
     private mutating func drawAddressChange() -> Command {
-        let host = faultDice.below(plan.hostCount)
+        let host = faultPRNG.below(plan.hostCount)
         let owner = hosts[host].stateOwner
         let first = HostAddress(host: owner)
-        let second = HostAddress(host: owner, number: faultDice.below(HostAddress.countPerHost))
+        let second = HostAddress(host: owner, number: faultPRNG.below(HostAddress.countPerHost))
         var addresses = [first]
         if second != first {
-            addresses = faultDice.one(in: 2) ? [second, first] : [first, second]
+            addresses = faultPRNG.one(in: 2) ? [second, first] : [first, second]
         }
         return .set(name: hosts[host].node.name, MemberChange(addresses: addresses.map(\.text)))
     }
@@ -81,57 +81,57 @@ extension World {
     private mutating func drawSettingsChange() -> SettingsChange {
         var change: SettingsChange = [:]
         // The lease is never longer than planned, because `electionBound` depends on it.
-        let quarters: UInt32 = faultDice.pick(2...4)
+        let quarters: UInt32 = faultPRNG.pick(2...4)
         let lease = max(
             Settings.leaseLimits.lowerBound,
             plan.settings.leaseMilliseconds * quarters / 4
         )
         change[.lease] = lease
-        change[.heartbeat] = lease / faultDice.pick(3...8)
-        if faultDice.one(in: 3) {
+        change[.heartbeat] = lease / faultPRNG.pick(3...8)
+        if faultPRNG.one(in: 3) {
             // The setting is never lower than planned, because the clocks do not get any better.
             change[.drift] = UInt32(
-                faultDice.pickLog(Int64(plan.settings.driftPPM)...Plan.clockPPMMax)
+                faultPRNG.pickLogUniform(Int64(plan.settings.driftPPM)...Plan.clockPPMMax)
             )
         }
-        change[.autoPromote] = SettingValue.flag(!faultDice.one(in: 4))
-        change[.autoReplace] = SettingValue.flag(!faultDice.one(in: 4))
-        change[.admission] = (faultDice.one(in: 4) ? Admission.approve : .open).number
-        change[.maxVoters] = faultDice.pick(1...7) as UInt32
-        change[.downAfter] = lease * faultDice.pick(1...4)
+        change[.autoPromote] = SettingValue.flag(!faultPRNG.one(in: 4))
+        change[.autoReplace] = SettingValue.flag(!faultPRNG.one(in: 4))
+        change[.admission] = (faultPRNG.one(in: 4) ? Admission.approve : .open).number
+        change[.maxVoters] = faultPRNG.pick(1...7) as UInt32
+        change[.downAfter] = lease * faultPRNG.pick(1...4)
         if plan.has(.upgrade) {
-            change[.protocolVersion] = UInt32(faultDice.pick(1...Self.newestProtocolVersion))
+            change[.protocolVersion] = UInt32(faultPRNG.pick(1...Self.newestProtocolVersion))
         }
-        change[.preemptAfter] = faultDice.one(in: 4) ? lease * 2 : SettingValue.off
+        change[.preemptAfter] = faultPRNG.one(in: 4) ? lease * 2 : SettingValue.off
         return change
     }
 
     /// Takes the members from any host's page, which may be outdated, and requests an edited list.
     private mutating func submitRandomMemberList() {
-        guard var members = hosts[faultDice.below(plan.hostCount)].page.decree?.state.members else {
+        guard var members = hosts[faultPRNG.below(plan.hostCount)].page.decree?.state.members else {
             return
         }
-        let host = hosts[faultDice.below(plan.hostCount)]
+        let host = hosts[faultPRNG.below(plan.hostCount)]
         if let index = members.firstIndex(where: { $0.id == host.node }) {
             editMember(at: index, of: &members)
         } else if let index = members.firstIndex(where: { $0.id.name == host.node.name }) {
             members[index].id = host.node
         } else {
-            var member = MemberEntry(id: host.node, role: faultDice.one(in: 2) ? .voter : .observer)
+            var member = MemberEntry(id: host.node, role: faultPRNG.one(in: 2) ? .voter : .observer)
             member.addresses = host.member.addresses
             members.append(member)
         }
-        if faultDice.one(in: 4), members.count > 2 {
-            members.remove(at: faultDice.below(members.count))
+        if faultPRNG.one(in: 4), members.count > 2 {
+            members.remove(at: faultPRNG.below(members.count))
         }
         // A list has no command of its own, so the checks record it as a forced one without an effect.
-        let ask = Ask(id: RequestID(faultDice.next()), command: .resume, force: true)
+        let ask = Ask(id: RequestID(faultPRNG.next()), command: .resume, force: true)
         submit(ask, members: members, to: drawVictim())
     }
 
     private mutating func editMember(at index: Int, of members: inout [MemberEntry]) {
         let member = members[index]
-        let edit: MemberEdit = faultDice.pick(weighted: [
+        let edit: MemberEdit = faultPRNG.pick(weighted: [
             .remove: 2, .togglePriority: 1, .makeWitness: 1, .toggleVote: 2,
         ])
         switch edit {

@@ -4,7 +4,7 @@ import Election
 import Paxos
 
 /// What the checks remember about one host, across its restarts and lost disks.
-struct HostRecords {
+struct HostHistory {
     /// The grants of this host that leaders have counted.
     var countedGrants: [CountedGrant] = []
     /// The latest epoch for which the host has shown a leader, and the cluster of that epoch.

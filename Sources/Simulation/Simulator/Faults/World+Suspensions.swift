@@ -7,10 +7,10 @@ import Paxos
 // The fault `control`: an operator switches the job off, or pauses elections for a day. After the last
 // fault, the operator undoes both, and the job must run again:
 //
-//      paused? ── resume ──▶ a leader, in time      off? ── the job ends ── jobs=on ──▶ `expectJob`
+//      paused? ── resume ──▶ a leader, in time      off? ── the job ends ── jobs=on ──▶ the job runs
 
-/// What the operator does next to hand the control back to electd.
-enum ControlStep {
+/// What the operator does next to switch the job and the elections on again.
+enum UndoStep {
     /// Reads the decree to see what is left to undo.
     case inspect
     case awaitLeader(deadline: Moment)
@@ -18,16 +18,16 @@ enum ControlStep {
 }
 
 extension World {
-    private enum ControlCommand { case jobsOff, jobsOn, pause, resume }
+    private enum SuspensionCommand { case jobsOff, jobsOn, pause, resume }
 
     /// The operator gives up this long after the faults have ended.
-    private static let controlTimeout = Span.minutes(20)
+    private static let undoTimeout = Span.minutes(20)
 
-    private var controlPollInterval: Span { plan.lease / 4 }
+    private var undoPollInterval: Span { plan.lease / 4 }
 
-    mutating func submitControlCommand() {
-        switch faultDice.pick(weighted: [
-            ControlCommand.jobsOff: 2, .jobsOn: 1, .pause: 2, .resume: 1,
+    mutating func submitSuspensionCommand() {
+        switch faultPRNG.pick(weighted: [
+            SuspensionCommand.jobsOff: 2, .jobsOn: 1, .pause: 2, .resume: 1,
         ]) {
         case .jobsOff: submit(.settings([.jobs: SettingValue.off]))
         case .jobsOn: submit(.settings([.jobs: SettingValue.on]))
@@ -36,42 +36,42 @@ extension World {
         }
     }
 
-    mutating func restoreControl(_ step: ControlStep) {
+    mutating func undoSuspensions(_ step: UndoStep) {
         switch step {
-        case .inspect: inspectControl()
+        case .inspect: undoNextSuspension()
         case .awaitLeader(let deadline):
-            if leader != nil { return schedule(.restoreControl(.inspect), after: electionBound) }
-            if now < deadline { return schedule(.restoreControl(step), after: controlPollInterval) }
+            if leader != nil { return schedule(.undoSuspensions(.inspect), after: electionBound) }
+            if now < deadline { return schedule(.undoSuspensions(step), after: undoPollInterval) }
             violate(.resumeBringsLeader, "no host leads; \(hostSummary)")
         case .awaitJobEnd(let deadline):
             guard let host = hosts.indices.first(where: { runsJob($0) }) else {
                 submit(.settings([.jobs: SettingValue.on]), to: leader)
-                return schedule(.restoreControl(.inspect), after: electionBound)
+                return schedule(.undoSuspensions(.inspect), after: electionBound)
             }
-            if now < deadline { return schedule(.restoreControl(step), after: controlPollInterval) }
+            if now < deadline { return schedule(.undoSuspensions(step), after: undoPollInterval) }
             violate(.jobsStayOff, "\(hosts[host].node) still runs the job")
         }
     }
 
-    private mutating func inspectControl() {
+    private mutating func undoNextSuspension() {
         // A command from the time of the faults can still be waiting behind a hand-over.
         let hasOpenCommands = hosts.contains { $0.process?.inspect { $0.hasOpenCommands } == true }
         guard let state = history.newest?.state, canElect,
             hasOpenCommands || state.pause != nil || !state.settings.runsJobs
         else {
-            ending.beginConvergence(at: now)
-            return expectJob()
+            timeline.beginConvergence(at: now)
+            return beginWatchingJob()
         }
-        if now > plan.faultsEndAt + Self.controlTimeout {
+        if now > plan.faultsEndAt + Self.undoTimeout {
             violate(.jobRunsAgain, "the commands of the operator have no effect; \(hostSummary)")
         } else if hasOpenCommands {
-            schedule(.restoreControl(.inspect), after: plan.lease)
+            schedule(.undoSuspensions(.inspect), after: plan.lease)
         } else if state.pause != nil {
             resumeElections(pausedIn: state)
         } else {
             // A process of the job may still be absent, and a unit may hang as it starts and as it stops.
-            let timeout: Span = Self.longestJobFault + setup.holdLimit + Self.unitTimeout * 2
-            restoreControl(.awaitJobEnd(deadline: now + timeout))
+            let timeout: Span = Self.longestJobFault + jobSetup.holdLimit + Self.unitTimeout * 2
+            undoSuspensions(.awaitJobEnd(deadline: now + timeout))
         }
     }
 
@@ -88,13 +88,13 @@ extension World {
         let candidates = hosts.indices.filter {
             hosts[$0].process?.isStarted == true && state.member(hosts[$0].node)?.mayLead == true
         }
-        if candidates.isEmpty { return schedule(.restoreControl(.inspect), after: plan.lease) }
-        submit(.resume, to: faultDice.pick(from: candidates))
+        if candidates.isEmpty { return schedule(.undoSuspensions(.inspect), after: plan.lease) }
+        submit(.resume, to: faultPRNG.pick(from: candidates))
         // The faults may have made the leader ask for a longer lease than the bound assumes.
         let longestGrant =
             hosts.compactMap { $0.process?.inspect { $0.longestLease } }.max() ?? .zero
         let excess = max(.zero, longestGrant - plan.lease)
         let deadline = now + electionBound + excess.onSlowestClock
-        schedule(.restoreControl(.awaitLeader(deadline: deadline)), after: controlPollInterval)
+        schedule(.undoSuspensions(.awaitLeader(deadline: deadline)), after: undoPollInterval)
     }
 }

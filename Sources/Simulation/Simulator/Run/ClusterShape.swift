@@ -5,7 +5,7 @@ import Paxos
 
 /// The network and the disks of an operator's cluster. `electsim shape` simulates such a cluster before
 /// it is installed, to find out how long a failover takes and which lease suits it.
-package struct Shape: Sendable {
+package struct ClusterShape: Sendable {
     package var memberCount: Int
     package var roundTrip: Span
     package var syncTime: Span
@@ -33,7 +33,7 @@ package struct Shape: Sendable {
 
     package struct JobOutcome: Equatable, Sendable {
         /// How often the job was ended although its host stayed the leader.
-        package var jobsEnded = 0
+        package var jobRestartCount = 0
         package var leaderChanges = 0
         package var outageCount = 0
         /// The lease in force at the end.
@@ -108,7 +108,7 @@ package struct Shape: Sendable {
             world.crash(leader, losingPower: true)
             outcome.times.append(world.waitForLeader(timeout: Self.failoverTimeout))
             world.schedule(.startDaemon(host: leader), after: .nanosecond)
-            world.advance(by: world.faultDice.pick(Self.rejoinTime))
+            world.advance(by: world.faultPRNG.pick(Self.rejoinTime))
         }
         outcome.times.sort { ($0 ?? .forever) < ($1 ?? .forever) }
         outcome.lease = (world.history.newest?.state.settings ?? Settings()).lease
@@ -131,17 +131,17 @@ package struct Shape: Sendable {
         let end = world.now + duration
         let firstEpoch = world.history.epoch
         var outageCount = 0
-        world.jobsEnded = 0
+        world.jobRestartCount = 0
         while world.now < end {
             if outage > .zero, let leader = world.leader {
                 world.cut(NetworkPath.between(leader, and: world.hosts.indices), for: outage)
                 outageCount += 1
             }
-            world.advance(by: outage + world.faultDice.pick(Self.timeBetweenOutages))
+            world.advance(by: outage + world.faultPRNG.pick(Self.timeBetweenOutages))
         }
         guard let newest = world.history.newest else { return nil }
         return JobOutcome(
-            jobsEnded: world.jobsEnded,
+            jobRestartCount: world.jobRestartCount,
             leaderChanges: Int(newest.epoch - firstEpoch),
             outageCount: outageCount,
             lease: newest.state.settings.lease
@@ -150,7 +150,7 @@ package struct Shape: Sendable {
 
     /// Returns this cluster with the shortest of the usual leases under which the job survives both the
     /// outages and an ordinary pause; nil if there is none.
-    package func advised() -> Shape? {
+    package func advised() -> ClusterShape? {
         var shape = self
         shape.outage = max(outage, Self.ordinaryPause)
         for lease in JobMargin.roundLeases {
@@ -159,7 +159,7 @@ package struct Shape: Sendable {
             guard shape.margin.silence >= shape.outage,
                 let job = shape.watchJob(for: Self.adviceTestTime)
             else { continue }
-            if job.jobsEnded == 0, job.leaderChanges == 0, job.lease == lease { return shape }
+            if job.jobRestartCount == 0, job.leaderChanges == 0, job.lease == lease { return shape }
         }
         return nil
     }

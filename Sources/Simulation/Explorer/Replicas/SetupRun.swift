@@ -5,10 +5,10 @@ import Paxos
 
 /// The run that leads to the first state of a `ReplicaWorld`. It is not searched: each message arrives
 /// once, in order and without delay.
-struct Prelude<Implementation: Replicating> {
+struct SetupRun<Implementation: ReplicaProtocol> {
     private typealias Host = ReplicaHost<Implementation>
 
-    /// A prelude with more facts than this would never come to rest.
+    /// A run with more facts than this would never come to rest.
     private static var factCountMax: Int { 1000 }
 
     private(set) var hosts: [ReplicaHost<Implementation>]
@@ -27,7 +27,7 @@ struct Prelude<Implementation: Replicating> {
         hosts = ReplicaNodes.indices.map { index in
             let record =
                 isBlank
-                ? ReplicaNodes.blankRecord(of: index) : ReplicaNodes.foundedRecord(of: index)
+                ? ReplicaNodes.blankRecord(of: index) : ReplicaNodes.bootstrappedRecord(of: index)
             return Host(
                 index: index,
                 disk: record,
@@ -71,11 +71,11 @@ struct Prelude<Implementation: Replicating> {
     }
 
     private mutating func forgetDeliveredMessages() {
-        facts = facts.filter { !isForPrelude($0) }
+        facts = facts.filter { !isDeliveredDuringSetup($0) }
         deliveredCount = facts.count
     }
 
-    private func isForPrelude(_ fact: ReplicaFact) -> Bool {
+    private func isDeliveredDuringSetup(_ fact: ReplicaFact) -> Bool {
         guard case .sent(let message, _, _, _) = fact else { return false }
         return !isBlank || message.isHello
     }
@@ -93,7 +93,7 @@ struct Prelude<Implementation: Replicating> {
             while deliveredCount < facts.count {
                 let fact = facts[deliveredCount]
                 deliveredCount += 1
-                guard case .sent(_, let sender, let recipient, _) = fact, isForPrelude(fact),
+                guard case .sent(_, let sender, let recipient, _) = fact, isDeliveredDuringSetup(fact),
                     active.contains(sender), active.contains(recipient)
                 else { continue }
                 handle(.message(fact), on: recipient)

@@ -4,7 +4,7 @@ import Paxos
 
 /// The real acceptor and the real proposer in one node, without a clock and without a disk. They decide
 /// a single slot, whose values are strings.
-struct PaperNode: PaperRole {
+struct PaxosNode: UntimedNode {
     enum Message: CustomStringConvertible {
         case prepare(Prepare)
         case promise(Promise<String>)
@@ -41,9 +41,9 @@ struct PaperNode: PaperRole {
     private(set) var chosen: String?
 
     /// A stage with nodes of these names, which are all voters.
-    static func stage(_ names: [String]) -> PaperStage<PaperNode> {
+    static func stage(_ names: [String]) -> UntimedStage<PaxosNode> {
         let quorum = Quorum(of: names.map(NodeID.init(storyName:)))
-        return PaperStage(names) { PaperNode(id: NodeID(storyName: $0), quorum: quorum) }
+        return UntimedStage(names) { PaxosNode(id: NodeID(storyName: $0), quorum: quorum) }
     }
 
     private init(id: NodeID, quorum: Quorum) {

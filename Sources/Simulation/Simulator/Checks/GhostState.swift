@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Marks what the checks record about a world, as opposed to the state of that world.
+/// Marks ghost state: what the checks remember about a world, and what the simulated hosts never see.
 ///
 /// No function in this folder is `mutating` on `World`, so the compiler keeps a check from changing
-/// the hosts, the event queue or the dice. A check can still set a property with this wrapper.
-/// `DaemonProcess` and `Machine` are classes for speed, and lack that protection.
-@propertyWrapper struct CheckRecord<Value> {
+/// the hosts, the event queue or the PRNGs. A check can still set a property with this wrapper.
+/// `DaemonProcess` and `JobRuntime` are classes for speed, and lack that protection.
+@propertyWrapper struct GhostState<Value> {
     private final class Storage {
         var value: Value
 
