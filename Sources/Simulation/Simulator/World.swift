@@ -130,6 +130,9 @@ struct World {
 
     func otherHosts(than host: Int) -> [Int] { hosts.indices.filter { $0 != host } }
 
+    /// The state of all hosts, for the detail of a violation.
+    var hostSummary: String { hosts.map { $0.summary(at: now) }.joined(separator: "; ") }
+
     /// Returns a copy that shares no ghost state with this world, so that a test can show a check
     /// several states.
     func detached() -> World {

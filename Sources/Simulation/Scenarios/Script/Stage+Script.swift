@@ -9,6 +9,22 @@ import Paxos
 extension Stage {
     private static let notePrefix = "# "
 
+    /// Plays these commands as a preparation, and then begins the diagram.
+    convenience init(_ commands: String...) {
+        self.init()
+        hiddenKinds.formUnion([.canvass, .join])
+        for command in commands { run(command) }
+        beginDiagram()
+        clearLog()
+    }
+
+    /// Plays commands that are part of the source code, so that a wrong one is a programming error.
+    func run(_ commands: String...) {
+        for command in commands {
+            do { try play(command) } catch { preconditionFailure("\(command): \(error)") }
+        }
+    }
+
     /// Plays one line. A line that begins with `#` is a sentence for the diagram.
     func play(_ line: String) throws(ScriptError) {
         if line.first == Self.notePrefix.first {

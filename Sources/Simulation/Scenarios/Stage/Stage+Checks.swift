@@ -3,8 +3,8 @@
 import Election
 import Paxos
 
-// The guarantees that every story checks. A breach is logged in capitals, so that it stands out in the
-// recorded lines of a story.
+// The guarantees that every story checks, and the claims that a scenario adds. A violation is logged in
+// capitals, so that it stands out in the recorded lines of a story.
 
 extension Stage {
     /// Must be called when a host's page says that it leads. No other host may lead or run the job then.
@@ -38,8 +38,28 @@ extension Stage {
         }
     }
 
-    private func report(_ breach: Breach, _ text: String) {
-        breaches.insert(breach)
+    func claim(_ summary: String, _ holds: Bool) {
+        claims.append(Claim(summary: summary, holds: holds))
+    }
+
+    /// Lets time pass until the claim holds, but for at most a minute.
+    func claim(_ summary: String, soon condition: @autoclosure () -> Bool) {
+        claim(summary, run(until: condition()))
+    }
+
+    /// Ends the story with the two claims that every story makes.
+    func finishAct(_ title: String? = nil) -> Act {
+        claim(
+            "at no moment did two hosts lead, and no epoch had two leaders",
+            !violations.contains(.twoLeaders)
+        )
+        claim("no slot has two decrees", !violations.contains(.twoDecrees))
+        diagram.states = hostStates
+        return Act(title: title, diagram: diagram, claims: claims)
+    }
+
+    private func report(_ violation: Violation, _ text: String) {
+        violations.insert(violation)
         log(text)
     }
 }

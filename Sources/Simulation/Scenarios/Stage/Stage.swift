@@ -10,7 +10,7 @@ import Paxos
 /// stories in `Tests/Unit/ElectionTests/testdata` record, and draws it in a diagram for the scenarios.
 final class Stage {
     /// A broken guarantee of safety, which no story may show.
-    enum Breach { case twoDecrees, twoLeaders, twoJobs }
+    enum Violation { case twoDecrees, twoLeaders, twoJobs }
 
     var hosts: [Host] = []
     /// The true time, which no host can read.
@@ -38,7 +38,7 @@ final class Stage {
     var events: [(host: String, event: Event)] = []
     var decrees: [Slot: Decree] = [:]
     var leadersByEpoch: [UInt64: NodeID] = [:]
-    var breaches: Set<Breach> = []
+    var violations: Set<Violation> = []
     /// The kinds of packet that the lines and the diagram leave out.
     var hiddenKinds = PacketKind.routine
 

@@ -67,6 +67,11 @@ struct GlobalHistory {
         slot >= firstSlot && slot <= highestSlot ? chosen[Int(slot - firstSlot)] : nil
     }
 
+    /// Whether the newest decree could grow by so many bytes.
+    func hasRoom(for byteCount: Int, within limits: Limits) -> Bool {
+        (newest?.bytes.count ?? 0) + byteCount <= limits.decreeSizeBudget
+    }
+
     /// The decree that has removed a node, unless the node never was a member or still is one.
     func removal(of node: NodeID) -> Decree? {
         chosen.last { $0.state.member(node) != nil }.flatMap { chosen($0.slot + 1) }

@@ -33,16 +33,4 @@ extension World {
         violation = found
         log(.violation, topic: .violation, "VIOLATED \(found)")
     }
-
-    /// What each host shows and does, for the detail of a violation.
-    var hostSummary: String {
-        hosts.map { "\($0.node): \($0.page.standing) slot=\($0.page.slot), \(activity(of: $0))" }
-            .joined(separator: "; ")
-    }
-
-    private func activity(of host: Host) -> String {
-        if host.isRemoved { return "removed" }
-        if host.staysDown { return "out" }
-        return host.process?.replica.view(at: localTime(on: host.index)).activity ?? "down"
-    }
 }

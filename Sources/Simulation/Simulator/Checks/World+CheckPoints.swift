@@ -99,19 +99,4 @@ extension World {
         default: break
         }
     }
-
-    /// No host warns of copies, contradictions or foreign clusters in a world that has none.
-    private func noFalseAlarm(_ event: Event, on host: Int) {
-        let isFalseAlarm: Bool =
-            switch event {
-            case .olderImage, .olderImageOf, .copied, .chosenTwice, .contradiction, .listsDiffer:
-                true
-            case .otherCluster: !hasSeveralClusters
-            // A founder that has heard nothing since may have been removed, or left out by a recovery.
-            case .foundedBefore: plan.spareCount == 0 && !hasSeveralClusters
-            case .notBlank: !hasLostDisks
-            default: false
-            }
-        if isFalseAlarm { violate(.noFalseAlarm, "\(hosts[host].node): \(event)") }
-    }
 }

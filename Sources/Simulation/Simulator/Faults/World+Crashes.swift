@@ -38,4 +38,13 @@ extension World {
         crash(host, losingPower: true)
         hosts[host].staysDown = true
     }
+
+    /// Breaks the protocol on purpose, so that the profile `canary` can show that the checks notice.
+    mutating func forgetPromises(on host: Int) {
+        guard var record = hosts[host].record else { return }
+        record.promised = .zero
+        record.accepted = nil
+        hosts[host].disk.overwrite(with: record)
+        diskDidChange(on: host)
+    }
 }

@@ -21,9 +21,6 @@ extension World {
         submit(drawCommand(), force: faultPRNG.one(in: 2))
     }
 
-    /// Returns the name of any host, which need not be a member.
-    mutating func drawName() -> String { hosts[faultPRNG.below(plan.hostCount)].node.name }
-
     private mutating func drawCommand() -> Command {
         let kind: CommandKind = faultPRNG.pick(weighted: [
             .remove: 2, .setRole: 2, .setPriority: 1, .replace: 1, .admit: 1, .drain: 2,

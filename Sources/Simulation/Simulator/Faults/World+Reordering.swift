@@ -11,28 +11,6 @@ import Paxos
 //
 //     midRound    n1 ── accept ───▶ n2,  then n1 dies or is cut off
 
-/// The kinds of message that safety depends on.
-enum MessageKind: CaseIterable {
-    case prepare, promise, accept, accepted, decided, release, heartbeat, ack
-
-    init?(_ body: Message.Body) {
-        switch body {
-        case .prepare: self = .prepare
-        case .promise: self = .promise
-        case .accept: self = .accept
-        case .accepted: self = .accepted
-        case .decided: self = .decided
-        case .release: self = .release
-        case .heartbeat: self = .heartbeat
-        case .ack: self = .ack
-        default: return nil
-        }
-    }
-
-    /// Whether such messages flow all the time, even when nothing changes.
-    var isPeriodic: Bool { self == .heartbeat || self == .ack }
-}
-
 /// Holds back the messages of one kind in front of a host, until others have overtaken them.
 struct ReorderBuffer {
     let kind: MessageKind

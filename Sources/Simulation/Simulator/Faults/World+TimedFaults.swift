@@ -70,4 +70,7 @@ extension World {
         let anyHost = faultPRNG.below(plan.hostCount)
         return faultPRNG.one(in: 2) ? leader ?? anyHost : anyHost
     }
+
+    /// Returns the name of any host, which need not be a member.
+    mutating func drawName() -> String { hosts[faultPRNG.below(plan.hostCount)].node.name }
 }

@@ -85,6 +85,18 @@ extension World {
         violate(.gateOpensWithinLease, "\(hosts[host].node) opens the gate after its lease")
     }
 
+    /// Each host that could take over knows the last run of a persistent timer, because it would
+    /// otherwise repeat that run.
+    func votersKnowTimerRuns(of leader: Int) {
+        guard let lastRun = hosts[leader].jobRuntime.files.timerRuns.first else { return }
+        for host in healthyCandidates where host.process?.isStarted == true {
+            if host.jobRuntime.files.timerRuns.contains(where: { $0.time >= lastRun.time }) {
+                continue
+            }
+            violate(.votersKnowTimerRuns, "\(host.node) has missed the last run of the timer")
+        }
+    }
+
     // Only when it should.
 
     /// electd-switch does not start a service that an administrator has stopped.

@@ -42,16 +42,4 @@ extension World {
         guard moves > movesMax else { return }
         violate(.fruitlessMovesAreRare, "a failing job has moved \(moves) times in a minute")
     }
-
-    /// Each host that could take over knows the last run of a persistent timer, because it would
-    /// otherwise repeat that run.
-    func votersKnowTimerRuns(of leader: Int) {
-        guard let lastRun = hosts[leader].jobRuntime.files.timerRuns.first else { return }
-        for host in healthyCandidates where host.process?.isStarted == true {
-            if host.jobRuntime.files.timerRuns.contains(where: { $0.time >= lastRun.time }) {
-                continue
-            }
-            violate(.votersKnowTimerRuns, "\(host.node) has missed the last run of the timer")
-        }
-    }
 }

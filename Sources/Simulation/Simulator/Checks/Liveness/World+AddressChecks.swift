@@ -9,10 +9,14 @@ extension World {
     /// The room that a further address needs in a decree.
     private static let addressBytes = 16
 
+    private var hasRoomForAddress: Bool {
+        history.hasRoom(for: Self.addressBytes, within: plan.limits)
+    }
+
     /// By the end of a world, a decree records the new address of each member that has moved.
     func movedHostsAreWrittenDown() {
         let moved = hosts.filter { !$0.hasFirstAddress }
-        waive(.unwrittenAddress, if: !moved.isEmpty && !decreeHasRoom(for: Self.addressBytes))
+        waive(.unwrittenAddress, if: !moved.isEmpty && !hasRoomForAddress)
         guard !areAddressesInDecree else { return }
         let addresses = moved.map { "\($0.node) is at \($0.address.text)" }
         violate(.movedHostsAreWrittenDown, addresses.joined(separator: ", "))
@@ -20,12 +24,8 @@ extension World {
 
     /// Whether the newest decrees hold every new address that they can be expected to hold.
     var areAddressesInDecree: Bool {
-        guard plan.has(.move), decreeHasRoom(for: Self.addressBytes) else { return true }
+        guard plan.has(.move), hasRoomForAddress else { return true }
         return !hosts.contains(where: lacksAddressInDecree)
-    }
-
-    func decreeHasRoom(for byteCount: Int) -> Bool {
-        (history.newest?.bytes.count ?? 0) + byteCount <= plan.limits.decreeSizeBudget
     }
 
     private func lacksAddressInDecree(_ host: Host) -> Bool {

@@ -28,6 +28,21 @@ extension World {
         )
     }
 
+    /// No host warns of copies, contradictions or foreign clusters in a world that has none.
+    func noFalseAlarm(_ event: Event, on host: Int) {
+        let isFalseAlarm: Bool =
+            switch event {
+            case .olderImage, .olderImageOf, .copied, .chosenTwice, .contradiction, .listsDiffer:
+                true
+            case .otherCluster: !hasSeveralClusters
+            // A founder that has heard nothing since may have been removed, or left out by a recovery.
+            case .foundedBefore: plan.spareCount == 0 && !hasSeveralClusters
+            case .notBlank: !hasLostDisks
+            default: false
+            }
+        if isFalseAlarm { violate(.noFalseAlarm, "\(hosts[host].node): \(event)") }
+    }
+
     /// A host that has met two running copies votes for neither.
     func copiesAreNotCounted(by host: Int, _ transcript: Effects) {
         for envelope in transcript.messages {

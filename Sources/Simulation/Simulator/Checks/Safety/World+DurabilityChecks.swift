@@ -117,13 +117,3 @@ extension Record {
         return accepted.value.slot == slot && accepted.ballot >= ballot
     }
 }
-
-extension Message.Body {
-    /// Whether the message gives a vote or a grant, or asks for one.
-    var takesPartInVoting: Bool {
-        switch self {
-        case .promise, .accepted, .ack, .prepare, .accept, .heartbeat: true
-        default: false
-        }
-    }
-}

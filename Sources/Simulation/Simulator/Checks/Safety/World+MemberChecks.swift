@@ -7,11 +7,6 @@ import RecordFormat
 
 // What every change of the members must respect, in every world.
 
-extension Quorum {
-    /// The fewest voters that survive the failure of one of them.
-    static let smallestFaultTolerantSize = 3
-}
-
 extension World {
     /// Checks the members of a newly chosen decree. A command may do more than an automatic change, and a
     /// forced one may do more still.
@@ -73,18 +68,5 @@ extension World {
             return
         }
         violate(.majoritiesCanLead, "by slot \(new.slot), only \(new.leader) is up and may lead")
-    }
-
-    /// Every voter supports the protocol version of the newest decree.
-    func votersSpeakTheVersion(in cluster: Int) {
-        guard plan.has(.upgrade), let newest = histories[cluster].newest else { return }
-        let version = newest.state.settings.protocolVersion
-        for host in hosts
-        where newest.quorum.contains(host.node) && !host.protocolVersions.contains(version) {
-            violate(
-                .votersSpeakTheVersion,
-                "slot \(newest.slot) has version \(version), \(host.node) speaks \(host.protocolVersions)"
-            )
-        }
     }
 }

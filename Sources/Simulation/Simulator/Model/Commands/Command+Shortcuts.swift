@@ -3,7 +3,7 @@
 import Election
 import Paxos
 
-// The changes of a member that simulated operators and programs submit most often.
+// Shortcuts for building the commands that simulated operators and programs submit most often.
 
 extension Command {
     static func setLabel(_ key: String, to value: String, of node: NodeID) -> Command {
@@ -16,8 +16,12 @@ extension Command {
     }
 }
 
-extension MemberEntry {
-    /// The priority of a member that has not set one, and a priority that is preferred to it.
-    static let defaultPriority = MemberEntry(id: .nobody).priority
-    static let highPriority = defaultPriority * 2
+/// The numbers by which a `SettingsChange` holds its values.
+enum SettingValue {
+    static let off: UInt32 = 0
+    static let on: UInt32 = 1
+
+    static func flag(_ isOn: Bool) -> UInt32 { isOn ? on : off }
+
+    static func duration(_ span: Span) -> UInt32 { UInt32(span.millisecondsUp) }
 }

@@ -96,6 +96,17 @@ struct Host {
     /// Whether the daemon is still writing its record at the start, and so has no replica yet.
     var isStarting: Bool { process?.isStarted == false }
 
+    /// What the host shows and does at this moment, for the detail of a violation.
+    func summary(at now: Moment) -> String {
+        "\(node): \(page.standing) slot=\(page.slot), \(activity(at: now))"
+    }
+
+    private func activity(at now: Moment) -> String {
+        if isRemoved { return "removed" }
+        if staysDown { return "out" }
+        return process?.replica.view(at: clock.reading(at: now)).activity ?? "down"
+    }
+
     /// Ends the daemon. The real one keeps its files up to date; here they are written only now.
     mutating func endProcess() {
         guard let exiting = process else { return }

@@ -99,15 +99,6 @@ extension World {
         if losingPower { reboot(host) }
     }
 
-    /// Breaks the protocol on purpose, so that the profile `canary` can show that the checks notice.
-    private mutating func forgetPromises(on host: Int) {
-        guard var record = hosts[host].record else { return }
-        record.promised = .zero
-        record.accepted = nil
-        hosts[host].disk.overwrite(with: record)
-        diskDidChange(on: host)
-    }
-
     /// Discards everything that the host had only in memory.
     private mutating func reboot(_ host: Int) {
         hosts[host].bootCount += 1

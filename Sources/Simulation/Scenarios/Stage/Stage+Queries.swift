@@ -3,27 +3,9 @@
 import Election
 import Paxos
 
-// The interface for scenarios and tests, which play commands and then make claims about the result.
+// What scenarios and tests can ask about the state of a stage.
 
 extension Stage {
-    /// Plays these commands as a preparation, and then begins the diagram.
-    convenience init(_ commands: String...) {
-        self.init()
-        hiddenKinds.formUnion([.canvass, .join])
-        for command in commands { run(command) }
-        beginDiagram()
-        clearLog()
-    }
-
-    /// Plays commands that are part of the source code, so that a wrong one is a programming error.
-    func run(_ commands: String...) {
-        for command in commands {
-            do { try play(command) } catch { preconditionFailure("\(command): \(error)") }
-        }
-    }
-
-    // Questions.
-
     subscript(label: String) -> Host {
         guard let host = host(label) else { preconditionFailure("no host \(label) in this story") }
         return host
@@ -68,30 +50,5 @@ extension Stage {
 
     func hasCeasedToLead(_ label: String) -> Bool {
         events.contains { host, event in if case .ceased = event { host == label } else { false } }
-    }
-
-    /// Whether any of the `lines` contains this text, for the tests of what operators get to read.
-    func tells(_ text: String) -> Bool { lines.contains { $0.contains(text) } }
-
-    // Claims.
-
-    func claim(_ summary: String, _ holds: Bool) {
-        claims.append(Claim(summary: summary, holds: holds))
-    }
-
-    /// Lets time pass until the claim holds, but for at most a minute.
-    func claim(_ summary: String, soon condition: @autoclosure () -> Bool) {
-        claim(summary, run(until: condition()))
-    }
-
-    /// Ends the story with the two claims that every story makes.
-    func finishAct(_ title: String? = nil) -> Act {
-        claim(
-            "at no moment did two hosts lead, and no epoch had two leaders",
-            !breaches.contains(.twoLeaders)
-        )
-        claim("no slot has two decrees", !breaches.contains(.twoDecrees))
-        diagram.states = hostStates
-        return Act(title: title, diagram: diagram, claims: claims)
     }
 }

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Paxos
+
+// How long the hosts may take to agree on a leader once the faults are over.
+
+extension World {
+    /// The time that the hosts may need to agree once the faults are over.
+    var electionBound: Span {
+        // Where the network is too slow, several attempts fail before the leader asks for a longer lease.
+        let attempts = plan.profile == .far ? 6 : 1
+        // A promise, an Accept and the decree may each have to cross a narrow link.
+        let transfers = plan.decreeTransferTime * 3
+        return longestElectionAttempt * attempts + longestReconnection + transfers
+    }
+
+    private var longestElectionAttempt: Span {
+        let roundTrip = plan.longestRoundTrip
+        let sync = plan.syncTime.upperBound
+        // A hold-off, a lease, and two more leases because paths were cut.
+        var time = plan.lease * 4
+        // The canvass, the Prepare, the Accept, a recovered value and the first heartbeat.
+        time += roundTrip * 7
+        time += sync * 8
+        // Each host waits for the turns of those before it in the order of succession.
+        let turn: Span = roundTrip * 2 + sync * 4
+        time += max(turn, .milliseconds(5)) * plan.hostCount
+        // A voter that has granted the longer lease for a restart serves no other host for as long, and
+        // again after its own start.
+        if plan.has(.stop) { time += plan.restartGrace * 5 / 2 }
+        return time
+    }
+
+    private var longestReconnection: Span {
+        // A session is suspected once a second, and a request is repeated after half a second at most.
+        let timeToReplaceSession = Span.milliseconds(1500)
+        // The half-open handshakes of old processes delay new ones.
+        let halfOpenTimeout = Span.seconds(6)
+        var time = timeToReplaceSession
+        if plan.usesRealSessions { time += halfOpenTimeout }
+        // The others find a host that has moved only when it replaces its own sessions.
+        if plan.has(.move) { time += timeToReplaceSession }
+        return time
+    }
+
+    /// A host that meets a survivor just after a pause cannot tell how old its queued messages are. It
+    /// abstains for ten seconds or five leases, and then gives way (R25, recovery).
+    var isAnyHostAboutToGiveWay: Bool {
+        // Both times are added up here, with a margin for slow clocks and for the meeting itself.
+        let longestAbstention: Span = plan.lease * 8 + .seconds(13)
+        guard hasSeveralClusters, now < timeline.faultsEndedAt + longestAbstention else {
+            return false
+        }
+        return hosts.contains {
+            $0.process?.replica.view(at: localTime(on: $0.index)).abstains == true
+        }
+    }
+}
