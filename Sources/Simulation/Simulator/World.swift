@@ -115,7 +115,7 @@ struct World {
         }
         if plan.has(.upgrade) { installMixedReleases() }
         if plan.profile == .slewed {
-            for host in hosts.indices { hosts[host].runsFirstRelease = faultPRNG.one(in: 2) }
+            for host in hosts.indices { hosts[host].runsFirstRelease = faultPRNG.flipCoin() }
         }
     }
 

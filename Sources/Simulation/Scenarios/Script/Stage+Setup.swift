@@ -9,6 +9,8 @@ import Paxos
 extension Stage {
     /// `founded` lets the story begin at this time, by which the founders have a leader.
     private static let bootstrapEnd = Instant.zero + .milliseconds(200)
+    /// The heartbeat is this fraction of the lease, as in electd's default settings.
+    private static let heartbeatsPerLease: UInt32 = 5
     private static let ephemeralLabel = Label(key: ForgetAfter.label, value: "5s")
 
     func play(_ verb: SetupVerb, _ words: inout ScriptWords) throws(ScriptError) {
@@ -55,7 +57,7 @@ extension Stage {
         for word in words {
             if case ("lease", let value)? = ScriptWords.halves(of: word, around: "=") {
                 settings.leaseMilliseconds = UInt32(try ScriptWords.span(value).millisecondsUp)
-                settings.heartbeatMilliseconds = settings.leaseMilliseconds / 5
+                settings.heartbeatMilliseconds = settings.leaseMilliseconds / Self.heartbeatsPerLease
             } else {
                 founders.append(try entry(word))
             }

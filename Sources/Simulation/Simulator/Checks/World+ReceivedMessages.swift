@@ -53,7 +53,7 @@ extension World {
         let time = localTime(on: host)
         if let index = process.knownRuns.firstIndex(where: { $0.node == sender }) {
             if process.knownRuns[index].meet(hello.run, sessionStart: sessionStart, at: time) {
-                process.knownRuns[index].copiedUntil = time + max(plan.lease * 2, .seconds(1))
+                process.knownRuns[index].copiedUntil = time + plan.copyDistrustTime
                 copyToReport = sender
             }
         } else {

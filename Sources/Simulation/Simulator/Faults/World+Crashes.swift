@@ -18,11 +18,11 @@ extension World {
     mutating func crashAndRestart(_ host: Int, losingPower: Bool) {
         guard hosts[host].process != nil else { return }
         crash(host, losingPower: losingPower)
-        scheduleStart(of: host, within: plan.lease * 4)
+        scheduleStart(of: host, within: plan.longestDowntime)
     }
 
     mutating func crashAndRestartAllHosts() {
-        let losesPower = plan.has(.power) && faultPRNG.one(in: 2)
+        let losesPower = plan.has(.power) && faultPRNG.flipCoin()
         for host in hosts.indices { crashAndRestart(host, losingPower: losesPower) }
     }
 

@@ -31,7 +31,7 @@ extension World {
         hosts[copy].member = source.member
         hosts[copy].record = source.record
         installCopy(of: source.disk, on: copy)
-        scheduleStart(of: copy, within: plan.lease * 4)
+        scheduleStart(of: copy, within: plan.longestDowntime)
     }
 
     /// Takes an image of the host's disk, or restores the image that an earlier call has taken.
@@ -47,7 +47,7 @@ extension World {
         installCopy(of: image.disk, on: host)
         diskDidChange(on: host)
         log(.rollback, on: host, "AN OLDER IMAGE IS PUT BACK")
-        scheduleStart(of: host, within: plan.lease * 4)
+        scheduleStart(of: host, within: plan.longestDowntime)
     }
 
     private mutating func installCopy(of disk: SimulatedDisk, on host: Int) {

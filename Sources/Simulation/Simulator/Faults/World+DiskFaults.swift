@@ -13,18 +13,18 @@ extension World {
         var duration = diskPRNG.pick(plan.syncTime)
         if let recurringFault { duration += recurringFault.syncDelay(on: host) }
         guard injectsFaults else { return (duration, fails: false) }
-        if plan.has(.slowSync), diskPRNG.one(in: 20),
+        if plan.has(.slowSync), diskPRNG.one(in: FaultOdds.slowSync),
             tryInject(.slowSync, on: host, "a sync takes long")
         {
             duration += diskPRNG.pickLogUniform(plan.lease / 20...plan.lease * 3)
         }
-        if plan.has(.hangingSync), diskPRNG.one(in: 80),
+        if plan.has(.hangingSync), diskPRNG.one(in: FaultOdds.hangingSync),
             tryInject(.hangingSync, on: host, "until the faults are over")
         {
             return nil
         }
         let fails =
-            plan.has(.failedSync) && diskPRNG.one(in: 60)
+            plan.has(.failedSync) && diskPRNG.one(in: FaultOdds.failedSync)
             && tryInject(.failedSync, on: host, "a sync will fail")
         return (duration, fails)
     }
@@ -54,7 +54,7 @@ extension World {
             for side in RecordSide.allCases { hosts[host].disk.flipRandomBit(in: side, &faultPRNG) }
             return log(.bothCopiesRot, on: host, "BOTH COPIES ROT")
         }
-        let damagesA = a == b ? faultPRNG.one(in: 2) : a < b
+        let damagesA = a == b ? faultPRNG.flipCoin() : a < b
         let side: RecordSide = damagesA ? .a : .b
         hosts[host].disk.flipRandomBit(in: side, &faultPRNG)
         log(.oneCopyRots, on: host, "COPY \(side) ROTS")
@@ -65,10 +65,10 @@ extension World {
         guard history.newest != nil, !isReservedForCopy(host), !hosts[host].isStarting,
             mayLoseDisk(host)
         else { return }
-        crash(host, losingPower: faultPRNG.one(in: 2))
+        crash(host, losingPower: faultPRNG.flipCoin())
         createIdentity(on: host)
         log(.diskLost, on: host, detail: hosts[host].incarnation, "DISK LOST, a new identity")
-        scheduleStart(of: host, within: plan.lease * 4)
+        scheduleStart(of: host, within: plan.longestDowntime)
     }
 
     /// Whether the plan lets a fault destroy the record of this host now.

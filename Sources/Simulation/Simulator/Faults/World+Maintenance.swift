@@ -35,7 +35,7 @@ extension World {
                 stepCount.isMultiple(of: 2) ? hosts.firstIndex { $0.node == member.id } : nil
             if areLossesNoticed { submit(.remove(name: name), to: ownHost ?? leader) }
         case .pause:
-            let duration = plan.lease * 2
+            let duration = plan.longestElectionPause
             submit(.pause(milliseconds: UInt64(duration.wholeMilliseconds)), to: leader)
         case .fillDecree: fillDecree(state, withLabelsOf: member, leader: leader)
         }

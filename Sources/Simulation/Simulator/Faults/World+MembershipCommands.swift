@@ -17,8 +17,8 @@ extension World {
     private enum MemberEdit { case remove, togglePriority, makeWitness, toggleVote }
 
     mutating func submitRandomRequest() {
-        if faultPRNG.one(in: 2) { return submitRandomMemberList() }
-        submit(drawCommand(), force: faultPRNG.one(in: 2))
+        if faultPRNG.flipCoin() { return submitRandomMemberList() }
+        submit(drawCommand(), force: faultPRNG.flipCoin())
     }
 
     private mutating func drawCommand() -> Command {
@@ -38,11 +38,11 @@ extension World {
             let raised = MemberEntry.defaultPriority * 3 / 2
             return .set(name: drawName(), MemberChange(priority: faultPRNG.one(in: 3) ? 0 : raised))
         case .replace: return .replace(name: drawName(), by: drawName())
-        case .admit: return .admit(name: drawName(), role: faultPRNG.one(in: 2) ? .voter : .witness)
+        case .admit: return .admit(name: drawName(), role: faultPRNG.flipCoin() ? .voter : .witness)
         case .drain: return .drain(name: drawName())
         case .undrain: return .undrain(name: drawName())
         case .pause:
-            let longest = (plan.lease * 2).wholeMilliseconds
+            let longest = plan.longestElectionPause.wholeMilliseconds
             return .pause(milliseconds: UInt64(faultPRNG.pick(1...longest)))
         case .resume: return .resume
         case .setLabels: return drawLabelChange()
@@ -70,7 +70,7 @@ extension World {
         let second = HostAddress(host: owner, number: faultPRNG.below(HostAddress.countPerHost))
         var addresses = [first]
         if second != first {
-            addresses = faultPRNG.one(in: 2) ? [second, first] : [first, second]
+            addresses = faultPRNG.flipCoin() ? [second, first] : [first, second]
         }
         return .set(name: hosts[host].node.name, MemberChange(addresses: addresses.map(\.text)))
     }
@@ -114,7 +114,7 @@ extension World {
         } else if let index = members.firstIndex(where: { $0.id.name == host.node.name }) {
             members[index].id = host.node
         } else {
-            var member = MemberEntry(id: host.node, role: faultPRNG.one(in: 2) ? .voter : .observer)
+            var member = MemberEntry(id: host.node, role: faultPRNG.flipCoin() ? .voter : .observer)
             member.addresses = host.member.addresses
             members.append(member)
         }

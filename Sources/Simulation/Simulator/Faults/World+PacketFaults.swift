@@ -17,10 +17,10 @@ extension World {
         }
         for _ in 0..<copyCount {
             var delay = networkPRNG.pick(plan.packetDelay)
-            if plan.has(.delay), networkPRNG.one(in: 50), tryInject(.delay, into: packet) {
-                delay += networkPRNG.pickLogUniform(plan.lease / 50...plan.lease * 5)
+            if plan.has(.delay), networkPRNG.one(in: FaultOdds.delay), tryInject(.delay, into: packet) {
+                delay += networkPRNG.pickLogUniform(plan.shortestStall...plan.lease * 5)
             }
-            if plan.has(.damage), networkPRNG.one(in: 40), tryInject(.damage, into: packet) {
+            if plan.has(.damage), networkPRNG.one(in: FaultOdds.damage), tryInject(.damage, into: packet) {
                 propagate(damaged(packet), delay: delay)
             } else {
                 propagate(packet, delay: delay)
@@ -48,7 +48,7 @@ extension World {
     }
 
     private mutating func damage(_ bytes: inout [UInt8]) -> Packet.Damage {
-        if networkPRNG.one(in: 2) {
+        if networkPRNG.flipCoin() {
             bytes.removeLast(networkPRNG.pick(1...bytes.count))
             return .truncated
         }
@@ -66,7 +66,7 @@ extension World {
         } else {
             capturedPackets[networkPRNG.below(Self.captureCapacity)] = packet
         }
-        guard networkPRNG.one(in: 20),
+        guard networkPRNG.one(in: FaultOdds.replay),
             tryInject(.replay, on: packet.from, "a recorded datagram is sent again")
         else { return }
         var replayed = networkPRNG.pick(from: capturedPackets)
@@ -83,7 +83,7 @@ extension World {
         log(.replay, on: replayed.from, detail: replayed.to, "REPLAYED: \(replayed)")
         propagate(
             replayed,
-            delay: networkPRNG.pickLogUniform(plan.packetDelay.lowerBound...plan.lease * 4)
+            delay: networkPRNG.pickLogUniform(plan.packetDelay.lowerBound...plan.longestStall)
         )
     }
 }

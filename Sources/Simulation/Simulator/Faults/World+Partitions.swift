@@ -27,7 +27,7 @@ extension World {
         case .allToHost: return allHosts.map { NetworkPath(from: $0, to: host) }
         case .isolatedHost: return NetworkPath.between(host, and: allHosts)
         case .twoSides:
-            let sides = allHosts.map { _ in faultPRNG.one(in: 2) }
+            let sides = allHosts.map { _ in faultPRNG.flipCoin() }
             return allHosts.flatMap { from in
                 allHosts.filter { sides[$0] != sides[from] }.map { NetworkPath(from: from, to: $0) }
             }

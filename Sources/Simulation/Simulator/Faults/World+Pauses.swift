@@ -12,7 +12,7 @@ extension World {
         guard let process = hosts[host].process, !process.isPaused else { return }
         log(.paused, on: host, "IS PAUSED")
         process.isPaused = true
-        let duration = faultPRNG.pickLogUniform(plan.lease / 50...plan.lease * 4)
+        let duration = faultPRNG.pickLogUniform(plan.shortestStall...plan.longestStall)
         schedule(.resumeDaemon(host: host, run: process.run), after: duration)
     }
 
@@ -28,7 +28,7 @@ extension World {
         if let effects = process.pendingEffects.take() { perform(effects, on: host) }
         wake(.daemon, on: host)
         // A real daemon may notice its expired timer before or after the waiting packets.
-        var handlesTimerFirst = stepPRNG.one(in: 2)
+        var handlesTimerFirst = stepPRNG.flipCoin()
         for input in inbox {
             guard hosts[host].process === process, violation == nil else { return }
             if handlesTimerFirst, let deadline = process.deadline, deadline <= localTime(on: host) {

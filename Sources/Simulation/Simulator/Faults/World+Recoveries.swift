@@ -27,7 +27,7 @@ extension World {
             !hosts[host].isStarting, !hosts[host].staysDown, !hosts[host].isRemoved,
             !plan.leavesRecoveryToTrial
         else { return }
-        if faultPRNG.one(in: 2) { loseMajority(sparing: host) }
+        if faultPRNG.flipCoin() { loseMajority(sparing: host) }
         runRecoverCommand(on: host)
     }
 
@@ -50,7 +50,7 @@ extension World {
             let decided = record.decided
         else { return }
         let keptNames = decided.state.members
-            .filter { $0.id != record.node && faultPRNG.one(in: 2) }
+            .filter { $0.id != record.node && faultPRNG.flipCoin() }
             .map(\.id.name)
         let wallClock = drawWallClock()
         let root: Decree
@@ -86,7 +86,7 @@ extension World {
     /// The time since 1970 as the survivor's wall clock shows it, which is wrong in half of the cases.
     private mutating func drawWallClock() -> Span {
         let correct = Self.wallClockStart + now.elapsed
-        if faultPRNG.one(in: 2) { return correct }
+        if faultPRNG.flipCoin() { return correct }
         let limit = Self.wallClockErrorUnitsMax
         let units: Int = faultPRNG.pick((1 - limit)...limit)
         return correct + Self.wallClockErrorUnit * units

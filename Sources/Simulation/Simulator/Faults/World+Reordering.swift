@@ -48,8 +48,8 @@ extension World {
         let buffer = ReorderBuffer(
             kind: kind,
             senders: hosts.indices.filter { _ in !prng.one(in: 4) },
-            overtakesLeft: prng.one(in: 2) ? 1 : prng.pickLogUniform(1...32),
-            deadline: now + prng.pickLogUniform(plan.lease / 4...plan.lease * 4)
+            overtakesLeft: prng.flipCoin() ? 1 : prng.pickLogUniform(1...32),
+            deadline: now + prng.pickLogUniform(plan.lease / 4...plan.longestStall)
         )
         hosts[host].reorderBuffers.append(buffer)
         queue.schedule(.releaseHeldPackets(host: host), at: buffer.deadline)
@@ -93,8 +93,8 @@ extension World {
         else {
             return
         }
-        let duration = prng.pickLogUniform(plan.lease / 4...plan.lease * 4)
-        if prng.one(in: 2) {
+        let duration = prng.pickLogUniform(plan.lease / 4...plan.longestStall)
+        if prng.flipCoin() {
             schedule(.killDaemon(host: host, downtime: duration), after: .zero)
         } else {
             let peers = otherHosts(than: host).filter { _ in !prng.one(in: 4) }

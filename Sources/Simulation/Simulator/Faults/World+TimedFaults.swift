@@ -41,7 +41,7 @@ extension World {
         case .recovery: recoverSurvivor(host)
         case .upgrade: upgrade(host)
         case .readiness: toggleReadiness(of: host)
-        case .transfer: submit(.transfer(to: faultPRNG.one(in: 2) ? drawName() : nil))
+        case .transfer: submit(.transfer(to: faultPRNG.flipCoin() ? drawName() : nil))
         case .stop: stopOrRestartDaemon(on: host)
         case .membership: submitRandomRequest()
         case .turnover: takeHostAway(host)
@@ -68,7 +68,7 @@ extension World {
     /// Returns any host, but in half of the cases the leader, because its faults matter most.
     mutating func drawVictim() -> Int {
         let anyHost = faultPRNG.below(plan.hostCount)
-        return faultPRNG.one(in: 2) ? leader ?? anyHost : anyHost
+        return faultPRNG.flipCoin() ? leader ?? anyHost : anyHost
     }
 
     /// Returns the name of any host, which need not be a member.

@@ -38,7 +38,7 @@ extension World {
             return
         }
         let isForGood = !faultPRNG.one(in: 4) && canSpare(host)
-        let stopsCleanly = faultPRNG.one(in: 2) && !process.isPaused && isForGood
+        let stopsCleanly = faultPRNG.flipCoin() && !process.isPaused && isForGood
         if isForGood {
             hosts[host].staysDown = true
             log(.leavesForGood, on: host, "LEAVES FOR GOOD")

@@ -36,7 +36,7 @@ extension World {
     mutating func readLeasePages() {
         readersNeverBothHold()
         for host in hosts.indices where leads(host) {
-            guard let decree = hosts[host].page.decree, clientPRNG.one(in: 2) else { continue }
+            guard let decree = hosts[host].page.decree, clientPRNG.flipCoin() else { continue }
             let write = FencedWrite(
                 host: host,
                 incarnation: hosts[host].incarnation,
@@ -44,7 +44,7 @@ extension World {
                 cluster: clusterIndex(of: decree)
             )
             let shortestDelay = plan.packetDelay.lowerBound
-            let longestDelay = max(shortestDelay, plan.lease * 4)
+            let longestDelay = max(shortestDelay, plan.longestStall)
             schedule(.fencedWrite(write), after: clientPRNG.pickLogUniform(shortestDelay...longestDelay))
         }
         schedule(.readLeasePages, after: clientPRNG.pick(plan.lease / 4...plan.lease))

@@ -61,7 +61,7 @@ package struct ClusterShape: Sendable {
         self.syncTime = syncTime
         self.lossPPM = lossPPM
         self.lease = lease
-        heartbeat = .milliseconds(lease.millisecondsUp / 5)
+        heartbeat = .milliseconds(lease.millisecondsUp / Int64(Plan.heartbeatsPerLease))
     }
 
     package var margin: JobMargin {

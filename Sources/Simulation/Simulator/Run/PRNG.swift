@@ -65,6 +65,8 @@ struct PRNG: RandomNumberGenerator {
 
     mutating func one(in count: Int) -> Bool { below(count) == 0 }
 
+    mutating func flipCoin() -> Bool { one(in: 2) }
+
     /// A chance of zero draws no number.
     mutating func chance(ppm: Int) -> Bool { ppm > 0 && below(1_000_000) < ppm }
 

@@ -47,7 +47,7 @@ extension World {
 
     /// In half of the worlds a minority of the voters stays down, because a majority must be enough.
     private mutating func keepMinorityDown() {
-        guard plan.spareCount == 0, !hasLostDisks, !plan.has(.recovery), faultPRNG.one(in: 2),
+        guard plan.spareCount == 0, !hasLostDisks, !plan.has(.recovery), faultPRNG.flipCoin(),
             let quorum = history.newest?.quorum
         else { return }
         let minorityCount = quorum.voters.count - quorum.needed

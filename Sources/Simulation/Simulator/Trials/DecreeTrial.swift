@@ -11,21 +11,6 @@ struct DecreeTrial {
     let jobRestartCount: Int
 }
 
-extension Plan {
-    /// The time in which a decree must get through the narrow links; zero without such links. It allows
-    /// for sending all fragments three times at the slowest pace.
-    var decreeTransferTime: Span {
-        guard !narrowLinks.isEmpty else { return .zero }
-        let bytesPerFragment = 1000
-        let fragmentsWithoutLabels = 3
-        let attempts = 3
-        let slowestPace = Span.milliseconds(64)
-        let labelBytes = founderEntries.flatMap(\.labels).reduce(0) { $0 + $1.value.utf8.count }
-        let fragmentCount = labelBytes / bytesPerFragment + fragmentsWithoutLabels
-        return slowestPace * (fragmentCount * attempts)
-    }
-}
-
 extension World {
     /// Requests the decree, and returns whether it did. That happens at most once in a world.
     mutating func beginDecreeTrial() -> Bool {

@@ -40,11 +40,8 @@ struct RecoveryTrial {
 extension World {
     private static let mistakenRestartsMax = 3
 
-    /// The time without a leader after which a host no longer waits for an election (R25).
-    var longOutage: Span { max(plan.lease * 5, .seconds(10)) }
-
     /// A time that is a long outage even on the slowest clock.
-    private var certainLongOutage: Span { longOutage * 5 / 4 }
+    private var certainLongOutage: Span { plan.longOutage.withClockMargin }
 
     private var roundDuration: Span { electionBound + plan.lease * 3 }
 
@@ -60,7 +57,7 @@ extension World {
         guard voters.count >= Quorum.smallestFaultTolerantSize,
             let survivor = voters.randomElement(using: &faultPRNG)
         else { return }
-        let kind: RecoveryTrial.Kind = faultPRNG.one(in: 2) ? .mistaken : .lostMajority
+        let kind: RecoveryTrial.Kind = faultPRNG.flipCoin() ? .mistaken : .lostMajority
         if plan.pausesMajorityInTrial, let leader {
             // Only a survivor that has led leaves heartbeats in the sockets of the others.
             pause(members, except: leader, stopsClocks: false, newest: newest)
@@ -82,7 +79,7 @@ extension World {
             return
         }
         var trial = trial
-        trial.waitsUntil = now + longOutage.onFastestClock
+        trial.waitsUntil = now + plan.longOutage.onFastestClock
         begin(trial, firstRoundAfter: roundDuration)
     }
 
@@ -152,7 +149,7 @@ extension World {
             log(.absence, on: host, "RETURNS")
             schedule(
                 .startDaemon(host: host),
-                after: faultPRNG.pickLogUniform(.milliseconds(1)...plan.lease)
+                after: faultPRNG.pickLogUniform(Self.quickestRestart...plan.lease)
             )
         }
         schedule(.recoveryTrialRound, after: roundDuration)

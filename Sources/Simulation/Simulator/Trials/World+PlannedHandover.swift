@@ -17,9 +17,9 @@ extension World {
         let preferred = prng.pick(from: otherHosts(than: former))
         let formerName = hosts[former].node.name
         // While a job stops, all hosts usually confirm the decree, so half of the worlds have no job.
-        if prng.one(in: 2) {
+        if prng.flipCoin() {
             submit(.settings([.jobs: SettingValue.off]), to: former)
-            advance(by: plan.lease * 2)
+            advance(by: plan.handoverTime)
         }
         submit(.setPriority(MemberEntry.highPriority, of: hosts[preferred].node), to: former)
         advance(by: plan.heartbeat / 4)
@@ -34,14 +34,14 @@ extension World {
         submit(.settings([.jobs: SettingValue.on]), to: preferred)
         submit(.undrain(name: formerName), to: preferred)
         submit(.setPriority(MemberEntry.defaultPriority, of: hosts[preferred].node), to: preferred)
-        advance(by: plan.lease * 2)
+        advance(by: plan.handoverTime)
     }
 
     /// Transfers the leadership away from a job that submits a command while it stops.
     mutating func playHandoverOfBusyJob() {
         guard violation == nil, let former = leader else { return }
         submit(.transfer(to: nil))
-        advance(by: plan.lease * 2)
+        advance(by: plan.handoverTime)
         stoppingJobIsServed(on: former)
     }
 

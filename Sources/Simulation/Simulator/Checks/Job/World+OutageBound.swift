@@ -11,7 +11,7 @@ import Placement
 
 extension World {
     /// After the faults, each step of a unit takes less than a second.
-    private static let timeToStopAndStartUnits = Span.seconds(5)
+    static let timeToStopAndStartUnits = Span.seconds(5)
     /// The back-off after an aborted hand-over doubles within this range.
     private static let abortBackoffs = Span.seconds(2)...Span.minutes(1)
     /// The wait before a move to a host that has failed before, and its limit if it doubles.
@@ -62,7 +62,7 @@ extension World {
                 JobTimeout.switchReport + max(jobSetup.moveAfter, toleratedOutage(roundTrip: .zero))
             case .silentSystemd: JobTimeout.systemd + jobSetup.holdLimit
             }
-        return timeToNotice + plan.lease * 2
+        return timeToNotice + plan.handoverTime
     }
 
     /// Notes an aborted hand-over if the random faults can have caused it. A wait that began during

@@ -25,7 +25,7 @@ extension World {
         else { return jobHistory.incompleteSince = nil }
         let since = jobHistory.incompleteSince ?? now
         jobHistory.incompleteSince = since
-        let timeToHandOver: Span = plan.lease * 2 + .seconds(5)
+        let timeToHandOver: Span = plan.handoverTime + Self.timeToStopAndStartUnits
         if now - since > timeToHandOver {
             violate(.lostUnitsReturn, "\(hosts[leader].node) keeps the job without its address")
         }

@@ -85,8 +85,7 @@ extension World {
         let age = (now - outdatedAt) + timeLeft
         let lease =
             history.chosen.dropFirst(slotCount - 1).map(\.state.settings.lease).max() ?? .zero
-        // The extra quarter allows for one clock that is a tenth fast, and another that is a tenth slow.
-        guard age > lease * 5 / 4 + plan.packetDelay.upperBound else { return }
+        guard age > lease.withClockMargin + plan.packetDelay.upperBound else { return }
         violate(
             .currentListsAreFresh,
             "\(hosts[host].node) takes slot \(decree.slot) for current until "

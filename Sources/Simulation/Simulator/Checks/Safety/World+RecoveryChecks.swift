@@ -67,7 +67,7 @@ extension World {
         if waive(.onlySurvivor, if: !hasCandidate) { return }
         // R25 waits only `longOutage` for a new leader, and slow disks can delay the election for longer.
         let isLeaderless = !trial.others.contains { hosts[$0].node == history.newest?.leader }
-        let hasSlowDisks = plan.syncTime.upperBound > max(plan.lease, longOutage / 20)
+        let hasSlowDisks = plan.syncTime.upperBound > max(plan.lease, plan.longOutage / 20)
         if waive(.slowFailover, if: isLeaderless && hasSlowDisks && !gaveWayEarly) { return }
         violate(
             .mistakesStopNoMajority,

@@ -27,7 +27,7 @@ extension World {
     mutating func installBadRelease() {
         for host in hosts.indices { breakJob(on: host) }
         var duration = BadRelease.usualDuration
-        if jobSetup.usesUnits, faultPRNG.one(in: 2) {
+        if jobSetup.usesUnits, faultPRNG.flipCoin() {
             // This rollback comes at about the time of the first moves.
             duration = faultPRNG.pick(jobSetup.moveAfter / 2...jobSetup.moveAfter * 3)
         }

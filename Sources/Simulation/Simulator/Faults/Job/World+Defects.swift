@@ -35,7 +35,7 @@ extension World {
 
     mutating func addLastingFaults() {
         if jobSetup.has(.badRelease) { return installBadRelease() }
-        if jobSetup.has(.twoChecks), !jobSetup.ready.isStrict, faultPRNG.one(in: 2) {
+        if jobSetup.has(.twoChecks), !jobSetup.ready.isStrict, faultPRNG.flipCoin() {
             for host in hosts { host.jobRuntime.isSecondCheckFailing = true }
         }
         let host = drawVictim()

@@ -15,8 +15,8 @@ extension World {
     private static let watchdogTimeout = Span.seconds(2)
 
     mutating func disturbJobProcess(on host: Int, for duration: Span) {
-        if jobSetup.has(.livenessProbe), faultPRNG.one(in: 2) { return terminateProgram(on: host) }
-        if jobSetup.has(.program), faultPRNG.one(in: 2) { return deployProgram() }
+        if jobSetup.has(.livenessProbe), faultPRNG.flipCoin() { return terminateProgram(on: host) }
+        if jobSetup.has(.program), faultPRNG.flipCoin() { return deployProgram() }
         let process = faultPRNG.pick(
             from: jobSetup.processes.filter { $0 != .daemon && $0 != .systemd }
         )
@@ -29,7 +29,7 @@ extension World {
             stall(process, on: host, for: min(duration, Self.watchdogTimeout))
         } else {
             if process == .program { abandonVirtualIP(on: host) }
-            kill(process, on: host, for: faultPRNG.one(in: 2) ? Self.processRestartDelay : duration)
+            kill(process, on: host, for: faultPRNG.flipCoin() ? Self.processRestartDelay : duration)
         }
     }
 
@@ -56,19 +56,19 @@ extension World {
     /// Lets a process die or stall before its next action, and returns whether it did. For the daemon,
     /// the caller carries out the crash.
     mutating func tryInterrupt(_ process: JobProcess, on host: Int, by fault: Fault) -> Bool {
-        guard injectsFaults, plan.profile == .jobs, plan.has(fault), jobPRNG.one(in: 30),
+        guard injectsFaults, plan.profile == .jobs, plan.has(fault), jobPRNG.one(in: FaultOdds.interruptedAction),
             mayFail(process, on: host),
             tryInject(fault, on: host, "the \(process), before its next action")
         else { return false }
         guard process != .daemon else { return true }
-        if jobPRNG.one(in: 2) {
+        if jobPRNG.flipCoin() {
             stall(
                 process,
                 on: host,
                 for: jobPRNG.pickLogUniform(Self.shortestJobFault...Self.watchdogTimeout)
             )
             // If the daemon pauses too, the lease may end before that action.
-            if jobPRNG.one(in: 2), hosts[host].process?.isStarted == true { pauseDaemon(on: host) }
+            if jobPRNG.flipCoin(), hosts[host].process?.isStarted == true { pauseDaemon(on: host) }
         } else {
             kill(process, on: host, for: Self.processRestartDelay)
         }

@@ -32,7 +32,7 @@ extension World {
         else { return }
         jobHistory.protectedHost = host
         let longest = toleratedOutage(roundTrip: plan.longestRoundTrip).onFastestClock
-        let duration = faultPRNG.one(in: 2) ? longest : faultPRNG.pick(longest / 2...longest)
+        let duration = faultPRNG.flipCoin() ? longest : faultPRNG.pick(longest / 2...longest)
         switch faultPRNG.pick(from: TolerableFault.allCases) {
         case .networkOutage: cut(NetworkPath.between(host, and: hosts.indices), for: duration)
         case .stalledHost: stallHost(host, process, for: duration)

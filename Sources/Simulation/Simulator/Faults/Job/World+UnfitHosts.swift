@@ -17,10 +17,10 @@ extension World {
     /// Lets a readiness check begin or cease to fail. The first check passes most of the time.
     mutating func toggleCheck(on host: Int) {
         let runtime = hosts[host].jobRuntime
-        if jobSetup.has(.twoChecks), faultPRNG.one(in: 2) {
+        if jobSetup.has(.twoChecks), faultPRNG.flipCoin() {
             runtime.isSecondCheckFailing.toggle()
         } else {
-            runtime.isCheckFailing = !runtime.isCheckFailing && faultPRNG.one(in: 2)
+            runtime.isCheckFailing = !runtime.isCheckFailing && faultPRNG.flipCoin()
         }
     }
 }

@@ -46,7 +46,7 @@ extension World {
         }
         let membersRequest = members.map { LocalRequest.members($0, id: ask.id) }
         log(.command, on: host, "is asked: \(membersRequest ?? .command(ask))")
-        let retries = injectsFaults && prng.one(in: 2)
+        let retries = injectsFaults && prng.flipCoin()
         step(host, .asked(membersRequest ?? .command(ask, retriesIfPostponed: retries)))
     }
 
@@ -57,7 +57,7 @@ extension World {
         let id = RequestID(prng.next())
         let anyHost = prng.below(plan.hostCount)
         let delay = prng.pickLogUniform(.nanosecond...plan.lease)
-        guard let leader, leader != host, plan.has(.cut), plan.has(.crash), prng.one(in: 2) else {
+        guard let leader, leader != host, plan.has(.cut), plan.has(.crash), prng.flipCoin() else {
             return schedule(.caller(.submitOverlappingCommand(id, host: anyHost)), after: delay)
         }
         cut(otherHosts(than: host).map { NetworkPath(from: $0, to: host) }, for: plan.lease)

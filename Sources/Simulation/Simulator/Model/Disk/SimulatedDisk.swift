@@ -65,7 +65,7 @@ struct SimulatedDisk {
     /// or the old ones (fsync(2), "EIO").
     mutating func failSync(tearsWrites: Bool, _ prng: inout PRNG) {
         flushRandomSectors(tearsWrites: tearsWrites, &prng)
-        if prng.one(in: 2) { dropCache() }
+        if prng.flipCoin() { dropCache() }
     }
 
     mutating func flipRandomBit(in side: RecordSide, _ prng: inout PRNG) {
@@ -80,9 +80,9 @@ struct SimulatedDisk {
     private mutating func flushRandomSectors(tearsWrites: Bool, _ prng: inout PRNG) {
         for side in RecordSide.allCases {
             guard let written = self[side].cache else { continue }
-            let keepsWholeWrite = prng.one(in: 2)
+            let keepsWholeWrite = prng.flipCoin()
             for start in stride(from: 0, to: written.count, by: Self.sectorLength) {
-                guard tearsWrites ? prng.one(in: 2) : keepsWholeWrite else { continue }
+                guard tearsWrites ? prng.flipCoin() : keepsWholeWrite else { continue }
                 let end = min(start + Self.sectorLength, written.count)
                 // The file was created full of zeros.
                 let missingCount = max(0, end - self[side].platter.count)

@@ -11,6 +11,9 @@ extension World {
     /// How long the service manager waits before it restarts a daemon that has failed.
     static let daemonRestartDelay = Span.milliseconds(20)
 
+    /// The least time for which a daemon stays down if an operator restarts it.
+    static let quickestRestart = Span.milliseconds(1)
+
     mutating func startDaemon(on host: Int) {
         guard hosts[host].process == nil, !hosts[host].isRemoved, !hosts[host].staysDown else {
             return

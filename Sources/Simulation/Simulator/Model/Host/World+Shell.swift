@@ -51,7 +51,7 @@ extension World {
 
     private mutating func isStepInterrupted(by fault: Fault, on host: Int, effectCount: Int) -> Bool
     {
-        plan.has(fault) && stepPRNG.one(in: 400)
+        plan.has(fault) && stepPRNG.one(in: FaultOdds.interruptedStep)
             && tryInject(fault, on: host, "of \(effectCount) effects not all are carried out")
     }
 
@@ -108,7 +108,7 @@ extension World {
         case .decided(let decree): hosts[host].historyFile.append(decree, unixTime: now.unixTime)
         case .stopped:
             exitDaemon(on: host)
-            let downtime = faultPRNG.pickLogUniform(.milliseconds(1)...plan.lease * 3)
+            let downtime = faultPRNG.pickLogUniform(Self.quickestRestart...plan.lease * 3)
             schedule(.startDaemon(host: host), after: downtime)
         case .storageFailed:
             exitDaemon(on: host)

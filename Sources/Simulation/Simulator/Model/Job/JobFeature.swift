@@ -43,10 +43,10 @@ enum JobFeature: CaseIterable {
     /// Draws what the job consists of. Half of the worlds keep the plain job.
     private static func randomComposition(seed: UInt64) -> [JobFeature] {
         var prng = PRNG(seed: seed, stream: .jobComposition)
-        if prng.one(in: 2) { return [] }
-        if prng.one(in: 2) {
+        if prng.flipCoin() { return [] }
+        if prng.flipCoin() {
             let options: [JobFeature] = [.persistentTimer, .twoChecks]
-            return [.differentUnits] + options.filter { _ in prng.one(in: 2) }
+            return [.differentUnits] + options.filter { _ in prng.flipCoin() }
         }
         let options: [JobFeature] = [.twoChecks, .sidecar, .badRelease, .heldAddress]
         return [.program] + options.filter { _ in prng.one(in: 3) }

@@ -46,9 +46,9 @@ struct JobSetup {
         var prng = PRNG(seed: plan.seed, stream: .jobSetup)
         features = plan.jobFeatures
         holdLimit = .seconds(prng.pick(from: [0, 2, 5, 5, 20]))
-        if prng.one(in: 2) {
+        if prng.flipCoin() {
             ready.conditions = [Self.check]
-            ready.isStrict = prng.one(in: 2)
+            ready.isStrict = prng.flipCoin()
         }
         if !prng.one(in: 6), !has(.program) { drawUnits(&prng) }
         applyFeatures()
@@ -75,13 +75,13 @@ struct JobSetup {
     var movesFailingJob: Bool { usesUnits ? moveAfter > .zero : has(.program) }
 
     private mutating func drawUnits(_ prng: inout PRNG) {
-        leaderUnits = [Self.service] + [Self.mount, Self.promotion].filter { _ in prng.one(in: 2) }
+        leaderUnits = [Self.service] + [Self.mount, Self.promotion].filter { _ in prng.flipCoin() }
         if has(.differentUnits) { leaderUnits.append(Self.virtualIP) }
         moveAfter = prng.one(in: 4) ? .zero : .seconds(3)
         let daemons = [.always, .onFailure, .no, nil].map { ServiceDefinition(restart: $0) }
         definition = prng.pick(from: daemons + [ServiceDefinition(kind: .script)])
-        let hasFollowerService = prng.one(in: 2)
-        let hasFence = prng.one(in: 2)
+        let hasFollowerService = prng.flipCoin()
+        let hasFence = prng.flipCoin()
         if prng.one(in: 3) {
             definition.relation = prng.pick(from: ServiceDefinition.Relation.allCases)
         }

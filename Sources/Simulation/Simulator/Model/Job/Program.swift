@@ -78,7 +78,7 @@ extension World {
         let time = localTime(on: host)
         if program.isCommandRunning, program.exitsAt == nil {
             recordJobStop(on: host)
-            let ignoresSIGTERM = plan.has(.unit) && jobPRNG.one(in: 2)
+            let ignoresSIGTERM = plan.has(.unit) && jobPRNG.flipCoin()
             program.exitsAt = ignoresSIGTERM ? .never : time + timeToExit
             if plan.jobSubmitsCommandWhenStopping { submitLastRequest(on: host) }
         }

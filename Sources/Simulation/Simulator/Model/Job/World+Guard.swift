@@ -46,7 +46,7 @@ extension World {
         case .stop(let units):
             if stopIfGateIsClosed(units, on: host) {
                 runtime.guardRules.recordStop()
-            } else if runtime.files.isLeaderGateOpen, jobPRNG.one(in: 2) {
+            } else if runtime.files.isLeaderGateOpen, jobPRNG.flipCoin() {
                 stopAfterStall(units, on: host)
             }
         case .stopInPlaceOfSwitch(let sparesPromotion):

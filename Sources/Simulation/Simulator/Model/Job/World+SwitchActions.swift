@@ -42,7 +42,7 @@ extension World {
         case .restart(let unit): request(.restart, of: unit, on: host)
         case .stop(let unit, _): request(.stop, of: unit, on: host)
         case .terminate(let unit):
-            let obeysSIGTERM = jobPRNG.one(in: 2)
+            let obeysSIGTERM = jobPRNG.flipCoin()
             if obeysSIGTERM { killUnits([unit], on: host) }
         case .kill(let units): killUnits(units, on: host)
         case .fence: fence(host)

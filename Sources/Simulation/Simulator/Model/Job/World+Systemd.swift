@@ -31,7 +31,7 @@ extension World {
         ignoringDependencies: Bool = false
     ) {
         // A silent systemd either reads the request later, or loses it with the connection.
-        guard isSystemdResponsive(on: host) || jobPRNG.one(in: 2) else { return }
+        guard isSystemdResponsive(on: host) || jobPRNG.flipCoin() else { return }
         let dependencies = ignoringDependencies ? [] : jobSetup.units[unit].needs
         for affected in [unit] + dependencies where isInstalled(affected, on: host) {
             enqueue(job, for: affected, on: host)

@@ -42,7 +42,7 @@ extension World {
     /// Lets a command of the unit take a random time, which the fault `unit` may make much longer.
     mutating func scheduleNextStep(of unit: UnitName, on host: Int) {
         var duration = jobPRNG.pickLogUniform(Span.microseconds(100)...Span.milliseconds(50))
-        if injectsFaults, plan.has(.unit), jobPRNG.one(in: 8),
+        if injectsFaults, plan.has(.unit), jobPRNG.one(in: FaultOdds.unitCommand),
             tryInject(.unit, on: host, "the next step of a unit is late")
         {
             duration = jobPRNG.pickLogUniform(.milliseconds(100)...Self.unitTimeout)
@@ -52,7 +52,7 @@ extension World {
 
     /// Returns whether the fault `unit` makes the unit's start or stop command fail.
     private mutating func tryFailCommand(of unit: UnitName, on host: Int) -> Bool {
-        injectsFaults && plan.has(.unit) && !unit.isTarget && jobPRNG.one(in: 8)
+        injectsFaults && plan.has(.unit) && !unit.isTarget && jobPRNG.one(in: FaultOdds.unitCommand)
             && tryInject(.unit, on: host, "a command of \(unit) fails")
     }
 

@@ -32,9 +32,9 @@ struct NarrowLink: Sendable, CustomStringConvertible {
         let highestRate: Int64 = 20_000_000
         let datagramBytes: Int64 = 2000
         let heartbeatBytes: Int64 = 400
-        let isUplink = prng.one(in: 2)
+        let isUplink = prng.flipCoin()
         return (0..<hostCount).compactMap { host in
-            guard host == 0 || prng.one(in: 2) else { return nil }
+            guard host == 0 || prng.flipCoin() else { return nil }
             let rate = prng.pickLogUniform(lowestRatePerHost * Int64(hostCount)...highestRate)
             let bytesIn50Milliseconds = rate / bitsPerByte / 20
             let spareBytes = prng.pick(0...bytesIn50Milliseconds)

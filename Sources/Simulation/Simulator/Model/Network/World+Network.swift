@@ -56,7 +56,7 @@ extension World {
     /// With the fault `hint`, the kernel of a host without a daemon may answer by ICMP.
     private mutating func replyPortUnreachable(to packet: Packet) {
         guard plan.has(.hint), hosts[packet.from].process?.isResponsive == true,
-            !cuts.contains(packet.path.reversed), networkPRNG.one(in: 2),
+            !cuts.contains(packet.path.reversed), networkPRNG.flipCoin(),
             tryInject(.hint, on: packet.from, "no process runs on \(hostLabel(packet.to))")
         else { return }
         step(packet.from, .unreachable(hosts[packet.to].node))

@@ -20,4 +20,8 @@ extension Span {
 
     /// The true time in which the fastest permitted clock, which gains a tenth, measures this span.
     var onFastestClock: Span { self * 9 / 10 }
+
+    /// This span and a quarter, which allows for one clock that is a tenth fast and another that is a
+    /// tenth slow.
+    var withClockMargin: Span { self * 5 / 4 }
 }

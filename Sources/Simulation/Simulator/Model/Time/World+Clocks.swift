@@ -20,7 +20,7 @@ extension World {
     mutating func drawClockRate() -> Int64 {
         let limit = plan.clockPPM
         let ppm = faultPRNG.pick(-limit...limit)
-        guard faultPRNG.one(in: 2) else { return ppm }
-        return faultPRNG.one(in: 2) ? limit : -limit
+        guard faultPRNG.flipCoin() else { return ppm }
+        return faultPRNG.flipCoin() ? limit : -limit
     }
 }

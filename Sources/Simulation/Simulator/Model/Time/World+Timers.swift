@@ -15,7 +15,7 @@ extension World {
         guard let process = hosts[host].process else { return }
         var moment = max(now, hosts[host].clock.moment(of: deadline))
         if let timerAt = process.timerAt, timerAt <= moment { return }
-        if plan.has(.lateTimer), injectsFaults, stepPRNG.one(in: 10),
+        if plan.has(.lateTimer), injectsFaults, stepPRNG.one(in: FaultOdds.lateTimer),
             tryInject(.lateTimer, on: host, "the timer set now")
         {
             moment += stepPRNG.pickLogUniform(.microseconds(10)...plan.lease)

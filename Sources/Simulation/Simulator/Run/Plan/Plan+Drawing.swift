@@ -44,7 +44,7 @@ extension Plan {
 
         // A mistake in the arithmetic of clocks shows only if the lease is long, the clocks are bad
         // and the network is fast.
-        let stressesClocks = has(.drift) && prng.one(in: 2)
+        let stressesClocks = has(.drift) && prng.flipCoin()
         drawSettings(stressesClocks: stressesClocks, &prng)
         drawDelays(stressesClocks: stressesClocks, &prng)
         if has(.loss) { lossPPM = Int(prng.pickLogUniform(Self.packetFaultPPMs)) }
@@ -112,7 +112,7 @@ extension Plan {
         let needsLongLease = stressesClocks || profile == .narrow || profile == .passing
         var lease =
             needsLongLease ? Self.longLease : .milliseconds(prng.pick(from: leaseMilliseconds))
-        var heartbeat = lease / 5
+        var heartbeat = lease / Self.heartbeatsPerLease
         if jobFeatures.contains(.createdSettings) || profile == .sick {
             lease = Self.createdLease
             heartbeat = Self.createdHeartbeat
@@ -147,7 +147,7 @@ extension Plan {
         settings.maxVoters = prng.pick(from: [3, 5, 5, 7])
         let leasesReserved: Int = prng.pick(2...9)
         limits.nameReservationTime = lease * leasesReserved
-        guard prng.one(in: 2) else { return }
+        guard prng.flipCoin() else { return }
         let bytesWithoutMembers = 300
         let bytesPerMember: Int = prng.pick(70...129)
         limits.decreeSizeBudget = bytesWithoutMembers + memberCount * bytesPerMember

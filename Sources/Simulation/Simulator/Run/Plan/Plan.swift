@@ -83,8 +83,6 @@ package struct Plan: Sendable {
 
     package var lease: Span { settings.lease }
     var heartbeat: Span { settings.heartbeat }
-    /// The longer lease that a leader asks for before it restarts.
-    var restartGrace: Span { lease * 4 }
     var longestRoundTrip: Span { packetDelay.upperBound * 2 }
     var usesRealSessions: Bool { profile.usesRealSessions }
 
