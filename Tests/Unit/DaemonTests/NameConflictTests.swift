@@ -13,7 +13,7 @@ import Testing
 
     init() {
         stage.limits.nameReservationTime = .seconds(30)
-        stage.run("founded n1 n2 n3 n4:observer:ephemeral lease=2s")
+        stage.run("cluster n1 n2 n3 n4:observer:ephemeral lease=2s")
     }
 
     private func askForName(of member: String) {

@@ -11,7 +11,7 @@ import Testing
 @testable import Scenarios
 
 /// Three voters and an observer with the lease that `electctl create` sets. At first, n1 leads.
-private let founding: String = "founded n1 n2 n3 n4:observer lease=2s"
+private let founding: String = "cluster n1 n2 n3 n4:observer lease=2s"
 private let names: [String] = ["n1", "n2", "n3", "n4"]
 
 /// Every path, cut in one direction, in the other, and in both.

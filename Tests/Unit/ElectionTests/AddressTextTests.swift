@@ -17,7 +17,7 @@ import Testing
     }
 
     @Test("a host with such an address may not join") func join() {
-        stage.run("founded n1 n2 n3", "spare n9")
+        stage.run("cluster n1 n2 n3", "spare n9")
         stage["n9"].member.addresses = [bad]
         stage.run("start n9", "advance 1s")
         let reason =
@@ -29,14 +29,14 @@ import Testing
     @Test("the leader does not move to such an address", arguments: [true, false])
     func move(isBad: Bool) {
         let address = isBad ? bad : "[fe80::1%2]:7377"
-        stage.run("founded n1 n2 n3")
+        stage.run("cluster n1 n2 n3")
         stage.step(stage["n2"], .located(stage["n1"].member.id, address: address))
         stage.run("advance 1s")
         #expect(addresses.contains(address) == !isBad)
     }
 
     @Test("a stored decree with such an address still opens") func stored() throws {
-        stage.run("founded n1 n2 n3")
+        stage.run("cluster n1 n2 n3")
         let id = stage["n1"].member.id
         let members = [MemberEntry(id: id, addresses: [bad])]
         let decree = LoneHost.decree(1, leader: id, epoch: 1, members: members)

@@ -10,7 +10,7 @@ import Testing
 
 /// The job has just moved to n3 for its priority. The long lease saves heartbeats.
 @Suite("a preferred host that fails after a move") struct AvoidanceTests {
-    private let stage = Stage("founded n1 n2 n3")
+    private let stage = Stage("cluster n1 n2 n3")
 
     init() {
         stage.run("units", "ask n1 set lease=30s heartbeat=6s", "ask n1 set n3 priority=200")
@@ -144,11 +144,11 @@ import Testing
 
     @Test("an aborted stop is retried with the same back-off")
     func abortedStop() {
-        stage.run("ask n1 transfer n1", "advance 10s", "held n1", "advance 30s", "calloff n1")
+        stage.run("ask n1 transfer n1", "advance 10s", "held n1", "advance 30s", "abort n1")
         #expect(delay == "n3 aborted-stop 10min")
         stage.run("advance 590s")
         #expect(stage["n1"].replica?.handsOver == false)
-        stage.run("advance 20s", "calloff n1")
+        stage.run("advance 20s", "abort n1")
         #expect(delay == "n3 aborted-stop 20min")
         stage.run("letgo n1", "advance 1210s")
         #expect(stage.leader == "n3")

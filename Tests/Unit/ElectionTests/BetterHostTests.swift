@@ -8,7 +8,7 @@ import Testing
 
 /// n3 has the highest priority, but its disk is slow to store a decree. A heartbeat is 100 ms.
 @Suite("the wait for a better successor") struct BetterHostTests {
-    private let stage = Stage("founded n1 n2 n3")
+    private let stage = Stage("cluster n1 n2 n3")
 
     init() { stage.run("ask n1 set n3 priority=200", "advance 300ms", "disk n3 slow") }
 
@@ -52,7 +52,7 @@ import Testing
 
     @Test("a move waits too, unless the leader is unready", arguments: [false, true])
     func move(isReady: Bool) {
-        let stage = Stage("founded n1 n2 n3 n4:observer")
+        let stage = Stage("cluster n1 n2 n3 n4:observer")
         stage.run("held n1", "ask n1 set n2 priority=150", "ask n1 set n3 priority=200")
         stage.run(isReady ? "ask n1 set preempt-after=100ms" : "unready n1", "advance 1s")
         let slot = stage.newest?.slot

@@ -13,7 +13,7 @@ import Testing
     private var releases: Int { stage.lines.count { $0.contains("no longer leads") } }
 
     private func cutOffStandby(among members: String = "n1 n2 n3:witness") {
-        stage.run("founded \(members) lease=2s", "advance 1s", "partition n1 | n2", "advance 14s")
+        stage.run("cluster \(members) lease=2s", "advance 1s", "partition n1 | n2", "advance 14s")
     }
 
     private func stopProgram(on host: String, for time: String) {
@@ -75,7 +75,7 @@ import Testing
         arguments: ["unready n2", "nounits n2"]
     )
     func unableStandby(change: String) {
-        stage.run("founded n1 n2 n3:witness lease=2s", "units n1 n2", "advance 1s")
+        stage.run("cluster n1 n2 n3:witness lease=2s", "units n1 n2", "advance 1s")
         stage.run("partition n1 | n2", "advance 14s", change)
         stopProgram(on: "n1", for: "12s")
         #expect(releases == 0)
@@ -90,7 +90,7 @@ import Testing
 
     @Test("a standby gets its turn as soon as it becomes ready during the cut")
     func outdatedReport() {
-        stage.run("founded n1 n2 n3:witness", "unready n2", "advance 1s", "partition n1 | n2")
+        stage.run("cluster n1 n2 n3:witness", "unready n2", "advance 1s", "partition n1 | n2")
         stopProgram(on: "n1", for: "7s")
         #expect(releases == 0)
         stage.run("ready n2", "advance 2s")
@@ -99,7 +99,7 @@ import Testing
 
     @Test("over a one-way path, the standby must have been ready", arguments: [true, false])
     func noWayBack(wasReady: Bool) {
-        stage.run("founded n1 n2 n3:witness", wasReady ? "ready n2" : "unready n2", "advance 1s")
+        stage.run("cluster n1 n2 n3:witness", wasReady ? "ready n2" : "unready n2", "advance 1s")
         stage.run("cut n1>n2")
         stopProgram(on: "n1", for: "7s")
         #expect(stage.leader == (wasReady ? "n2" : "n1"))
@@ -107,7 +107,7 @@ import Testing
 
     @Test("a successor whose disk hangs does not hold an indirect move up")
     func hungSuccessor() {
-        stage.run("founded n1 n2 n3 n4:witness n5:witness", "disk n3 slow", "partition n1 | n2")
+        stage.run("cluster n1 n2 n3 n4:witness n5:witness", "disk n3 slow", "partition n1 | n2")
         stopProgram(on: "n1", for: "7s")
         #expect(stage.leader == "n2")
     }
@@ -126,7 +126,7 @@ import Testing
 
     @Test("a standby that offers to run the job but receives nothing is tried only now and then")
     func offerOfDeafStandby() {
-        stage.run("founded n1 n2 n3:witness lease=2s", "cut *>n2", "advance 14s")
+        stage.run("cluster n1 n2 n3:witness lease=2s", "cut *>n2", "advance 14s")
         stopProgram(on: "n1", for: "35s")
         #expect(stage.leader == "n1" && releases == 1)
     }
@@ -151,14 +151,14 @@ import Testing
 
     @Test("a transfer does not wait for a standby that can send but not receive")
     func deafStandby() {
-        stage.run("founded n1 n2 n3:witness", "cut n1>n2", "cut n3>n2", "advance 5s")
-        stage.run("ask n1 transfer --patient", "advance 10ms")
+        stage.run("cluster n1 n2 n3:witness", "cut n1>n2", "cut n3>n2", "advance 5s")
+        stage.run("ask n1 transfer --retry", "advance 10ms")
         #expect(stage.tells("n1 refused: the network path between n1 and n2 is broken"))
     }
 
     @Test("a member that returns is not cut off just because another voter hears it first")
     func returning() throws {
-        stage.run("founded n1 n2 n3", "crash n2", "advance 5s", "partition n1 | n2", "start n2")
+        stage.run("cluster n1 n2 n3", "crash n2", "advance 5s", "partition n1 | n2", "start n2")
         stage.run("advance 900ms")
         #expect(try !members(on: "n1")[1].isCutOff)
         stage.run("advance 1s")
@@ -167,14 +167,14 @@ import Testing
 
     @Test("an ephemeral member stays although it canvasses less often than a short lease", .slow)
     func shortLease_slow() {
-        stage.run("founded n1 n2 n3 n4:observer:ephemeral lease=100ms", "partition n1 | n4")
+        stage.run("cluster n1 n2 n3 n4:observer:ephemeral lease=100ms", "partition n1 | n4")
         stage.run("advance 9s")
         #expect(stage.member("n4")?.isUp == false)
     }
 
     @Test("a voter that has stopped acknowledging keeps no dead member")
     func outdatedAck() {
-        stage.run("founded n1 n2 n3 n4:observer:ephemeral", "partition n1 | n4", "advance 8s")
+        stage.run("cluster n1 n2 n3 n4:observer:ephemeral", "partition n1 | n4", "advance 8s")
         #expect(stage.member("n4") != nil)
         // n1 still hears n3, which now canvasses it.
         stage.run("cut n1>n3", "crash n4", "advance 3s")
@@ -183,7 +183,7 @@ import Testing
 
     @Test("a path counts as one-way only while packets arrive")
     func oneWay() throws {
-        stage.run("founded n1 n2 n3", "crash n1", "cut n3>n2", "advance 4s")
+        stage.run("cluster n1 n2 n3", "crash n1", "cut n3>n2", "advance 4s")
         #expect(try members(on: "n3")[1].isDeaf)
         stage.run("crash n2", "advance 1100ms")
         #expect(try !members(on: "n3")[1].isDeaf)
@@ -191,7 +191,7 @@ import Testing
 
     @Test("a canvass of an earlier election does not make a dead host look alive")
     func earlierElection() throws {
-        stage.run("founded n1 n2 n3", "crash n1", "advance 3s", "start n1", "advance 2s")
+        stage.run("cluster n1 n2 n3", "crash n1", "advance 3s", "start n1", "advance 2s")
         stage.run("ask n2 transfer n1", "advance 2s", "crash n1 n2")
         for _ in 1...20 {
             stage.run("advance 100ms")

@@ -14,7 +14,7 @@ import Testing
 
     /// The drain of n2 becomes decree 2 and is undone by decree 3, while n2 receives nothing.
     private func overtakeCommand() {
-        stage.run("founded n1 n2 n3", "cut *>n2", "ask n2 drain n3", "advance 10ms")
+        stage.run("cluster n1 n2 n3", "cut *>n2", "ask n2 drain n3", "advance 10ms")
         stage.run("ask n1 undrain n3", "advance 10ms")
         #expect(stage.newest?.slot == 3)
     }
@@ -49,7 +49,7 @@ import Testing
     func planned_slow(change: String, asker: String) {
         for delay in 0...6 {
             let stage = Stage()
-            stage.run("founded n1 n2 n3")
+            stage.run("cluster n1 n2 n3")
             let command = "ask \(asker) set n2 priority=7"
             let isEnding = asker == "n1" && !change.hasPrefix("ask")
             stage.run(
@@ -68,13 +68,13 @@ import Testing
 
     @Test("a leader that stops gets the result of a late command from its successor")
     func stoppingLeader() {
-        stage.run("founded n1 n2 n3", "stop n1", "ask n1 set n2 priority=7", "advance 100ms")
+        stage.run("cluster n1 n2 n3", "stop n1", "ask n1 set n2 priority=7", "advance 100ms")
         #expect(stage.tells("n1 done: slot=3") && stage.tells("n1 stopped"))
     }
 
     @Test("a caller that gives up learns whether a leader may have got the command")
     func givingUp() {
-        stage.run("founded n1 n2 n3", "cut *>n2", "ask n2 drain n3", "advance 2s", "giveup n2")
+        stage.run("cluster n1 n2 n3", "cut *>n2", "ask n2 drain n3", "advance 2s", "giveup n2")
         #expect(stage.tells("n2 outcome unknown") && isN3Drained == true)
         stage.run("ask n2 undrain n3", "giveup n2", "heal", "advance 2s")
         #expect(stage.tells("n2 not done") && isN3Drained == true)
@@ -82,7 +82,7 @@ import Testing
 
     @Test("a command that was given up is not sent again, and does not keep another one back")
     func givenUp() {
-        stage.run("founded n1 n2 n3", "cut n2>n1", "ask n2 set n3 priority=11", "advance 50ms")
+        stage.run("cluster n1 n2 n3", "cut n2>n1", "ask n2 set n3 priority=11", "advance 50ms")
         stage.run("giveup n2", "ask n2 set n3 priority=22", "advance 50ms", "heal", "advance 1s")
         #expect(stage.member("n3")?.priority == 22 && stage.newest?.slot == 2)
 
@@ -94,24 +94,24 @@ import Testing
 
     @Test("a follower that stops does not wait for its transfer, and so is not chosen")
     func stoppingFollower() {
-        stage.run("founded n1 n2 n3", "held n1", "ask n2 transfer", "advance 10ms", "stop n2")
+        stage.run("cluster n1 n2 n3", "held n1", "ask n2 transfer", "advance 10ms", "stop n2")
         stage.run("advance 10ms", "letgo n1", "advance 50ms")
         #expect(stage.tells("n2 outcome unknown") && stage.leader == "n3")
     }
 
     @Test("a late copy of a refused command has no effect on a leader that has restarted")
     func lateCopy() {
-        stage.run("founded n1 n2 n3", "ask n1 drain n3", "advance 10ms")
+        stage.run("cluster n1 n2 n3", "ask n1 drain n3", "advance 10ms")
         stage.run("hold n2>n1 ask", "ask n2 transfer n3", "duplicate n2>n1", "advance 3ms")
         #expect(stage.tells("n2 refused: n3 is drained"))
         stage.run("leave n1 1s", "advance 20ms", "start n1", "advance 100ms")
-        stage.run("ask n1 undrain n3", "advance 200ms", "regreet n2", "deliver n2>n1", "advance 1s")
+        stage.run("ask n1 undrain n3", "advance 200ms", "reconnect n2", "deliver n2>n1", "advance 1s")
         #expect(stage.leader == "n1")
     }
 
     @Test("a leader takes no command that was sent to one of its earlier runs")
     func earlierRun() throws {
-        stage.run("founded n1 n2 n3")
+        stage.run("cluster n1 n2 n3")
         var asker = try #require(stage["n2"].replica)
         let ask = Ask(id: RequestID(7), command: .transfer(to: "n3"))
         let copy = try #require(
@@ -133,7 +133,7 @@ import Testing
 
     @Test("a command that an earlier run may have proposed is refused only after another decree")
     func pendingProposal() {
-        stage.run("founded n1 n2 n3 n4 n5", "disk n1 slow")
+        stage.run("cluster n1 n2 n3 n4 n5", "disk n1 slow")
         for host in ["n2", "n3", "n4"] { stage.run("cut n1>\(host) accept") }
         // Only n5 accepts the transfer, and it is cut off while n1 restarts.
         stage.run("ask n2 transfer n5", "advance 5ms", "crash n1", "heal", "disk n1 good")
@@ -144,15 +144,15 @@ import Testing
 
     @Test("a command that a restarted leader finds accepted is not carried out from its queue too")
     func queuedAndPending() {
-        stage.run("founded n1 n2 n3", "cut *>n1 accepted", "ask n2 pause 10s", "advance 5ms")
+        stage.run("cluster n1 n2 n3", "cut *>n1 accepted", "ask n2 pause 10s", "advance 5ms")
         stage.run("crash n1", "start n1", "advance 50ms", "heal", "advance 1s")
         #expect(stage.tells("n2 done: slot=2") && stage.newest?.slot == 2)
     }
 
     @Test("a patient command is repeated until the leader can carry it out")
     func patient() {
-        stage.run("founded n1 n2 n3", "cut n1>n3 decided", "cut n1>n3 accept", "cut n2>n3")
-        stage.run("ask n1 set n2 priority=7", "advance 10ms", "ask n2 transfer n3 --patient")
+        stage.run("cluster n1 n2 n3", "cut n1>n3 decided", "cut n1>n3 accept", "cut n2>n3")
+        stage.run("ask n1 set n2 priority=7", "advance 10ms", "ask n2 transfer n3 --retry")
         stage.run("advance 600ms", "heal", "advance 1s")
         #expect(stage.leader == "n3" && stage.tells("n2 done") && !stage.tells("n2 refused"))
     }
@@ -162,7 +162,7 @@ import Testing
         arguments: [false, true]
     )
     func leave(restarts: Bool) {
-        stage.run("founded n1 n2 n3 n4:ephemeral", "cut *>n4", "ask n4 remove n4", "advance 10ms")
+        stage.run("cluster n1 n2 n3 n4:ephemeral", "cut *>n4", "ask n4 remove n4", "advance 10ms")
         stage.run("ask n1 set n2 priority=7", "advance 1s")
         if restarts { stage.run("restart n4") }
         stage.run("heal", "advance 5s")
@@ -172,9 +172,9 @@ import Testing
 
     @Test("an aborted hand-over fails every waiting transfer, so that the job can start again")
     func abortWithRepeatedTransfers() {
-        stage.run("founded n1 n2 n3", "held n1", "ask n1 transfer n2", "advance 10ms")
+        stage.run("cluster n1 n2 n3", "held n1", "ask n1 transfer n2", "advance 10ms")
         stage.run("ask n2 transfer n3", "advance 10ms", "ask n3 set n2 priority=7", "advance 10ms")
-        stage.run("calloff n1")
+        stage.run("abort n1")
         #expect(stage["n1"].replica?.handsOver == false)
         stage.run("advance 100ms")
         #expect(stage["n1"].replica?.handsOver == false)
@@ -185,8 +185,8 @@ import Testing
 
     @Test("a transfer that is chosen cannot be refused, even if the job then fails to end")
     func abortAfterChoice() {
-        stage.run("founded n1 n2 n3", "ask n1 transfer n2", "held n1", "advance 100ms")
-        stage.run("calloff n1", "advance 1s", "giveup n1")
+        stage.run("cluster n1 n2 n3", "ask n1 transfer n2", "held n1", "advance 100ms")
+        stage.run("abort n1", "advance 1s", "giveup n1")
         #expect(stage.tells("n1 outcome unknown") && stage.newest?.leader.name == "n1")
         stage.run("letgo n1", "advance 61s")
         #expect(stage.newest?.leader.name == "n2")
@@ -194,7 +194,7 @@ import Testing
 
     @Test("a new member leaves only after it has stored its admission", arguments: [false, true])
     func leaveBeforeAdmissionIsStored(asksWhileJoining: Bool) {
-        stage.run("founded n1 n2 n3", "spare n4", "disk n4 slow", "start n4")
+        stage.run("cluster n1 n2 n3", "spare n4", "disk n4 slow", "start n4")
         if !asksWhileJoining { stage.run("advance 1s") }
         stage.run("ask n4 remove n4", "advance 1s")
         #expect(stage.newest?.member(named: "n4") != nil)
@@ -204,7 +204,7 @@ import Testing
 
     @Test("a host that waits for its old place cannot leave, because it may miss its admission")
     func leaveBeforeAdmissionIsLearned() {
-        stage.run("founded n1 n2 n3 n4:observer", "wipe n4", "start n4", "advance 6s")
+        stage.run("cluster n1 n2 n3 n4:observer", "wipe n4", "start n4", "advance 6s")
         stage.run("cut *>n4 decided", "ask n1 replace n4 n4", "advance 10ms")
         stage.run("ask n4 remove n4", "advance 1s")
         #expect(stage.tells("n4 refused") && stage.newest?.member(stage["n4"].member.id) != nil)
@@ -212,7 +212,7 @@ import Testing
 
     @Test("a delayed request to join does not bring back a host that has left")
     func lateJoin() {
-        stage.run("founded n1 n2 n3", "spare n4", "hold n4>n1 join", "start n4", "advance 5ms")
+        stage.run("cluster n1 n2 n3", "spare n4", "hold n4>n1 join", "start n4", "advance 5ms")
         stage.run("unhold", "advance 1s", "ask n4 remove n4", "advance 1s")
         stage.run("deliver n4>n1", "advance 1s")
         #expect(stage.tells("n4 done") && stage.newest?.member(named: "n4") == nil)
@@ -220,14 +220,14 @@ import Testing
 
     @Test("a host that is removed by the decree after its admission stays out")
     func removalFollowsAdmission() {
-        stage.run("founded n1 n2 n3", "spare n4", "hold *>n1 accepted", "start n4", "advance 8ms")
+        stage.run("cluster n1 n2 n3", "spare n4", "hold *>n1 accepted", "start n4", "advance 8ms")
         stage.run("crash n4", "ask n1 remove n4", "unhold", "deliver", "advance 1s")
         #expect(stage.tells("n1 done") && stage.newest?.member(named: "n4") == nil)
     }
 
     @Test("a host that was removed just before it asks to leave succeeds, and stays out")
     func leaveAfterRemoval() {
-        stage.run("founded n1 n2 n3 n4:ephemeral", "cut *>n4 decided", "cut *>n4 accept")
+        stage.run("cluster n1 n2 n3 n4:ephemeral", "cut *>n4 decided", "cut *>n4 accept")
         stage.run("ask n1 remove n4", "ask n1 set n2 priority=7", "advance 20ms")
         stage.run("ask n4 remove n4", "advance 1s", "heal", "advance 5s")
         #expect(stage.tells("n4 done") && stage.tells("n4 removed"))
@@ -236,7 +236,7 @@ import Testing
 }
 
 @Suite("a command that arrives at an awkward moment (R26)") struct CommandTimingTests {
-    private let stage = Stage("founded n1 n2 n3")
+    private let stage = Stage("cluster n1 n2 n3")
 
     @Test("a leader confirms a command only when the decree is on its own disk")
     func slowDisk() {

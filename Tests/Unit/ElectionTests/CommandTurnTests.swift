@@ -8,7 +8,7 @@ import Testing
 @testable import Scenarios
 
 @Suite("commands and automatic changes take turns") struct CommandTurnTests {
-    private let stage = Stage("founded n1 n2 n3")
+    private let stage = Stage("cluster n1 n2 n3")
 
     /// Changes a label at this interval, which is shorter than a heartbeat.
     private func writeLabels(_ values: Range<UInt64>, every interval: String = "20ms") {
@@ -118,7 +118,7 @@ import Testing
         )
         stage.run("advance 200ms")
         #expect(position == nil && stage.newest?.member(named: "n2")?.labels.count == 1)
-        stage.run("calloff n1", "advance 1s")
+        stage.run("abort n1", "advance 1s")
         #expect(position == "0" && stage.newest?.member(named: "n3")?.priority == 7)
     }
 

@@ -22,7 +22,7 @@ import Testing
         arguments: ["n1", "n3"]
     )
     func slowDisk(host: String) throws {
-        stage.run("founded n1 n2 n3 n4 n5", "advance 1s")
+        stage.run("cluster n1 n2 n3 n4 n5", "advance 1s")
         #expect(try left(host) > .zero)
         stage.run("disk \(host) slow", "ask n1 drain n5", "advance 600ms")
         #expect(try left(host) <= .zero && stage.standing(host) != .unsure)
@@ -32,13 +32,13 @@ import Testing
 
     @Test("the grace of a restart keeps a list current for one lease")
     func grace() throws {
-        stage.run("founded n1 n2 n3", "leave n1 3s", "advance 600ms")
+        stage.run("cluster n1 n2 n3", "leave n1 3s", "advance 600ms")
         #expect(try left("n2") <= .zero && stage.standing("n2") == .follower)
     }
 
     @Test("right after a failover no host counts the dead leader, and it is down in time")
     func deadLeader() throws {
-        stage.run("founded n1 n2 n3", "ask n1 transfer n2", "advance 100ms", "ask n2 transfer n1")
+        stage.run("cluster n1 n2 n3", "ask n1 transfer n2", "advance 100ms", "ask n2 transfer n1")
         stage.run("advance 100ms", "crash n1")
         stage.run(until: stage.commonLeader == "n2")
         #expect(try view("n2").reachable == 2 && view("n3").reachable == 2)
@@ -51,13 +51,13 @@ import Testing
     )
     func unready() {
         stage.run(
-            "founded n1 n2 n3",
+            "cluster n1 n2 n3",
             "spare n4:observer",
             "hold n4>* hello",
             "start n4",
             "unready n4"
         )
-        stage.run("drop n4>* hello", "unhold", "regreet n4")
+        stage.run("drop n4>* hello", "unhold", "reconnect n4")
         func countsAsReady(on names: String...) -> Bool {
             names.contains { name in
                 stage[name].page.decree?.state.member(named: "n4") != nil

@@ -36,7 +36,7 @@ extension Stage {
 
     @Test("ephemeral hosts make three voters and an odd number, and never a larger majority")
     func promotion() {
-        stage.run("founded n1")
+        stage.run("cluster n1")
         stage.join("n2:ephemeral", "n3:ephemeral", "n4:ephemeral", "n5:ephemeral")
         #expect(stage.voters == ["n1", "n2", "n3"])
         stage.join("n6")
@@ -49,7 +49,7 @@ extension Stage {
 
     @Test("a vacated vote goes to a member that waits for that role, in the same decree")
     func vacatedVote() {
-        stage.run("founded n1 n2 n3", "ask n1 set max-voters=3")
+        stage.run("cluster n1 n2 n3", "ask n1 set max-voters=3")
         stage.join("n4:observer", "n5:witness", "n6")
         stage.run("ask n1 remove n3", "advance 20ms")
         #expect(stage.voters == ["n1", "n2", "n6"] && stage.newest?.cause == .removed)
@@ -57,7 +57,7 @@ extension Stage {
 
     @Test("a drained member gets no vote until it is undrained")
     func drainedWaits() {
-        stage.run("founded n1 n2 n3", "ask n1 set max-voters=3")
+        stage.run("cluster n1 n2 n3", "ask n1 set max-voters=3")
         stage.join("n4:ephemeral", "n5:ephemeral")
         stage.run("ask n1 drain n4", "advance 100ms", "ask n1 remove n3", "advance 1s")
         #expect(stage.voters == ["n1", "n2", "n5"])
@@ -69,7 +69,7 @@ extension Stage {
 
     @Test("a permanent host takes the vote of an ephemeral one, which then waits")
     func exchanged() {
-        stage.run("founded n1 n2 n3")
+        stage.run("cluster n1 n2 n3")
         stage.join("n4:ephemeral")
         stage.run("ask n1 remove n3", "advance 1s")
         #expect(stage.voters == ["n1", "n2", "n4"])
@@ -80,7 +80,7 @@ extension Stage {
 
     @Test("an ephemeral voter that is down gives up its vote first, and the leader last")
     func exchangeOrder() {
-        stage.run("founded n1:ephemeral n2:ephemeral n3:ephemeral", "ask n1 set max-voters=3")
+        stage.run("cluster n1:ephemeral n2:ephemeral n3:ephemeral", "ask n1 set max-voters=3")
         stage.run("crash n2", "advance 3s")
         stage.join("n4")
         #expect(stage.voters == ["n1", "n3", "n4"])
@@ -92,21 +92,21 @@ extension Stage {
 
     @Test("the leader keeps its vote, even if it is the last ephemeral voter in the list")
     func leaderKeepsVote() {
-        stage.run("founded n1 n2:ephemeral n3:ephemeral", "ask n1 transfer n3", "advance 200ms")
+        stage.run("cluster n1 n2:ephemeral n3:ephemeral", "ask n1 transfer n3", "advance 200ms")
         stage.join("n4")
         #expect(stage.voters == ["n1", "n3", "n4"] && stage.leader == "n3")
     }
 
     @Test("a drained ephemeral voter gives up its vote before one that may lead")
     func drainedGivesVote() {
-        stage.run("founded n1 n2:ephemeral n3:ephemeral", "ask n1 drain n2", "advance 200ms")
+        stage.run("cluster n1 n2:ephemeral n3:ephemeral", "ask n1 drain n2", "advance 200ms")
         stage.join("n4")
         #expect(stage.voters == ["n1", "n3", "n4"])
     }
 
     @Test("a vacated vote goes to a permanent member, although an ephemeral one has waited longer")
     func permanentComesFirst() {
-        stage.run("founded n1 n2 n3")
+        stage.run("cluster n1 n2 n3")
         stage.join("n4:ephemeral", "n5")
         stage.run("ask n1 remove n3", "advance 20ms")
         #expect(stage.voters == ["n1", "n2", "n5"] && stage.newest?.cause == .removed)
@@ -124,7 +124,7 @@ extension Stage {
         arguments: [("n2 n3", true), ("n2 n3 n4", false), ("n6", false)]
     )
     func exchangeNeedsQuorum(crashed: String, isExchanged: Bool) throws {
-        stage.run("founded n1 n2 n3 n4 n5:ephemeral", "ask n1 set auto-promote=no")
+        stage.run("cluster n1 n2 n3 n4 n5:ephemeral", "ask n1 set auto-promote=no")
         stage.join("n6")
         stage.run("crash \(crashed)", "advance 300ms")
         var state = try #require(stage.newest)
@@ -135,7 +135,7 @@ extension Stage {
 
     @Test("a voter that answers again is not forgotten if the cluster would have none to spare")
     func forgettingKeepsSpare() throws {
-        stage.run("founded n1 n2 n3 n4 n5:ephemeral", "advance 300ms")
+        stage.run("cluster n1 n2 n3 n4 n5:ephemeral", "advance 300ms")
         let state = try #require(stage.newest)
         let due = state.members.filter(\.isEphemeral)
         #expect(try leaderRules().forgetting(oneOf: due, state) != nil)
@@ -148,14 +148,14 @@ extension Stage {
         arguments: [("no", "n4"), ("yes", "n4:witness"), ("yes", "n4:0")]
     )
     func notExchanged(autoPromote: String, entry: String) {
-        stage.run("founded n1 n2 n3:ephemeral", "ask n1 set auto-promote=\(autoPromote)")
+        stage.run("cluster n1 n2 n3:ephemeral", "ask n1 set auto-promote=\(autoPromote)")
         stage.join(entry)
         #expect(stage.member("n4") != nil && stage.voters == ["n1", "n2", "n3"])
     }
 
     @Test("a vacated vote stays vacant without auto-promote, or above max-voters")
     func vacantVote() {
-        stage.run("founded n1 n2 n3 n4 n5", "ask n1 set auto-promote=no")
+        stage.run("cluster n1 n2 n3 n4 n5", "ask n1 set auto-promote=no")
         stage.join("n6")
         stage.run("ask n1 remove n5", "advance 1s", "ask n1 set max-voters=3 auto-promote=yes")
         stage.run("advance 1s", "ask n1 remove n4", "advance 1s")
@@ -167,7 +167,7 @@ extension Stage {
         .slow
     )
     func turnover_slow() {
-        stage.run("founded n1:ephemeral n2:ephemeral n3:ephemeral")
+        stage.run("cluster n1:ephemeral n2:ephemeral n3:ephemeral")
         for (old, new) in [(1, 4), (2, 5), (3, 6)] {
             stage.join("n\(new):ephemeral")
             stage.run("crash n\(old)", "advance 9s")
@@ -178,9 +178,9 @@ extension Stage {
 
     @Test("a permanent voter keeps its vote, and an ephemeral one if only two would be left")
     func kept() {
-        stage.run("founded n1 n2 n3 n4:ephemeral n5", "crash n4 n5", waitUntilOverdue)
+        stage.run("cluster n1 n2 n3 n4:ephemeral n5", "crash n4 n5", waitUntilOverdue)
         #expect(stage.voters == ["n1", "n2", "n3", "n5"])
-        let small = Stage("founded n1 n2 n3:ephemeral", "crash n3", waitUntilOverdue)
+        let small = Stage("cluster n1 n2 n3:ephemeral", "crash n3", waitUntilOverdue)
         #expect(small.voters == ["n1", "n2", "n3"])
     }
 
@@ -194,7 +194,7 @@ extension Stage {
     )
     func atWork_slow(begin: String, end: String) {
         stage.run(
-            "founded n1 n2 n3 n4:observer:ephemeral",
+            "cluster n1 n2 n3 n4:observer:ephemeral",
             "ask n1 \(begin)",
             "crash n4",
             waitUntilOverdue
@@ -206,7 +206,7 @@ extension Stage {
 
     @Test("a new leader continues the count until a member is down, and until it is forgotten")
     func countContinues() {
-        stage.run("founded n1 n2 n3 n4:observer:ephemeral", "crash n4")
+        stage.run("cluster n1 n2 n3 n4:observer:ephemeral", "crash n4")
         stage.takeTurns(seconds: 5)
         #expect(stage.member("n4")?.isUp == false)
         stage.takeTurns(seconds: 6)
@@ -215,7 +215,7 @@ extension Stage {
 
     @Test("a host is not forgotten early, and joins again with its key and its promises")
     func returns() {
-        stage.run("founded n1 n2 n3 n4 n5:ephemeral", "crash n5", "advance 6s")
+        stage.run("cluster n1 n2 n3 n4 n5:ephemeral", "crash n5", "advance 6s")
         let before = stage["n5"].record
         #expect(stage.member("n5") != nil)
         stage.run("advance 2s")
@@ -227,7 +227,7 @@ extension Stage {
 
     @Test("a host that runs, cut off, is forgotten and returns")
     func cutOff() {
-        stage.run("founded n1 n2 n3 n4:observer:ephemeral", "cut n4>*", "advance 8s")
+        stage.run("cluster n1 n2 n3 n4:observer:ephemeral", "cut n4>*", "advance 8s")
         #expect(stage.member("n4") == nil)
         stage.run("heal", "advance 2s")
         #expect(stage.member("n4")?.isUp == true)
@@ -235,7 +235,7 @@ extension Stage {
 
     @Test("`remove` is final for an ephemeral host only while it runs")
     func removed() {
-        stage.run("founded n1 n2 n3 n4:observer:ephemeral n5:observer:ephemeral")
+        stage.run("cluster n1 n2 n3 n4:observer:ephemeral n5:observer:ephemeral")
         stage.run(
             "ask n1 remove n4",
             "advance 100ms",
@@ -250,7 +250,7 @@ extension Stage {
 
     @Test("an observer with the name of an ephemeral voter does not inherit its vote")
     func reusedName() {
-        stage.run("founded n1 n2 n3 n4 n5:ephemeral", "wipe n5")
+        stage.run("cluster n1 n2 n3 n4 n5:ephemeral", "wipe n5")
         stage["n5"].member.role = .observer
         stage.run("start n5", "advance 12s")
         #expect(stage.member("n5")?.id == stage["n5"].member.id && stage.voters.count == 4)
@@ -258,7 +258,7 @@ extension Stage {
 
     @Test("a clean stop is known at once, and is no flap")
     func cleanStop() throws {
-        stage.run("founded n1 n2 n3")
+        stage.run("cluster n1 n2 n3")
         for _ in 0..<4 {
             stage.run("stop n3", "advance 20ms")
             #expect(
@@ -274,14 +274,14 @@ extension Stage {
 
     @Test("a late ack of a run that has stopped does not bring its member up")
     func lateAck() {
-        stage.run("founded n1 n2 n3", "hold n3>n1 ack", "advance 200ms", "stop n3", "advance 10ms")
+        stage.run("cluster n1 n2 n3", "hold n3>n1 ack", "advance 200ms", "stop n3", "advance 10ms")
         stage.run("deliver n3>n1 ack", "advance 500ms")
         #expect(stage.member("n3")?.isUp == false)
     }
 
     @Test("a leader that stops is marked as down by its successor")
     func leaderStops() {
-        stage.run("founded n1 n2 n3", "stop n1", "advance 300ms")
+        stage.run("cluster n1 n2 n3", "stop n1", "advance 300ms")
         #expect(stage.leader == "n2" && stage.member("n1")?.isUp == false)
     }
 
@@ -289,7 +289,7 @@ extension Stage {
         "a rebuilt ephemeral host gets its place at once, with its own labels and the other old ones"
     )
     func rebuilt() {
-        stage.run("founded n1 n2 n3", "spare n4:observer:ephemeral")
+        stage.run("cluster n1 n2 n3", "spare n4:observer:ephemeral")
         stage["n4"].member.labels += [
             Label(key: "web", value: "old"), Label(key: "rack", value: "7"),
         ]

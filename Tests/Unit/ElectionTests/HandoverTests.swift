@@ -8,7 +8,7 @@ import Testing
 
 /// The transitions of `Handover` that the stories do not show.
 @Suite struct HandoverTests {
-    private let stage = Stage("founded n1 n2 n3")
+    private let stage = Stage("cluster n1 n2 n3")
 
     private var handover: Handover? { stage["n1"].replica?.handover }
 
@@ -24,7 +24,7 @@ import Testing
 
     @Test("the job may start again after a change of voters has interrupted it")
     func newVoters() {
-        let stage = Stage("founded n1 n2:observer n3:observer")
+        let stage = Stage("cluster n1 n2:observer n3:observer")
         stage.run("outdated n2 n3", "held n1", "ask n1 members n1 n2 n3", "advance 1s")
         #expect(stage["n1"].replica?.handover == .endingHolds(for: [.chosenDecree]))
         stage.run("letgo n1", "advance 50ms")
@@ -86,7 +86,7 @@ import Testing
         var halted = try #require(stage["n3"].replica)
         halted.halt()
         stage.run("cut n2>n1", "ask n2 set max-voters=7")
-        let others = [stage["n2"].replica, Stage("founded n1")["n1"].replica].compactMap { $0 }
+        let others = [stage["n2"].replica, Stage("cluster n1")["n1"].replica].compactMap { $0 }
         for var replica in [halted] + others {
             let effects = replica.step(.asked(.stop), at: replica.lastStep)
             #expect(effects.events.contains(.stopped), "\(replica.me)")

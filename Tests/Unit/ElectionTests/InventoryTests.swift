@@ -9,7 +9,7 @@ import Placement
 @testable import Scenarios
 
 @Suite("hosts compare their jobs") struct InventoryTests {
-    private let stage = Stage("founded n1 n2 n3 n4:observer")
+    private let stage = Stage("cluster n1 n2 n3 n4:observer")
     private let address = "electd-address@10.0.0.9-24.service"
 
     init() { stage.run("nounits n1 n2", "advance 200ms") }
@@ -174,7 +174,7 @@ import Placement
         stage.updateJob(stage["n1"]) { $0.state = JobState(.absent) }
         stage.run(until: stage["n1"].replica?.handsOver == true)
         #expect(stage["n1"].replica?.handsOver == true)
-        stage.run("calloff n1", "advance 1s")
+        stage.run("abort n1", "advance 1s")
         #expect(stage["n1"].replica?.handsOver == false)
         stage.run(until: stage["n1"].replica?.handsOver == true)
         #expect(stage["n1"].replica?.handsOver == true)

@@ -13,7 +13,7 @@ import Testing
         "an older release cannot lead with jobs=off; upgrade n1 first"
 
     init() {
-        stage.run("founded n1 n2 n3", "units n2 n3", "advance 1s")
+        stage.run("cluster n1 n2 n3", "units n2 n3", "advance 1s")
     }
 
     @Test("the refusal names the older host, whether it leads or not", arguments: ["n1", "n2"])

@@ -26,7 +26,7 @@ import Testing
 
     @Test("a host with the key of a member runs on a copy of that member's state directory")
     func key() throws {
-        stage.run("founded n1 n2 n3", "spare n9")
+        stage.run("cluster n1 n2 n3", "spare n9")
         let host = stage["n9"]
         let other = stage["n3"]
         host.member.id = NodeID(name: "n9", key: other.member.id.key)
@@ -45,7 +45,7 @@ import Testing
         func applicants() throws -> [String] {
             try #require(stage["n1"].replica?.view(at: stage.now)).applicants
         }
-        stage.run("founded n1 n2 n3", "crash n3", "advance 10s")
+        stage.run("cluster n1 n2 n3", "crash n3", "advance 10s")
         stage.run("wipe n3", "start n3", "advance 1s")
         #expect(try applicants() == ["n3"])
         stage.run("ask n1 replace n3 n3", "advance 1s", "crash n3", "advance 10s")
@@ -54,7 +54,7 @@ import Testing
 
     @Test("a host that lost its disk gets its old place back after five minutes", .long)
     func lostDisk() {
-        stage.run("founded n1 n2 n3", "wipe n3", "start n3")
+        stage.run("cluster n1 n2 n3", "wipe n3", "start n3")
         func isMember() -> Bool {
             stage["n1"].record.decided?.state.member(stage["n3"].member.id) != nil
         }
@@ -70,7 +70,7 @@ import Testing
     )
     func lostDiskOfObserver(autoReplace: String) {
         stage.run(
-            "founded n1 n2 n3",
+            "cluster n1 n2 n3",
             "ask n1 set auto-replace=\(autoReplace)",
             "spare n4:ephemeral"
         )
@@ -81,7 +81,7 @@ import Testing
 
     @Test("a host with an invalid name may not join")
     func name() throws {
-        stage.run("founded n1 n2 n3", "spare n_9", "start n_9", "advance 100ms")
+        stage.run("cluster n1 n2 n3", "spare n_9", "start n_9", "advance 100ms")
         bothSay(
             "n_9",
             "'n_9' is not a valid name: use at most 63 letters, digits, hyphens and dots, and begin "
@@ -92,7 +92,7 @@ import Testing
 
     @Test("a host may not join a cluster with the greatest number of members", .slow)
     func full_slow() throws {
-        stage.run("founded n1")
+        stage.run("cluster n1")
         let others = (2...200).map { "n\($0):observer" }.joined(separator: " ")
         stage.run("ask n1 members n1 \(others)", "advance 50ms")
         stage.run("spare n201", "start n201", "advance 100ms")
@@ -102,7 +102,7 @@ import Testing
 
     @Test("a host may not join if its entry is too long for the decree, and a shorter one may")
     func long() throws {
-        stage.run("founded n1")
+        stage.run("cluster n1")
         for name in (2...13).map({ "n\($0)" }) {
             stage.run("spare \(name)")
             if name != "n13" {
@@ -124,7 +124,7 @@ import Testing
 
     @Test("only 32 hosts may wait to join while the leader's disk hangs", .long)
     func crowd() throws {
-        stage.run("founded n1", "disk n1 slow")
+        stage.run("cluster n1", "disk n1 slow")
         let names = (2...34).map { "n\($0)" }
         for name in names {
             stage.run("spare \(name)", "start \(name)", "advance 10ms")

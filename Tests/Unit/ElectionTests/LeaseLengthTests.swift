@@ -41,7 +41,7 @@ struct LeaseLengthTests {
     @Test("a lease that two lost heartbeats would end is made longer by the leader")
     func tooTight() throws {
         let stage = Stage()
-        stage.run("founded n1 n2 n3", "trip 150ms", "advance 8s")
+        stage.run("cluster n1 n2 n3", "trip 150ms", "advance 8s")
         #expect(try settings(stage).lease == .milliseconds(500))
         stage.run("advance 10s")
         #expect(try settings(stage).lease > .milliseconds(560))
@@ -51,7 +51,7 @@ struct LeaseLengthTests {
     @Test("a short pause of the leader or of the network does not lengthen the lease", .long)
     func paused() throws {
         let stage = Stage()
-        stage.run("founded n1 n2 n3")
+        stage.run("cluster n1 n2 n3")
         for _ in 0..<5 {
             stage.run("pause n1", "advance 480ms", "resume n1", "advance 3s")
             stage.run("partition n1 | n2 n3", "advance 2s", "heal", "advance 3s")
@@ -61,7 +61,7 @@ struct LeaseLengthTests {
 
     @Test("a slow disk does not lengthen a lease that is renewed in time")
     func slowDisk() throws {
-        let stage = Stage("founded n1 n2 n3")
+        let stage = Stage("cluster n1 n2 n3")
         stage.run("sync 400ms", "ask n1 set max-voters=5", "advance 3s", "sync 1ms", "advance 12s")
         #expect(try settings(stage).maxVoters == 5)
         #expect(try settings(stage).lease == .milliseconds(500) && stage.newest?.epoch == 1)
@@ -70,7 +70,7 @@ struct LeaseLengthTests {
     @Test("an explicit down-after grows with the lease, and returns with it", .long)
     func downAfter() throws {
         let stage = Stage()
-        stage.run("founded n1 n2 n3", "ask n1 set down-after=500ms", "advance 1s")
+        stage.run("cluster n1 n2 n3", "ask n1 set down-after=500ms", "advance 1s")
         stage.run("trip 150ms", "advance 18s")
         let longer = try settings(stage)
         #expect(longer.lease > .milliseconds(500) && longer.downAfter == longer.lease)
@@ -93,7 +93,7 @@ struct LeaseLengthTests {
     @Test("a lease that many joins have made longer returns in seconds, but only once", .long)
     func burst() throws {
         let stage = Stage()
-        stage.run("founded n1 n2 n3", "ask n1 set auto-promote=no", "advance 3s", "trip 150ms")
+        stage.run("cluster n1 n2 n3", "ask n1 set auto-promote=no", "advance 3s", "trip 150ms")
         for number in 4...11 { stage.run("spare n\(number)", "start n\(number)") }
         stage.run("advance 16s")
         #expect(stage["n1"].record.decided?.state.members.count == 11)
@@ -114,7 +114,7 @@ struct LeaseLengthTests {
     )
     func stall(commands: [String]) throws {
         let stage = Stage()
-        stage.run("founded n1 n2 n3", "ask n1 set lease=60s heartbeat=12s", "advance 30s")
+        stage.run("cluster n1 n2 n3", "ask n1 set lease=60s heartbeat=12s", "advance 30s")
         for command in commands { stage.run(command) }
         stage.run("ask n1 set lease=2s heartbeat=200ms", "advance 20s")
         #expect(stage.tells("is too short for what was measured"))
@@ -125,7 +125,7 @@ struct LeaseLengthTests {
     @Test("a lease that was granted runs to its end, although a shorter one is set", .long)
     func shortened() throws {
         let stage = Stage()
-        stage.run("founded n1 n2 n3", "ask n1 set lease=60s", "advance 1s")
+        stage.run("cluster n1 n2 n3", "ask n1 set lease=60s", "advance 1s")
         stage.run("ask n1 set lease=500ms", "advance 1s", "partition n1 | n2 n3", "advance 45s")
         #expect(try settings(stage).lease == .milliseconds(500) && stage.leader == "n1")
         stage.run("advance 13s")

@@ -7,7 +7,7 @@ import Testing
 @testable import Scenarios
 
 @Suite("measurements from long ago") struct OldMeasurementTests {
-    private let stage = Stage("founded n1 n2 n3")
+    private let stage = Stage("cluster n1 n2 n3")
 
     @Test("old slow syncs add only a heartbeat for each candidate to a failover")
     func slowSync() {

@@ -26,7 +26,7 @@ import Testing
     @Test("a voter that starts late does not delay the election", arguments: [0, 2, 4])
     func lateStart(seconds: Int) {
         let stage = Stage()
-        stage.run("founded n1 n2 n3 n4:witness n5:witness lease=2s", "crash")
+        stage.run("cluster n1 n2 n3 n4:witness n5:witness lease=2s", "crash")
         stage.run("start n2 n4", "unready n2", "advance \(seconds)s", "start n5", "advance 4s")
         #expect(stage.hosts.contains { $0.leads(stage.now) })
     }
@@ -59,7 +59,7 @@ import Testing
     func deafAfter(outage: Int, limit: Int) {
         for moment in stride(from: 0, through: 700, by: 50) {
             let stage = Stage()
-            stage.run("founded n1 n2 n3 n4 n5 lease=400ms", "crash n5", "cut *>*")
+            stage.run("cluster n1 n2 n3 n4 n5 lease=400ms", "crash n5", "cut *>*")
             stage.run("advance \(outage)s", "heal", "advance \(moment)ms", "cut *>n1")
             let isElected = (0..<limit * 2).contains { _ in
                 stage.run("advance 500ms")

@@ -9,7 +9,7 @@ import Placement
 @testable import Scenarios
 
 @Suite("a job that has lost a unit") struct LostUnitTests {
-    private let stage = Stage("founded n1 n2 n3:witness")
+    private let stage = Stage("cluster n1 n2 n3:witness")
     private let whole = "app.service electd-address@a.service"
 
     init() {
@@ -170,7 +170,7 @@ import Placement
 }
 
 @Suite("a host that is only recovering") struct RecoveringHostTests {
-    private let stage = Stage("founded n1 n2 n3")
+    private let stage = Stage("cluster n1 n2 n3")
 
     init() {
         stage.run("unready n2")
@@ -236,7 +236,7 @@ import Placement
 @Suite("an unready leader whose standbys have a history") struct FailedStandbyTests {
     @Test("a standby takes over although it is on probation after its third outage")
     func probation() {
-        let stage = Stage("founded n1 n2 n3:witness")
+        let stage = Stage("cluster n1 n2 n3:witness")
         for rest in ["5s", "5s", "500ms"] {
             stage.run("partition n1 n3 | n2", "advance 3s", "heal", "advance \(rest)")
         }
@@ -247,7 +247,7 @@ import Placement
 
     @Test("a standby that cannot reach a majority is tried less and less often")
     func unreachable() {
-        let stage = Stage("founded n1 n2 n3:witness n4:witness")
+        let stage = Stage("cluster n1 n2 n3:witness n4:witness")
         stage.run("partition n2 | n3 n4", "unready n1", "advance 12s")
         #expect(stage.decrees.values.count { $0.state.reason == "unready" } == 4)
     }
@@ -257,7 +257,7 @@ import Placement
         arguments: ["n1", "n2"]
     )
     func provenHost(restarted: String) {
-        let stage = Stage("founded n1 n2 n3")
+        let stage = Stage("cluster n1 n2 n3")
         stage.updateJob(stage["n1"]) { $0.state = JobState(.running) }
         stage.run("advance 200ms", "ask n1 transfer n2", "advance 500ms")
         stage.run("restart \(restarted)", "advance 1s", "unready n2", "advance 200ms")

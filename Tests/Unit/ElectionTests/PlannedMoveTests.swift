@@ -7,7 +7,7 @@ import Testing
 
 /// n1 has the highest priority and leads, n2 comes next, and n3 is the last resort.
 @Suite("the successor after a planned stop") struct PlannedMoveTests {
-    private let stage = Stage("founded n1:200 n2:150 n3:1")
+    private let stage = Stage("cluster n1:200 n2:150 n3:1")
 
     private func stopProgram(on host: String, reason: UnreadyReason = .shutdown) {
         #expect(stage.leader == host)

@@ -10,7 +10,7 @@ import Testing
 
     @Test("the decree says whether readiness, a priority or a command has moved the leader")
     func reasons() {
-        stage.run("founded n1 n2 n3", "advance 1s")
+        stage.run("cluster n1 n2 n3", "advance 1s")
         stage.updateJob(stage["n1"]) { $0.unreadyReason = .other("Unit=app: not active") }
         stage.run("advance 1s")
         #expect(stage.newest?.reason == "unready: Unit=app: not active")
@@ -24,7 +24,7 @@ import Testing
     func resignations() {
         func cause(after giveUp: (Stage) -> Void) -> String {
             let stage = Stage()
-            stage.run("founded n1 n2 n3 lease=400ms", "advance 1s", "held n1")
+            stage.run("cluster n1 n2 n3 lease=400ms", "advance 1s", "held n1")
             giveUp(stage)
             stage.run("advance 3s")
             let change = stage.decrees.values.filter { $0.epoch == 2 }.min { $0.slot < $1.slot }
@@ -39,7 +39,7 @@ import Testing
 
     @Test("the reason of a leader that has returned does not explain its later crash")
     func returned() {
-        stage.run("founded n1 n2 n3 lease=400ms", "advance 1s", "held n1", "stop n1")
+        stage.run("cluster n1 n2 n3 lease=400ms", "advance 1s", "held n1", "stop n1")
         stage.run("advance 10ms", "letgo n1", "start n1", "advance 2s")
         #expect(stage.leader == "n1" && stage.newest?.epoch == 1)
         stage.run("crash n1", "advance 3s")
@@ -48,14 +48,14 @@ import Testing
 
     @Test("a leader without the job hands over to a host that returns, even after its own restart")
     func restartedWithoutJob() {
-        stage.run("founded n1 n2 n3:witness", "nounits n1 n3", "crash n2", "units n2", "advance 1s")
+        stage.run("cluster n1 n2 n3:witness", "nounits n1 n3", "crash n2", "units n2", "advance 1s")
         stage.run("restart n1", "advance 1s", "start n2", "advance 1s")
         #expect(stage.leader == "n2" && stage.tells("epoch=2 cause=transfer"))
     }
 
     @Test("any text fits into the field that older releases read")
     func long() throws {
-        stage.run("founded n1 n2 n3")
+        stage.run("cluster n1 n2 n3")
         var state = try #require(stage.newest)
         state.initiator = .policy(reason: "unready: \n" + String(repeating: "é", count: 200))
         #expect(state.initiatorText.utf8.count == 63 && state.initiatorText.hasSuffix("??...)"))

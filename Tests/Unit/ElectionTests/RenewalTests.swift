@@ -22,14 +22,14 @@ struct RenewalTests {
     )
     func quiet(trip: String) {
         let stage = Stage()
-        stage.run("founded n1 n2 n3", "crash n3", "trip \(trip)", "advance 10s")
+        stage.run("cluster n1 n2 n3", "crash n3", "trip \(trip)", "advance 10s")
         #expect(heartbeats(of: stage, in: "9s") == 110)
     }
 
     @Test("retries do not slow down, and end with the lease")
     func steady() {
         let stage = Stage()
-        stage.run("founded n1 n2 n3", "advance 2s", "cut *>n1", "advance 100ms")
+        stage.run("cluster n1 n2 n3", "advance 2s", "cut *>n1", "advance 100ms")
         #expect(heartbeats(of: stage, in: "210ms") >= 27)
         stage.run("advance 110ms")
         #expect(heartbeats(of: stage, in: "200ms") == 0)
@@ -38,7 +38,7 @@ struct RenewalTests {
     @Test("a stall just before the loss does not use up the time for retries")
     func afterStall() {
         let stage = Stage()
-        stage.run("founded n1 n2 n3", "advance 2s", "hold *>n1 ack", "advance 180ms")
+        stage.run("cluster n1 n2 n3", "advance 2s", "hold *>n1 ack", "advance 180ms")
         stage.run("deliver *>n1 ack", "unhold", "cut *>n1", "advance 170ms")
         #expect(heartbeats(of: stage, in: "150ms") >= 6)
     }
@@ -46,7 +46,7 @@ struct RenewalTests {
     @Test("a voter that has replied gets no retry")
     func onlySilent() {
         let stage = Stage()
-        stage.run("founded n1 n2 n3 n4 n5", "advance 2s", "partition n1 n2 | n3 n4 n5")
+        stage.run("cluster n1 n2 n3 n4 n5", "advance 2s", "partition n1 n2 | n3 n4 n5")
         #expect((3...4).contains(heartbeats(of: stage, in: "300ms")))
     }
 

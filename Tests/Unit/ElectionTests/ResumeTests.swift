@@ -9,7 +9,7 @@ import Testing
     private let stage = Stage()
 
     private func pause(_ hosts: String = "n1 n2 n3") {
-        stage.run("founded \(hosts)", "ask n1 pause 3600s", "advance 200ms")
+        stage.run("cluster \(hosts)", "ask n1 pause 3600s", "advance 200ms")
         stage.lines = []
     }
 

@@ -27,7 +27,7 @@ import Placement
 
     /// n1 is recovered while n2, which has led, and n3 are down.
     private func loseMajority() throws {
-        stage.run("founded n1 n2 n3 lease=400ms", "ask n1 transfer n2", "advance 1s", "crash n2 n3")
+        stage.run("cluster n1 n2 n3 lease=400ms", "ask n1 transfer n2", "advance 1s", "crash n2 n3")
         try recover("n1")
     }
 
@@ -50,9 +50,9 @@ import Placement
             "advance 5s",
             "heal",
             "partition n1 | n2 n3",
-            "regreet n2"
+            "reconnect n2"
         )
-        stage.run("advance 200ms", "heal", "regreet n1", "advance 2s")
+        stage.run("advance 200ms", "heal", "reconnect n1", "advance 2s")
         #expect(leaders == ["n1"] && stopped == ["n2", "n3"])
     }
 
@@ -65,9 +65,9 @@ import Placement
 
     @Test("hosts that were cut off for long stop too, although they once had a leader")
     func cutOff() throws {
-        stage.run("founded n1 n2 n3 lease=400ms", "cut *>*")
+        stage.run("cluster n1 n2 n3 lease=400ms", "cut *>*")
         try recover("n1")
-        stage.run("advance 10s", "heal", "regreet n1", "advance 2s")
+        stage.run("advance 10s", "heal", "reconnect n1", "advance 2s")
         #expect(leaders == ["n1"] && stopped == ["n2", "n3"])
     }
 
@@ -79,10 +79,10 @@ import Placement
     func frozen(end: String, survivor: Int) throws {
         let others = (1...3).filter { $0 != survivor }.map { "n\($0)" }
         let names = others.joined(separator: " ")
-        stage.run("founded n1 n2 n3 lease=400ms", "pause \(names)", "advance 20s")
+        stage.run("cluster n1 n2 n3 lease=400ms", "pause \(names)", "advance 20s")
         stage.run("\(end) n\(survivor)", "advance 1s", "cut n\(survivor)>*")
         try recover("n\(survivor)")
-        stage.run("resume \(names)", "advance 1500ms", "heal", "regreet n\(survivor)", "advance 3s")
+        stage.run("resume \(names)", "advance 1500ms", "heal", "reconnect n\(survivor)", "advance 3s")
         #expect(leaders == ["n\(survivor)"] && stopped == others)
         #expect(others.allSatisfy { stage[$0].record.decided?.epoch == 1 })
     }
@@ -95,10 +95,10 @@ import Placement
     func frozenWithLongLease(survivor: Int) throws {
         let others = (1...3).filter { $0 != survivor }.map { "n\($0)" }
         let names = others.joined(separator: " ")
-        stage.run("founded n1 n2 n3", "ask n1 set lease=10s", "advance 1s", "pause \(names)")
+        stage.run("cluster n1 n2 n3", "ask n1 set lease=10s", "advance 1s", "pause \(names)")
         stage.run("advance 20s", "stop n\(survivor)", "advance 1s")
         try recover("n\(survivor)")
-        stage.run("resume \(names)", "regreet n\(survivor)", "advance 30s")
+        stage.run("resume \(names)", "reconnect n\(survivor)", "advance 30s")
         #expect(leaders == ["n\(survivor)"] && stopped == others)
         #expect(others.allSatisfy { stage[$0].record.decided?.epoch == 1 })
     }
@@ -110,7 +110,7 @@ import Placement
     func frozenClocks(survivor: Int) throws {
         let others = (1...3).filter { $0 != survivor }.map { "n\($0)" }
         let names = others.joined(separator: " ")
-        stage.run("founded n1 n2 n3 lease=400ms", "pause \(names)")
+        stage.run("cluster n1 n2 n3 lease=400ms", "pause \(names)")
         for name in others { stage.run("slew \(name) -999999ppm") }
         stage.run("advance 20s", "cut n\(survivor)>*")
         try recover("n\(survivor)")
@@ -118,7 +118,7 @@ import Placement
         for name in others { stage.run("slew \(name) 0ppm") }
         stage.run("resume \(names)", "advance 1s")
         #expect(leaders.count == 2)
-        stage.run("heal", "regreet n\(survivor)", "advance 100ms")
+        stage.run("heal", "reconnect n\(survivor)", "advance 100ms")
         #expect(leaders == ["n\(survivor)"])
         stage.run("advance 12s")
         #expect(leaders == ["n\(survivor)"] && stopped == others)
@@ -126,7 +126,7 @@ import Placement
 
     @Test("a frozen host continues if its cluster has kept a leader", .long)
     func frozenMinority() throws {
-        stage.run("founded n1 n2 n3 n4 n5 lease=400ms", "pause n2", "advance 20s")
+        stage.run("cluster n1 n2 n3 n4 n5 lease=400ms", "pause n2", "advance 20s")
         try recover("n3")
         stage.run("resume n2", "advance 15s")
         #expect(leaders == ["n1", "n3"] && stopped.isEmpty)
@@ -134,15 +134,15 @@ import Placement
 
     @Test("without a recovery, frozen hosts have a leader again after three seconds")
     func frozenTogether() {
-        stage.run("founded n1 n2 n3 lease=400ms", "pause", "advance 60s", "resume", "advance 3s")
+        stage.run("cluster n1 n2 n3 lease=400ms", "pause", "advance 60s", "resume", "advance 3s")
         #expect(leaders.count == 1)
     }
 
     @Test("a recovered copy of a voter that still runs stops no host")
     func recoveredCopy() throws {
-        stage.run("founded n1 n2 n3 lease=400ms", "copy n3 c3", "partition c3 | n1 n2 n3")
+        stage.run("cluster n1 n2 n3 lease=400ms", "copy n3 c3", "partition c3 | n1 n2 n3")
         try recover("c3")
-        stage.run("heal", "regreet c3", "advance 20s")
+        stage.run("heal", "reconnect c3", "advance 20s")
         #expect(leaders.count == 2 && stopped.isEmpty)
     }
 
@@ -151,11 +151,11 @@ import Placement
         .slow
     )
     func recoveredCopyOfDeadHost_slow() throws {
-        stage.run("founded n1 n2 n3 lease=400ms", "copy n3 c3", "partition c3 | n1 n2 n3")
+        stage.run("cluster n1 n2 n3 lease=400ms", "copy n3 c3", "partition c3 | n1 n2 n3")
         try recover("c3")
         stage.run("advance 12s", "crash n3", "heal")
         stage.run("located n1 n3 10.0.0.9:7377", "located n2 n3 10.0.0.9:7377")
-        stage.run("regreet c3", "advance 20s")
+        stage.run("reconnect c3", "advance 20s")
         #expect(leaders.count == 2 && stopped == ["n3"])
     }
 
@@ -165,7 +165,7 @@ import Placement
         arguments: 1...3
     )
     func mistaken(_ number: Int) throws {
-        stage.run("founded n1 n2 n3 lease=400ms")
+        stage.run("cluster n1 n2 n3 lease=400ms")
         try recover("n\(number)")
         for other in 1...3 where other != number {
             stage.run("crash n\(other)", "advance 12s", "start n\(other)", "advance 3s")
@@ -175,7 +175,7 @@ import Placement
 
     @Test("a majority that has outlived a recovery may restart together", .long, arguments: 1...3)
     func restartTogether(_ number: Int) throws {
-        stage.run("founded n1 n2 n3 lease=400ms")
+        stage.run("cluster n1 n2 n3 lease=400ms")
         try recover("n\(number)")
         let others = (1...3).filter { $0 != number }.map { "n\($0)" }.joined(separator: " ")
         stage.run("crash \(others)", "advance 60s", "start \(others)", "advance 3s")
@@ -184,7 +184,7 @@ import Placement
 
     @Test("a failover that the survivor has missed does not make its recovery a mistake")
     func missedFailover() throws {
-        stage.run("founded n1 n2 n3 lease=400ms", "crash n1", "advance 2s")
+        stage.run("cluster n1 n2 n3 lease=400ms", "crash n1", "advance 2s")
         #expect(leaders == ["n2"])
         stage.run("crash n2 n3")
         try recover("n1")
@@ -194,7 +194,7 @@ import Placement
 
     @Test("a mistaken recovery of the leader does not stop the election of the next one")
     func duringElection() throws {
-        stage.run("founded n1 n2 n3 lease=400ms", "cut n2>n3", "cut n3>n2")
+        stage.run("cluster n1 n2 n3 lease=400ms", "cut n2>n3", "cut n3>n2")
         try recover("n1")
         stage.run("heal", "advance 15s")
         #expect(leaders.count == 2 && stopped.isEmpty)
@@ -202,7 +202,7 @@ import Placement
 
     @Test("a host that was down learns from another one that the cluster has outlived a recovery")
     func passedOn() throws {
-        stage.run("founded n1 n2 n3 n4 n5 lease=400ms", "crash n2")
+        stage.run("cluster n1 n2 n3 n4 n5 lease=400ms", "crash n2")
         try recover("n3")
         stage.run("crash n1", "advance 12s", "start n2", "advance 3s")
         #expect(leaders.count == 2 && stopped == ["n1"])
@@ -210,7 +210,7 @@ import Placement
 
     @Test("a restarted host that hears its leader continues, even if the leader met no survivor")
     func unawareLeader() throws {
-        stage.run("founded n1 n2 n3 n4 n5 lease=400ms", "cut n3>n1", "cut n3>n4", "cut n3>n5")
+        stage.run("cluster n1 n2 n3 n4 n5 lease=400ms", "cut n3>n1", "cut n3>n4", "cut n3>n5")
         stage.run("crash n2")
         try recover("n3")
         stage.run("cut n1>n2", "start n2", "advance 100ms", "heal", "advance 3s")
@@ -219,7 +219,7 @@ import Placement
 
     @Test("the survivor does not give way to the hosts that it has kept")
     func survivorRestarts() throws {
-        stage.run("founded n1 n2 n3 lease=400ms")
+        stage.run("cluster n1 n2 n3 lease=400ms")
         try recover("n3")
         stage.run("crash n3", "advance 1s", "start n3", "advance 3s")
         #expect(leaders == ["n1", "n3"])
@@ -227,7 +227,7 @@ import Placement
 
     @Test("an image from before the recovery is no survivor, but a second recovery makes one")
     func laterClustersOnly() throws {
-        stage.run("founded n1 n2 n3 lease=400ms", "image n1", "crash n2 n3")
+        stage.run("cluster n1 n2 n3 lease=400ms", "image n1", "crash n2 n3")
         try recover("n1")
         stage.run("wipe n2 n3", "start n2 n3", "advance 5s", "crash", "advance 1s")
         #expect(stage["n2"].record.decided?.state.voters.count == 3)
@@ -243,7 +243,7 @@ import Placement
 
     @Test("a start waits only for a voter that is silent, and a second at most")
     func ordinaryStart() {
-        stage.run("founded n1 n2 n3 lease=4s", "crash", "advance 10s", "start", "advance 100ms")
+        stage.run("cluster n1 n2 n3 lease=4s", "crash", "advance 10s", "start", "advance 100ms")
         #expect(leaders == ["n1"])
         stage.run("crash", "advance 10s", "start n1 n2", "advance 900ms")
         #expect(leaders.isEmpty)

@@ -8,7 +8,7 @@ import Testing
 
 /// The lease is 500 ms, so a stall of 300 ms stops the job, but causes no election.
 @Suite("a leader that keeps missing its renewals") struct SickLeaderTests {
-    private let stage = Stage("founded n1 n2 n3")
+    private let stage = Stage("cluster n1 n2 n3")
 
     private func stall(_ hosts: String = "n1", for time: String = "300ms", times: Int = 1) {
         for _ in 0..<times {
@@ -86,7 +86,7 @@ import Testing
         stall(times: 3)
         stage.run("advance 3s")
         #expect(stage.leader == "n1" && stage["n1"].replica?.handsOver == true)
-        if isAborted { stage.run("calloff n1") }
+        if isAborted { stage.run("abort n1") }
         stage.run("letgo n1", "advance 3s")
         #expect(stage.leader == (isAborted ? "n1" : "n2"))
     }

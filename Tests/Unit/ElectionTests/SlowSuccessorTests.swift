@@ -9,7 +9,7 @@ import Testing
 
 /// The lease is 500 ms, and the heartbeat interval 100 ms. Only n2 can take over.
 @Suite("a successor that is slow while the job stops") struct SlowSuccessorTests {
-    private let stage = Stage("founded n1 n2 n3")
+    private let stage = Stage("cluster n1 n2 n3")
 
     init() { stage.run("held n1", "unready n3", "advance 200ms") }
 

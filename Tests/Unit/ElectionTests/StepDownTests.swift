@@ -9,7 +9,7 @@ import Testing
     private let stage = Stage()
 
     private func stepDown(among members: String, after fault: String = "advance 1ms") {
-        stage.run("founded \(members) lease=1s", "advance 2s", fault, "advance 3s", "held n1")
+        stage.run("cluster \(members) lease=1s", "advance 2s", fault, "advance 3s", "held n1")
         stage.step(stage["n1"], .asked(.stepDown("why")))
     }
 

@@ -36,7 +36,7 @@ private let cells = rows.dropFirst().flatMap { row in
         case none, distant, hungDisk, dead, unready, noJob, lacksUnit, suspect, avoided
     }
 
-    private let stage = Stage("founded n1 n2 n3 n4 n5:witness")
+    private let stage = Stage("cluster n1 n2 n3 n4 n5:witness")
 
     @Test("the best host takes over", arguments: cells.sampled(every: 7))
     func successor(cell: [String]) throws {

@@ -20,7 +20,7 @@ struct TooFewTests {
     func know() throws {
         for setting in ["lease=500ms", "lease=20ms heartbeat=4ms"] {
             let stage = Stage()
-            stage.run("founded n1 n2 n3 n4 n5", "ask n1 set \(setting)")
+            stage.run("cluster n1 n2 n3 n4 n5", "ask n1 set \(setting)")
             stage.run("advance 1s", "crash n3 n4 n5")
             for _ in 0..<60 {
                 stage.run("advance 1037ms")
@@ -36,7 +36,7 @@ struct TooFewTests {
     @Test("a voter that is heard and receives nothing does not count as reachable")
     func deaf() throws {
         let stage = Stage()
-        stage.run("founded n1 n2 n3", "cut *>n3", "advance 3s")
+        stage.run("cluster n1 n2 n3", "cut *>n3", "advance 3s")
         for label in ["n1", "n2"] {
             #expect(try reachable(from: label, on: stage) == 2, "\(label)")
         }

@@ -16,7 +16,7 @@ import Testing
         // The last hosts become or stay voters, because the first ones made the majority so far.
         let names = (1...max(old, new)).map { "n\($0)" }
         let voters = ["n1"] + names.suffix(new - 1)
-        let stage = Stage("founded " + names.prefix(old).joined(separator: " "))
+        let stage = Stage("cluster " + names.prefix(old).joined(separator: " "))
         for name in names.dropFirst(old) { stage.run("spare \(name):observer", "start \(name)") }
         let members = names.map { voters.contains($0) ? $0 : "\($0):observer" }
         stage.run("advance 100ms", setUp, "held n1")
@@ -36,7 +36,7 @@ import Testing
 
     @Test("a lease that was withdrawn counts until the programs have ended")
     func withdrawn() throws {
-        let decree = try #require(Stage("founded n1")["n1"].record.decided)
+        let decree = try #require(Stage("cluster n1")["n1"].record.decided)
         var leader = Leader()
         leader.hold(true)
         leader.recordPublished(Answer(standing: .leader, decree: decree, validUntil: .never))

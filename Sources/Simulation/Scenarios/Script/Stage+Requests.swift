@@ -29,7 +29,7 @@ extension Stage {
         -> LocalRequest
     {
         let isForced = words.takeFlag("--force")
-        let retries = words.takeFlag("--patient")
+        let retries = words.takeFlag("--retry")
         let command: Command
         switch try words.next("something that a host can be asked to do") as RequestVerb {
         case .members: return .members(try words.rest().map(entry).map(\.member), id: id)

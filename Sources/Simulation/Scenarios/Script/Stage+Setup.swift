@@ -7,7 +7,7 @@ import Paxos
 // The commands of a script that create hosts, and choose their releases.
 
 extension Stage {
-    /// `founded` lets the story begin at this time, by which the founders have a leader.
+    /// `cluster` lets the story begin at this time, by which the founders have a leader.
     private static let bootstrapEnd = Instant.zero + .milliseconds(200)
     /// The heartbeat is this fraction of the lease, as in electd's default settings.
     private static let heartbeatsPerLease: UInt32 = 5
@@ -16,7 +16,7 @@ extension Stage {
     func play(_ verb: SetupVerb, _ words: inout ScriptWords) throws(ScriptError) {
         switch verb {
         case .nodes: try addFounders(words.rest())
-        case .founded:
+        case .cluster:
             try addFounders(words.rest())
             for host in hosts { start(host) }
             advance(by: Self.bootstrapEnd - now)

@@ -4,7 +4,7 @@
 
 /// A command that brings hosts into the story, or chooses their release.
 enum SetupVerb: String {
-    case nodes, founded, spare, copy, namesake, release
+    case nodes, cluster, spare, copy, namesake, release
 }
 
 /// A command that lets time pass, or changes how long things take.
@@ -34,10 +34,10 @@ enum HostVerb: String {
 enum EachHostVerb: String {
     case start, restart, crash, pause, resume, stop
     case wipe, image, rollback, outdated
-    case reconnect = "regreet"
+    case reconnect
     case held, ready, unready, idle, units
     case letGo = "letgo"
     case noUnits = "nounits"
-    case abortHandover = "calloff"
+    case abortHandover = "abort"
     case members, status, record
 }

@@ -84,7 +84,7 @@ extension Scenario {
 
     private static func electionOfHosts() -> Act {
         let stage = Stage(
-            "founded n1 n2 n3 n4 n5",
+            "cluster n1 n2 n3 n4 n5",
             "ask n1 set n4 priority=150",
             "settle",
             "ask n1 transfer n3",

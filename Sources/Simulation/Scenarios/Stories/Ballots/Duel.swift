@@ -43,7 +43,7 @@ extension Scenario {
     }
 
     private static func duelWithSuccession() -> Act {
-        let stage = Stage("founded n1 n2 n3", "show canvass")
+        let stage = Stage("cluster n1 n2 n3", "show canvass")
         stage.run("crash n1")
         let oldBallot = stage["n3"].record.promised
         stage.claim("n2 leads, n3 follows", soon: stage.commonLeader == "n2")

@@ -15,7 +15,7 @@ extension Scenario {
             "M. Fischer, N. Lynch, M. Paterson, Impossibility of Distributed Consensus with One "
             + "Faulty Process, 1985"
     ) {
-        let stage = Stage("founded n1 n2 n3")
+        let stage = Stage("cluster n1 n2 n3")
         stage.run("crash n1", "hold *>* accept")
         var ballots: [Ballot] = []
         let rounds = 4

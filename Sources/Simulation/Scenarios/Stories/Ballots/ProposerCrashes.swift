@@ -13,7 +13,7 @@ extension Scenario {
         "A proposer dies in the middle of its broadcast; the next one completes its work.",
         source: "L. Lamport, Paxos Made Simple, 2001, section 2.2"
     ) {
-        let stage = Stage("founded n1 n2 n3 n4 n5")
+        let stage = Stage("cluster n1 n2 n3 n4 n5")
         stage.run("crash n1", "cut n2>n4 accept", "cut n2>n5 accept")
         stage.run(until: stage.inFlight.contains { $0.kind == .accept })
         stage.run("crash n2", "heal")

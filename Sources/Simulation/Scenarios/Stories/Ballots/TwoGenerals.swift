@@ -21,7 +21,7 @@ extension Scenario {
             let afterLoss = sender(ofMessage: number, isLost: true)
             return afterArrival == nil || afterArrival?.replica != afterLoss?.replica
         }
-        let stage = Stage("founded n1 n2", "show heartbeat ack")
+        let stage = Stage("cluster n1 n2", "show heartbeat ack")
         stage.run("ask n1 set n2 address=n2:9999", "advance 100ms")
         stage.run("# from here on every message is lost", "partition n1 | n2", "advance 1s")
         stage.claim(
@@ -38,7 +38,7 @@ extension Scenario {
 
     /// Plays a change up to the message with this number, and returns its sender just after that.
     private static func sender(ofMessage number: Int, isLost: Bool) -> Host? {
-        let stage = Stage("founded n1 n2", "hold *>*", "ask n1 set n2 address=n2:9999")
+        let stage = Stage("cluster n1 n2", "hold *>*", "ask n1 set n2 address=n2:9999")
         for _ in 1..<number {
             stage.run(until: !stage.heldBack.isEmpty)
             stage.run("deliver")

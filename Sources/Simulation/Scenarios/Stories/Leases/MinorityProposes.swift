@@ -13,7 +13,7 @@ extension Scenario {
         "One of three hosts is cut off and proposes: nothing is decided.",
         source: "L. Lamport, The Part-Time Parliament, 1998, section 2"
     ) {
-        let stage = Stage("founded n1 n2 n3")
+        let stage = Stage("cluster n1 n2 n3")
         stage.run("# the cut: n1 | n2 n3", "partition n1 | n2 n3", "ask n1 set n3 address=n3:9999")
         stage.run(until: stage.standing("n1") == .unsure)
         stage.claim(

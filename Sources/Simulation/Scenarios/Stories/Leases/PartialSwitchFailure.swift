@@ -13,7 +13,7 @@ extension Scenario {
         "A switch fails partly: one host cannot hear the leader, and does not replace it.",
         source: "T. Lianza, C. Snook, A Byzantine failure in the real world, Cloudflare, 2020"
     ) {
-        let stage = Stage("founded n1 n2 n3", "show canvass")
+        let stage = Stage("cluster n1 n2 n3", "show canvass")
         let promised = stage["n2"].record.promised
         stage.run("# the switch fails between n1 and n3", "partition n1 | n3", "advance 1500ms")
         stage.claim(

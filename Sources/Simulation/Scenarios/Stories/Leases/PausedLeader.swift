@@ -12,7 +12,7 @@ extension Scenario {
         "The leader is paused and replaced; when it continues, it does not believe that it leads.",
         source: "M. Kleppmann, How to do distributed locking, 2016"
     ) {
-        let stage = Stage("founded n1 n2 n3")
+        let stage = Stage("cluster n1 n2 n3")
         stage.run("# n1 is paused", "pause n1")
         stage.run(until: stage.leader == "n2" && stage.standing("n3") == .follower)
         stage.claim(

@@ -83,7 +83,7 @@ extension Scenario {
     }
 
     private static func withLease() -> Act {
-        let stage = Stage("founded n1 n2 n3")
+        let stage = Stage("cluster n1 n2 n3")
         stage.run(
             "# the cut: n1 | n2 n3; a reader asks n1 every millisecond",
             "partition n1 | n2 n3"

@@ -13,7 +13,7 @@ extension Scenario {
         "Four voters are split two and two: there is no leader, and every host says so.",
         source: "L. Lamport, The Part-Time Parliament, 1998, section 2.1"
     ) {
-        let stage = Stage("founded n1 n2 n3 n4", "show canvass")
+        let stage = Stage("cluster n1 n2 n3 n4", "show canvass")
         let promised = stage.hosts.map(\.record.promised)
         stage.run("# the cut: n1 n2 | n3 n4", "partition n1 n2 | n3 n4", "advance 2s")
         stage.claim("no host leads, and every host says unsure", stage.areAllUnsure)

@@ -12,7 +12,7 @@ extension Scenario {
         "The leader is removed: it names its successor, and exits when it is no longer needed.",
         source: "D. Ongaro, Consensus: Bridging Theory and Practice, 2014, section 4.2.2"
     ) {
-        let stage = Stage("founded n1 n2 n3")
+        let stage = Stage("cluster n1 n2 n3")
         stage.run(
             "# n1 is asked to remove n1; its first Decided is lost",
             "cut n1>* decided",

@@ -13,7 +13,7 @@ extension Scenario {
         "A host is added that does not exist; as a voter it would cost the quorum, so it is not made one.",
         source: "etcd issues 3505 (2015) and 6420 (2016)"
     ) {
-        let stage = Stage("founded n1 n2 n3")
+        let stage = Stage("cluster n1 n2 n3")
         stage.run("crash n3", "advance 500ms")
         let missingHost = NodeID(storyName: "n4")
         let quorum = Quorum(of: stage.hosts.map(\.member.id) + [missingHost])

@@ -13,7 +13,7 @@ extension Scenario {
         "The leader confirms a command, and dies before another host knows of it.",
         source: "L. Lamport, Paxos Made Simple, 2001, section 2.3"
     ) {
-        let stage = Stage("founded n1 n2 n3")
+        let stage = Stage("cluster n1 n2 n3")
         stage.run("cut n1>* decided", "cut n1>* heartbeat", "ask n1 set n3 address=n3:9999")
         stage.claim(
             "n1 has reported the change as done",

@@ -41,7 +41,7 @@ extension Scenario {
     }
 
     private static func withLostDisk() -> Act {
-        let stage = Stage("founded n1 n2 n3")
+        let stage = Stage("cluster n1 n2 n3")
         let oldID = stage["n3"].member.id
         stage.run("crash n3", "wipe n3", "start n3")
         stage.run(until: stage["n3"].record.decided != nil)

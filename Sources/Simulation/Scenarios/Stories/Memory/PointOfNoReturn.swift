@@ -13,7 +13,7 @@ extension Scenario {
         "A majority has accepted a value. No host knows it, and the value survives a crash of all hosts.",
         source: "L. Lamport, Paxos Made Simple, 2001, sections 2.2 and 2.3"
     ) {
-        let stage = Stage("founded n1 n2 n3")
+        let stage = Stage("cluster n1 n2 n3")
         stage.run("cut *>* accepted", "ask n1 set n3 address=n3:9999")
         stage.run(until: stage["n2"].record.accepted != nil && stage["n3"].record.accepted != nil)
         let chosen = stage["n2"].record.accepted?.value
