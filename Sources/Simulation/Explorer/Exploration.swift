@@ -29,7 +29,9 @@ package struct Exploration: Sendable {
         defaultDepth = depth
     }
 
-    package func run(depth: Int? = nil, progress: (SearchProgress) -> Void = { _ in }) -> SearchResult {
+    package func run(depth: Int? = nil, progress: (SearchProgress) -> Void = { _ in })
+        -> SearchResult
+    {
         switch world {
         case .paxos(let world): world.explore(depth: depth ?? defaultDepth, progress: progress)
         case .replicas(let world): world.explore(depth: depth ?? defaultDepth, progress: progress)

@@ -121,7 +121,10 @@ struct World {
 
     private mutating func scheduleFirstEvents() {
         for host in 0..<plan.memberCount {
-            schedule(.startDaemon(host: host), after: faultPRNG.pickLogUniform(.nanosecond...plan.lease))
+            schedule(
+                .startDaemon(host: host),
+                after: faultPRNG.pickLogUniform(.nanosecond...plan.lease)
+            )
         }
         for fault in plan.faults where fault.isTimed { scheduleNext(fault) }
         schedule(.readLeasePages, after: plan.lease)

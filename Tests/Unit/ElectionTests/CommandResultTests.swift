@@ -105,7 +105,13 @@ import Testing
         stage.run("hold n2>n1 ask", "ask n2 transfer n3", "duplicate n2>n1", "advance 3ms")
         #expect(stage.tells("n2 refused: n3 is drained"))
         stage.run("leave n1 1s", "advance 20ms", "start n1", "advance 100ms")
-        stage.run("ask n1 undrain n3", "advance 200ms", "reconnect n2", "deliver n2>n1", "advance 1s")
+        stage.run(
+            "ask n1 undrain n3",
+            "advance 200ms",
+            "reconnect n2",
+            "deliver n2>n1",
+            "advance 1s"
+        )
         #expect(stage.leader == "n1")
     }
 

@@ -82,7 +82,13 @@ import Placement
         stage.run("cluster n1 n2 n3 lease=400ms", "pause \(names)", "advance 20s")
         stage.run("\(end) n\(survivor)", "advance 1s", "cut n\(survivor)>*")
         try recover("n\(survivor)")
-        stage.run("resume \(names)", "advance 1500ms", "heal", "reconnect n\(survivor)", "advance 3s")
+        stage.run(
+            "resume \(names)",
+            "advance 1500ms",
+            "heal",
+            "reconnect n\(survivor)",
+            "advance 3s"
+        )
         #expect(leaders == ["n\(survivor)"] && stopped == others)
         #expect(others.allSatisfy { stage[$0].record.decided?.epoch == 1 })
     }

@@ -44,7 +44,10 @@ import Wire
         let other = Decree(state, digest: MixDigest.self)
         for (decree, ended, isWrong) in [(other, 0, false), (newest, 0, true), (other, -1, true)] {
             var world = world.detached()
-            world.decreeTrial = DecreeTrial(decree: decree, jobRestartCount: world.jobRestartCount + ended)
+            world.decreeTrial = DecreeTrial(
+                decree: decree,
+                jobRestartCount: world.jobRestartCount + ended
+            )
             world.decreesPassNarrowLinks()
             #expect((world.violation?.property == .decreesPassNarrowLinks) == isWrong)
         }

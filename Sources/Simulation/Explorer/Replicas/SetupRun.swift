@@ -93,7 +93,8 @@ struct SetupRun<Implementation: ReplicaProtocol> {
             while deliveredCount < facts.count {
                 let fact = facts[deliveredCount]
                 deliveredCount += 1
-                guard case .sent(_, let sender, let recipient, _) = fact, isDeliveredDuringSetup(fact),
+                guard case .sent(_, let sender, let recipient, _) = fact,
+                    isDeliveredDuringSetup(fact),
                     active.contains(sender), active.contains(recipient)
                 else { continue }
                 handle(.message(fact), on: recipient)

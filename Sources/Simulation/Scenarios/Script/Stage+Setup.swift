@@ -57,7 +57,8 @@ extension Stage {
         for word in words {
             if case ("lease", let value)? = ScriptWords.halves(of: word, around: "=") {
                 settings.leaseMilliseconds = UInt32(try ScriptWords.span(value).millisecondsUp)
-                settings.heartbeatMilliseconds = settings.leaseMilliseconds / Self.heartbeatsPerLease
+                settings.heartbeatMilliseconds =
+                    settings.leaseMilliseconds / Self.heartbeatsPerLease
             } else {
                 founders.append(try entry(word))
             }

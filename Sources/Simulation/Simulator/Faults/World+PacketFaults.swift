@@ -17,10 +17,14 @@ extension World {
         }
         for _ in 0..<copyCount {
             var delay = networkPRNG.pick(plan.packetDelay)
-            if plan.has(.delay), networkPRNG.one(in: FaultOdds.delay), tryInject(.delay, into: packet) {
+            if plan.has(.delay), networkPRNG.one(in: FaultOdds.delay),
+                tryInject(.delay, into: packet)
+            {
                 delay += networkPRNG.pickLogUniform(plan.shortestStall...plan.lease * 5)
             }
-            if plan.has(.damage), networkPRNG.one(in: FaultOdds.damage), tryInject(.damage, into: packet) {
+            if plan.has(.damage), networkPRNG.one(in: FaultOdds.damage),
+                tryInject(.damage, into: packet)
+            {
                 propagate(damaged(packet), delay: delay)
             } else {
                 propagate(packet, delay: delay)

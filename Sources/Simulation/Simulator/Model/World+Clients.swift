@@ -45,7 +45,10 @@ extension World {
             )
             let shortestDelay = plan.packetDelay.lowerBound
             let longestDelay = max(shortestDelay, plan.longestStall)
-            schedule(.fencedWrite(write), after: clientPRNG.pickLogUniform(shortestDelay...longestDelay))
+            schedule(
+                .fencedWrite(write),
+                after: clientPRNG.pickLogUniform(shortestDelay...longestDelay)
+            )
         }
         schedule(.readLeasePages, after: clientPRNG.pick(plan.lease / 4...plan.lease))
     }

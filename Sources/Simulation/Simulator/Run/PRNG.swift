@@ -102,7 +102,9 @@ struct PRNG: RandomNumberGenerator {
     }
 
     mutating func pickLogUniform(_ range: ClosedRange<Span>) -> Span {
-        Span(nanoseconds: pickLogUniform(range.lowerBound.nanoseconds...range.upperBound.nanoseconds))
+        Span(
+            nanoseconds: pickLogUniform(range.lowerBound.nanoseconds...range.upperBound.nanoseconds)
+        )
     }
 }
 

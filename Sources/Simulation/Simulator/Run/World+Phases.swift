@@ -154,6 +154,7 @@ extension World {
         guard !hostsAgree else { return nil }
         // A leader that sometimes loses its lease makes the lease longer after a while.
         if plan.profile == .far { return .longerLease }
-        return hasSeveralClusters && now < timeline.settledAt + Self.givingWayDelay ? .givingWay : nil
+        return hasSeveralClusters && now < timeline.settledAt + Self.givingWayDelay
+            ? .givingWay : nil
     }
 }

@@ -47,7 +47,8 @@ extension World {
 
     mutating func beginRecoveryTrial() {
         // A host that has moved may not find the survivor, and R25 does not promise that it does.
-        guard plan.has(.recovery), !hasSeveralClusters, !plan.has(.move), !hasCopiedDisks, hostsAgree,
+        guard plan.has(.recovery), !hasSeveralClusters, !plan.has(.move), !hasCopiedDisks,
+            hostsAgree,
             let newest = history.newest, newest.state.pause == nil, !newest.state.expectsPromotion
         else { return }
         let members = hosts.indices.filter { host in

@@ -18,7 +18,8 @@ extension World {
     }
 
     mutating func awaitReturnToNormal() {
-        guard violation == nil, !hasSeveralClusters, !hasCopiedDisks, canElect, abnormality != nil else {
+        guard violation == nil, !hasSeveralClusters, !hasCopiedDisks, canElect, abnormality != nil
+        else {
             return
         }
         if waive(.longRecovery, if: !affordsWaitForNormality) { return }

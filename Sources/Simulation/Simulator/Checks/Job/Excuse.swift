@@ -76,7 +76,8 @@ extension World {
         }
         let fails =
             systemd.isServiceLeftDown || runtime.defect == .failingService || hasLostSwitch(runtime)
-        let canMove = jobSetup.moveAfter > .zero && healthyCandidates.contains { $0.index != leader }
+        let canMove =
+            jobSetup.moveAfter > .zero && healthyCandidates.contains { $0.index != leader }
         return fails && !canMove ? .noMove : nil
     }
 

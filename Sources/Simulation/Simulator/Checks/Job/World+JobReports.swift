@@ -31,7 +31,8 @@ extension World {
     /// as missing if a working host has it, and may do so if only a broken host has it.
     func checkAllHostsReportJob(runningOn leader: Int) {
         let mayMissAddress = !hasVirtualIP(leader) && hosts.indices.contains(where: hasVirtualIP)
-        let mustMissAddress = mayMissAddress && healthyCandidates.contains { hasVirtualIP($0.index) }
+        let mustMissAddress =
+            mayMissAddress && healthyCandidates.contains { hasVirtualIP($0.index) }
         for host in hosts.indices {
             guard let state = publishedJobState(on: host) else { continue }
             let missesAddress =
@@ -84,7 +85,9 @@ extension World {
         let requestedAt = jobHistory.stopRequestChangedAt
         guard runtime.defect == .busyMount, !injectsFaults, timeline.faultsEndedAt < requestedAt,
             now - requestedAt > Self.timeToReportObstacle,
-            jobSetup.units.leader.units.filter({ !runtime.systemd[$0].hasEnded }) == [JobSetup.mount]
+            jobSetup.units.leader.units.filter({ !runtime.systemd[$0].hasEnded }) == [
+                JobSetup.mount
+            ]
         else { return }
         for host in hosts.indices {
             guard let state = publishedJobState(on: host), state.reason.cause != .cannotEnd,

@@ -22,7 +22,8 @@ extension World {
         let progress = jobHistory.progress
         var time = Self.timeToStopAndStartUnits + waitBetweenMoves
         // A command may ignore SIGTERM, and with these defects the units do not stop.
-        if !jobSetup.usesUnits || progress.defect == .busyMount || progress.defect == .silentSystemd {
+        if !jobSetup.usesUnits || progress.defect == .busyMount || progress.defect == .silentSystemd
+        {
             time += longestWaitForJob
         }
         if installation.hasChanged { time += Placement.installationGrace }
@@ -55,7 +56,8 @@ extension World {
         let timeToNotice: Span =
             switch defect {
             // Its command may ignore SIGTERM, as that of the previous leader may have done.
-            case .failingCheck: jobSetup.ready.interval + (jobSetup.usesUnits ? .zero : jobSetup.holdLimit)
+            case .failingCheck:
+                jobSetup.ready.interval + (jobSetup.usesUnits ? .zero : jobSetup.holdLimit)
             case .failingService: jobSetup.moveAfter
             case .busyMount: .zero
             case .noSwitch, .fullRun:

@@ -79,7 +79,9 @@ extension World {
         var entry = FieldWriter()
         host.member.encode(into: &entry)
         let byteCount = entry.bytes.count + host.node.name.utf8.count + Self.joinOverheadBytes
-        return (state.member(named: host.node.name) != nil || history.hasRoom(for: byteCount, within: plan.limits))
+        return
+            (state.member(named: host.node.name) != nil
+            || history.hasRoom(for: byteCount, within: plan.limits))
             && sendsToPresentAddress(from: host.index, to: leader)
     }
 }

@@ -53,7 +53,9 @@ extension World {
     }
 
     /// Returns why the result cannot be true, as the end of a sentence; nil if it is true.
-    private func objection(to outcome: Outcome, of record: SubmittedCommand, on host: Int) -> String? {
+    private func objection(to outcome: Outcome, of record: SubmittedCommand, on host: Int)
+        -> String?
+    {
         if let earlier = record.result { return "after '\(earlier.text)'" }
         switch outcome {
         case .unknown: return nil

@@ -28,7 +28,9 @@ extension World {
             min($0, now + .seconds(1))
         }
         runtime.systemd.dependencyFailuresLeft = 0
-        if jobSetup.definition.relation != nil { request(.start, of: JobSetup.dependency, on: host) }
+        if jobSetup.definition.relation != nil {
+            request(.start, of: JobSetup.dependency, on: host)
+        }
         startManually(on: host)
         wakeAllProcesses(on: host)
     }

@@ -34,7 +34,9 @@ extension World {
     }
 
     mutating func hangSystemd(on host: Int, for duration: Span) {
-        if jobSetup.usesUnits, mayFail(.systemd, on: host) { stall(.systemd, on: host, for: duration) }
+        if jobSetup.usesUnits, mayFail(.systemd, on: host) {
+            stall(.systemd, on: host, for: duration)
+        }
     }
 
     /// electd promises that the job runs at most once only if the guard works, or else electd-switch
@@ -56,7 +58,8 @@ extension World {
     /// Lets a process die or stall before its next action, and returns whether it did. For the daemon,
     /// the caller carries out the crash.
     mutating func tryInterrupt(_ process: JobProcess, on host: Int, by fault: Fault) -> Bool {
-        guard injectsFaults, plan.profile == .jobs, plan.has(fault), jobPRNG.one(in: FaultOdds.interruptedAction),
+        guard injectsFaults, plan.profile == .jobs, plan.has(fault),
+            jobPRNG.one(in: FaultOdds.interruptedAction),
             mayFail(process, on: host),
             tryInject(fault, on: host, "the \(process), before its next action")
         else { return false }

@@ -71,7 +71,9 @@ extension World {
     }
 
     private mutating func killHelper(on host: Int) {
-        let helpers = jobSetup.processes.filter { [.electdSwitch, .guardian, .checker].contains($0) }
+        let helpers = jobSetup.processes.filter {
+            [.electdSwitch, .guardian, .checker].contains($0)
+        }
         guard !helpers.isEmpty else { return }
         kill(faultPRNG.pick(from: helpers), on: host, for: Self.processRestartDelay)
     }

@@ -33,7 +33,8 @@ extension World {
             // A reload erases the result of a demotion.
             systemd[JobSetup.promotion].lastStart.isUndone = false
         case .stopManually: stopManually(on: host)
-        case .disturbDependency where jobSetup.definition.relation != nil: disturbDependency(on: host)
+        case .disturbDependency where jobSetup.definition.relation != nil:
+            disturbDependency(on: host)
         // This also takes the place of a disturbance that does not apply.
         default: startAnyUnit(on: host)
         }

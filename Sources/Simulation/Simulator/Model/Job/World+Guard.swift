@@ -70,7 +70,9 @@ extension World {
     /// already, so no further one interrupts its remaining actions.
     private mutating func stopAfterStall(_ units: [UnitName], on host: Int) {
         for unit in units { request(.stop, of: unit, on: host) }
-        while !hosts[host].jobRuntime.pendingGuardActions.isEmpty { performNextGuardAction(on: host) }
+        while !hosts[host].jobRuntime.pendingGuardActions.isEmpty {
+            performNextGuardAction(on: host)
+        }
     }
 
     /// Stops the listed units, and tells the daemon through a file how far that has come.

@@ -21,7 +21,9 @@ enum UnitDeath: CaseIterable {
 }
 
 extension World {
-    func isSystemdResponsive(on host: Int) -> Bool { hosts[host].jobRuntime[.systemd].absentUntil <= now }
+    func isSystemdResponsive(on host: Int) -> Bool {
+        hosts[host].jobRuntime[.systemd].absentUntil <= now
+    }
 
     /// Asks systemd to start, stop or restart a unit together with the units that it needs.
     mutating func request(
