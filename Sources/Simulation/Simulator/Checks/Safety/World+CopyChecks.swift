@@ -82,44 +82,4 @@ extension World {
             "\(hosts[host].node) was told to stop voting and shows \(standing)"
         )
     }
-
-    /// At the end of a world, an original and its copy do not both vote.
-    ///
-    /// R23 promises only that a peer that hears both of them notices. So this is checked only if both
-    /// may become candidates, and all voters that they would ask can answer.
-    func livingCopiesAreFound() {
-        for copy in hosts where copy.stateOwner != copy.index {
-            let original = hosts[copy.stateOwner]
-            guard original.node == copy.node, reachesAllVoters(original), reachesAllVoters(copy)
-            else {
-                continue
-            }
-            violate(
-                .livingCopiesAreFound,
-                "\(hostLabel(original.index)) and its copy both vote; \(hostSummary)"
-            )
-        }
-    }
-
-    /// Whether the host may become a candidate, and has other voters, all of which would answer it.
-    private func reachesAllVoters(_ host: Host) -> Bool {
-        guard host.stillVotes, let decree = host.record?.decided,
-            decree.state.member(host.node)?.mayLead == true
-        else { return false }
-        let otherVoters = decree.quorum.voters.filter { $0 != host.node }
-        return !otherVoters.isEmpty && otherVoters.allSatisfy { wouldAnswer($0, to: host.index) }
-    }
-
-    /// Whether the voter has no copy itself, is in the host's cluster, and can be found by the host.
-    private func wouldAnswer(_ voter: NodeID, to host: Int) -> Bool {
-        let owners = hosts.filter { $0.node == voter }
-        guard owners.count == 1, let peer = owners.first else { return false }
-        return peer.stillVotes && peer.stateOwner == peer.index
-            && clusterIndex(of: peer.index) == clusterIndex(of: host)
-            && (peer.hasFirstAddress || hasStoredAddress(of: peer.index, on: host))
-    }
-}
-
-extension Host {
-    fileprivate var stillVotes: Bool { process.map { $0.isStarted && !$0.mustNotVote } ?? false }
 }

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Paxos
+
+// Once the faults are over, a leader that cannot run the job must hand over to a host that is ready.
+
+extension World {
+    /// The members that are ready, and to which the leader could hand over.
+    var readyCandidates: [NodeID] {
+        guard !hasSeveralClusters, let state = history.newest?.state, state.pause == nil else {
+            return []
+        }
+        return hosts.filter { host in
+            guard let member = state.member(host.node) else { return false }
+            return host.isReady && host.process != nil && member.mayLead && member.isUp
+        }.map(\.node)
+    }
+
+    /// The time in which a ready host must lead once the hosts agree.
+    var readyLeaderBound: Span {
+        let lease = max(plan.lease, history.newest?.state.settings.lease ?? .zero)
+        guard plan.faults != [.readiness] else { return lease * 2 }
+        // After other faults, the leader may need as long as an election to reach a host again. It also
+        // backs off for up to 15 leases after hand-overs that have failed.
+        return electionBound + lease * 20
+    }
+
+    /// A ready host leads soon, if one may lead and has been ready since the hosts agreed.
+    func readyHostLeads() {
+        if hosts.contains(where: { $0.isReady && leads($0.index) }) { return }
+        if canElect, let ready = readyCandidates.first(where: timeline.readyHosts.contains) {
+            violate(.readyHostLeads, "\(ready) is ready, and no ready host leads; \(hostSummary)")
+        } else {
+            waive(.noReadyHost)
+        }
+    }
+}

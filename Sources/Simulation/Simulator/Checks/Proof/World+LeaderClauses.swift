@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Paxos
+
+// The clauses of `Tests/Formal/Proof/invariant.py` that keep a host from leading by an outdated decree.
+
+extension World {
+    /// A host leads only by the newest decree, and no older ballot can choose the next one.
+    /// R14, who leads.
+    func pageIsBacked(by decree: Decree, ballots: [Ballot]) {
+        let cluster = clusterIndex(of: decree)
+        let nextSlot = decree.slot + 1
+        let isClear = ballots.contains { ballot in
+            decree.quorum.isMet {
+                histories[cluster].highestVote(of: $0, in: nextSlot, below: ballot) == nil
+            }
+        }
+        if isClear, histories[cluster].announcedSlot < nextSlot { return }
+        violate(
+            .pageIsBacked,
+            "\(decree.leader) leads by slot \(decree.slot) under \(ballots), and slot \(nextSlot) may "
+                + "be chosen"
+        )
+    }
+
+    /// A decree counts as known from its first message, because the proposer's page is withdrawn by then.
+    func recordAnnouncement(of slot: Slot, in cluster: Int) {
+        guard slot > histories[cluster].announcedSlot else { return }
+        histories[cluster].announcedSlot = slot
+        for host in hosts.indices { newestDecreeNamesTheLeader(on: host) }
+    }
+
+    /// Only the leader of the newest known decree leads.
+    /// R12, chosen.
+    func newestDecreeNamesTheLeader(on host: Int) {
+        guard leads(host), !hosts[host].runsFirstRelease, let shown = hosts[host].page.decree else {
+            return
+        }
+        let cluster = clusterIndex(of: shown)
+        guard let newest = histories[cluster].chosen(histories[cluster].announcedSlot),
+            newest.epoch > shown.epoch
+        else { return }
+        violate(
+            .newestDecreeNamesTheLeader,
+            "\(hosts[host].node) leads in epoch \(shown.epoch), and slot \(newest.slot) is \(newest.synopsis)"
+        )
+    }
+}

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Paxos
+
+// The outcome of a `RecoveryTrial`. A host *gives way* when it stops because it has met the survivor of a
+// recovery. It must do so if its own cluster was lost, and must not if that cluster still has a leader.
+
+extension World {
+    /// A mistaken recovery stops no host of a cluster with a leader, even after restarts.
+    func mistakesStopNoMajority(_ trial: RecoveryTrial) {
+        guard let stopped = trial.others.first(where: { hosts[$0].staysDown }) else { return }
+        // An election can finish an old change that leaves the survivor as the only candidate.
+        let state = (history.newest ?? trial.newest).state
+        let hasCandidate = trial.others.contains { state.member(hosts[$0].node)?.mayLead == true }
+        if waive(.onlySurvivor, if: !hasCandidate) { return }
+        // R25 waits only `longOutage` for a new leader, and slow disks can delay the election for longer.
+        let isLeaderless = !trial.others.contains { hosts[$0].node == history.newest?.leader }
+        let hasSlowDisks = plan.syncTime.upperBound > max(plan.lease, plan.longOutage / 20)
+        if waive(.slowFailover, if: isLeaderless && hasSlowDisks && !gaveWayEarly) { return }
+        violate(
+            .mistakesStopNoMajority,
+            "\(hosts[stopped].node) gave way, although its cluster had a leader; \(hostSummary)"
+        )
+    }
+
+    /// Hosts that return or continue beside a recovered survivor elect no leader, and stop with their
+    /// records unchanged; if their clocks stood still, they only have to stop.
+    func returningHostsGiveWay(_ trial: RecoveryTrial) {
+        let haveGivenWay = trial.others.filter { mustGiveWay($0, in: trial) }.allSatisfy { host in
+            hosts[host].staysDown && (trial.mayElect || hosts[host].record?.decided == trial.newest)
+        }
+        guard !haveGivenWay else { return }
+        violate(.returningHostsGiveWay, "not all have stopped with their records; \(hostSummary)")
+    }
+
+    /// Checks the first half of `returningHostsGiveWay` whenever a host begins to lead.
+    func checkLeaderBesideSurvivor(_ host: Int) {
+        guard let trial = recoveryTrial, trial.kind != .mistaken, mustGiveWay(host, in: trial)
+        else { return }
+        if waive(.stoppedClocks, if: trial.mayElect) { return }
+        violate(.returningHostsGiveWay, "\(hosts[host].node) leads beside the survivor")
+    }
+
+    /// A host whose record has rotted returns with a new identity, and may join the survivor instead.
+    private func mustGiveWay(_ host: Int, in trial: RecoveryTrial) -> Bool {
+        trial.others.contains(host) && trial.newest.state.member(hosts[host].node) != nil
+    }
+}

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Paxos
+
+// Plays a `RecoveryTrial`. Each round is an event, which acts on the hosts and schedules the next round.
+
+extension World {
+    private static let mistakenRestartsMax = 3
+
+    /// A time that is a long outage even on the slowest clock.
+    private var certainLongOutage: Span { plan.longOutage.withClockMargin }
+
+    private var roundDuration: Span { electionBound + plan.lease * 3 }
+
+    mutating func beginRecoveryTrial() {
+        // A host that has moved may not find the survivor, and R25 does not promise that it does.
+        guard plan.has(.recovery), !hasSeveralClusters, !plan.has(.move), !hasCopiedDisks,
+            hostsAgree,
+            let newest = history.newest, newest.state.pause == nil, !newest.state.expectsPromotion
+        else { return }
+        let members = hosts.indices.filter { host in
+            hosts[host].process != nil && newest.state.member(hosts[host].node) != nil
+        }
+        let voters = members.filter { newest.quorum.contains(hosts[$0].node) }
+        guard voters.count >= Quorum.smallestFaultTolerantSize,
+            let survivor = voters.randomElement(using: &faultPRNG)
+        else { return }
+        let kind: RecoveryTrial.Kind = faultPRNG.flipCoin() ? .mistaken : .lostMajority
+        if plan.pausesMajorityInTrial, let leader {
+            // Only a survivor that has led leaves heartbeats in the sockets of the others.
+            pause(members, except: leader, stopsClocks: false, newest: newest)
+        } else if plan.stopsClocksInTrial {
+            pause(members, except: survivor, stopsClocks: true, newest: newest)
+        } else {
+            let others = members.filter { $0 != survivor }
+            recover(survivor, for: RecoveryTrial(kind: kind, others: others, newest: newest))
+        }
+    }
+
+    private mutating func recover(_ survivor: Int, for trial: RecoveryTrial) {
+        if trial.kind == .lostMajority {
+            for host in trial.others { powerOff(host) }
+        }
+        runRecoverCommand(on: survivor)
+        guard hasSeveralClusters, trial.kind == .lostMajority || canElect(in: Self.firstCluster)
+        else {
+            return
+        }
+        var trial = trial
+        trial.waitsUntil = now + plan.longOutage.onFastestClock
+        begin(trial, firstRoundAfter: roundDuration)
+    }
+
+    private mutating func pause(
+        _ members: [Int],
+        except survivor: Int,
+        stopsClocks: Bool,
+        newest: Decree
+    ) {
+        let others = members.filter { $0 != survivor }
+        for host in others {
+            log(.pausedForTrial, on: host, stopsClocks ? "FREEZES, with its clock" : "FREEZES")
+            hosts[host].process?.isPaused = true
+        }
+        let trial = RecoveryTrial(
+            kind: .pausedMajority(survivor: survivor, since: now, stopsClocks: stopsClocks),
+            others: others,
+            newest: newest
+        )
+        begin(trial, firstRoundAfter: certainLongOutage + plan.lease)
+    }
+
+    private mutating func begin(_ trial: RecoveryTrial, firstRoundAfter delay: Span) {
+        recoveryTrial = trial
+        isOver = false
+        schedule(.recoveryTrialRound, after: delay)
+    }
+
+    mutating func playRecoveryTrialRound() {
+        guard let trial = recoveryTrial else { return }
+        recoveryTrial?.round += 1
+        switch (trial.kind, round: trial.round) {
+        case (.mistaken, let round):
+            mistakesStopNoMajority(trial)
+            if round < min(Self.mistakenRestartsMax, trial.others.count) {
+                bringBack([trial.others[round]])
+            } else {
+                isOver = true
+            }
+        case (.lostMajority, round: 0): bringBack(trial.others)
+        case (.pausedMajority(let survivor, _, let stopsClocks), round: 0):
+            runRecoverCommand(on: survivor)
+            isOver = !hasSeveralClusters
+            startDaemon(on: survivor)
+            // A survivor that has run for long reveals the pause. Hosts whose clocks kept running must
+            // notice it without that help, so they continue at once.
+            schedule(.recoveryTrialRound, after: stopsClocks ? roundDuration : plan.lease / 2)
+        case (.pausedMajority(_, let since, let stopsClocks), round: 1):
+            for host in trial.others where stopsClocks {
+                hosts[host].clock.standStill(from: since, until: now)
+            }
+            for host in trial.others {
+                if let run = hosts[host].process?.run { resumeDaemon(on: host, run: run) }
+            }
+            schedule(.recoveryTrialRound, after: certainLongOutage + roundDuration)
+        case (.lostMajority, _), (.pausedMajority, _):
+            returningHostsGiveWay(trial)
+            isOver = true
+        }
+    }
+
+    /// Boots these hosts, cutting the power of those that still run, and schedules the next round.
+    private mutating func bringBack(_ returning: [Int]) {
+        for host in returning {
+            crash(host, losingPower: true)
+            hosts[host].staysDown = false
+            log(.absence, on: host, "RETURNS")
+            schedule(
+                .startDaemon(host: host),
+                after: faultPRNG.pickLogUniform(Self.quickestRestart...plan.lease)
+            )
+        }
+        schedule(.recoveryTrialRound, after: roundDuration)
+    }
+}
