@@ -3,8 +3,8 @@
 import Election
 import Paxos
 
-/// The true history of a cluster, which no host can know. A decree is chosen as soon as a majority has
-/// it on disk under one ballot (R12, chosen), and that is before any host learns of it.
+/// The true history of a cluster, which no host can know. A decree is chosen as soon as a majority
+/// has it on disk under one ballot (R12, chosen), and that is before any host learns of it.
 struct GlobalHistory {
     /// A proposal, and the voters that have accepted it.
     struct Vote {
@@ -13,10 +13,11 @@ struct GlobalHistory {
         var voters: [NodeID] = []
     }
 
-    // Where the cluster comes from. The first cluster has no root and no parent, and begins in slot 1.
+    // Where the cluster comes from. The first cluster has no root and no parent, and begins in slot
+    // 1.
     /// The decree of the recovery that began this cluster.
     let root: Decree?
-    /// The index of the cluster that the recovery has left.
+    /// The index in `World.histories` of the cluster from which this one was recovered.
     let parent: Int?
     private let firstSlot: Slot
 
@@ -28,13 +29,15 @@ struct GlobalHistory {
     var announcedSlot: Slot = 0
 
     // What each node has said and done.
-    /// The highest ballot under which it has promised, accepted or granted.
+    /// The highest ballot under which the node has promised, accepted or granted.
     var promisedBallots = NodeTable<Ballot>()
-    /// The highest ballot of its own that it has taken, and the highest that it has released.
+    /// The highest ballot that the node has taken as a proposer.
     var takenBallots = NodeTable<Ballot>()
+    /// The highest of its own ballots that the node has released.
     var releasedBallots = NodeTable<Ballot>()
-    /// The newest slot that it has had on disk, and the newest decree on its lease page.
+    /// The newest slot that the node has had on disk.
     var storedSlots = NodeTable<Slot>()
+    /// The newest decree that the node has shown on its lease page.
     var publications = NodeTable<(slot: Slot, epoch: UInt64)>()
     /// The nodes that have sent messages in this cluster. Only recovered clusters record them.
     var senders: Set<NodeID> = []
@@ -59,8 +62,10 @@ struct GlobalHistory {
 
     var newest: Decree? { chosen.last }
 
-    /// The slot and the epoch of the newest decree; zero before the first one.
+    /// The slot of the newest decree; zero before the first decree.
     var highestSlot: Slot { firstSlot + Slot(chosen.count) - 1 }
+
+    /// The epoch of the newest decree; zero before the first decree.
     var epoch: UInt64 { newest?.epoch ?? 0 }
 
     func chosen(_ slot: Slot) -> Decree? {
@@ -82,16 +87,16 @@ struct GlobalHistory {
     func votes(in slot: Slot) -> [Vote] { votesBySlot[slot] ?? [] }
 
     func highestVote(of node: NodeID, in slot: Slot, below ballot: Ballot) -> Ballot? {
-        votes(in: slot).filter { $0.ballot < ballot && $0.voters.contains(node) }.map(\.ballot)
-            .max()
+        let olderVotes = votes(in: slot).filter { $0.ballot < ballot && $0.voters.contains(node) }
+        return olderVotes.map(\.ballot).max()
     }
 
     mutating func recordProposal(_ decree: Decree) {
         if !wasProposed(decree.id) { proposals[decree.id] = decree }
     }
 
-    /// Records that a node has accepted a proposal, which may make it chosen. Returns what is wrong
-    /// with that, if anything is.
+    /// Records that a node has accepted a proposal, which may make it chosen. Returns the property
+    /// that this vote breaks, if any.
     mutating func recordVote(of node: NodeID, for id: DecreeID, slot: Slot, ballot: Ballot)
         -> Finding?
     {
@@ -101,7 +106,8 @@ struct GlobalHistory {
         guard let voters = addVoter(node, to: decree, slot: slot, ballot: ballot) else {
             return nil
         }
-        // The voters of the previous decree choose each decree, except that the first one names its own.
+        // The voters of the previous decree choose each decree, except that the first one names its
+        // own.
         let isFirstDecree = root == nil && slot == firstSlot
         guard let quorum = isFirstDecree ? decree.quorum : chosen(slot - 1)?.quorum else {
             return Finding(
@@ -132,6 +138,7 @@ struct GlobalHistory {
         return votes[index].voters
     }
 
+    /// Appends a decree that a majority has accepted, unless it contradicts the earlier decrees.
     private mutating func choose(_ decree: Decree) -> Finding? {
         if let existing = chosen(decree.slot) {
             guard existing.id != decree.id else { return nil }

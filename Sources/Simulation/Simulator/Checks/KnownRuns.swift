@@ -3,16 +3,17 @@
 import Election
 import Paxos
 
-/// The runs of another node that a daemon has met. If a run returns after another one has replaced it,
-/// two copies of that node must be running (R23b).
+/// The runs of another node that a daemon has met, where a *run* is the random number of one
+/// process. If a run returns after another has replaced it, two copies of that node must be running
+/// (R23b, copies and old images).
 struct KnownRuns {
-    /// As many as the replica remembers.
+    /// The replica remembers this many replaced runs, so the checks must not expect more of it.
     private static let replacedCountMax = 8
 
     let node: NodeID
     private var current: UInt64
     private var currentSince: Instant
-    /// The oldest first.
+    /// The earlier runs, oldest first.
     private var replaced: [UInt64] = []
     /// Until this time, the daemon must count neither copy.
     var copiedUntil = Instant.zero
@@ -23,11 +24,15 @@ struct KnownRuns {
         currentSince = now
     }
 
-    /// Records a Hello, and returns whether it proves a copy. One over an older session may just be late.
+    /// Records the run in a Hello, and returns whether it proves that the node has a copy. A Hello
+    /// is ignored if its session began before the current run was met, because it may merely be
+    /// late.
     mutating func meet(_ run: UInt64, sessionStart: Instant, at now: Instant) -> Bool {
         guard run != current, sessionStart > currentSince else { return false }
         let hasReturned = replaced.contains(run)
-        replaced = (replaced.filter { $0 != run } + [current]).suffix(Self.replacedCountMax)
+        replaced.removeAll { $0 == run }
+        replaced.append(current)
+        replaced = replaced.suffix(Self.replacedCountMax)
         current = run
         currentSince = now
         return hasReturned

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A guarantee that the simulator checks. Most have a function of the same name, which says what they
-/// mean; for the others, search for the name.
+/// A guarantee that the simulator checks. Most properties are checked by a function of the same
+/// name, whose comment states the guarantee. For the others, search for the name in this module.
 ///
 /// Saved plans and mutants refer to properties by these names.
 package enum Property: String, Sendable {
@@ -10,8 +10,8 @@ package enum Property: String, Sendable {
     case oneLeaderPerEpoch, epochsNeverGoBack, epochsNeverGoBackOnAHost, leasesNeverOverlap
 
     // The clauses of the proof.
-    case ballotsAreNew, clearMeansNoVote, reportsAreHighest, proposalsArePrepared,
-        overruledCannotWin
+    case ballotsAreNew, clearMeansNoVote, reportsAreHighest
+    case proposalsArePrepared, overruledCannotWin
     case grantsBind, heldIsNotVoid, pageIsBacked, newestDecreeNamesTheLeader
 
     // Disks.
@@ -19,8 +19,8 @@ package enum Property: String, Sendable {
     case recordsAreReadable, memoryIsKept, lostMemoryHasACause
 
     // Copied disks and older images.
-    case copiesAreNoticed, copiesAreNotCounted, toldHostsVoteNoMore, livingCopiesAreFound,
-        noFalseAlarm
+    case copiesAreNoticed, copiesAreNotCounted, toldHostsVoteNoMore
+    case livingCopiesAreFound, noFalseAlarm
 
     // Messages, sessions and addresses.
     case whatIsSentIsRead, whatIsCutShortIsRefused, nothingIsHeardTwice, onlyWhatWasSentIsHeard
@@ -32,9 +32,8 @@ package enum Property: String, Sendable {
 
     // Changes of the members.
     case newVotersAnswer, successorsAreLive, leadersCountAsUp, permanentVotesStay, majoritiesCanLead
-    case votesReachTheLiving, votersSpeakTheVersion, removedVotersStay, removedHostsLeave,
-        hostsGetIn
-    case leaderComesToRest
+    case votesReachTheLiving, votersSpeakTheVersion, removedVotersStay, removedHostsLeave
+    case hostsGetIn, leaderComesToRest
 
     // Recoveries.
     case recoveriesAreApart, tokensAreNeverShared, otherClustersGetNoWord
@@ -49,23 +48,22 @@ package enum Property: String, Sendable {
     case unitsKeepTheirOrder, gateOpensWithinLease, stopIsRespected, jobsStayOff
 
     // The job runs at least once, and the hosts report it truthfully.
-    case jobRunsAgain, jobSurvivesRipples, jobCrossesBrokenPath, jobEscapesProbe,
-        stoppingJobIsServed
-    case lostUnitsReturn, fruitlessMovesAreRare, votersKnowTimerRuns, jobStateIsTrue,
-        hostsComeToRest
+    case jobRunsAgain, jobSurvivesRipples, jobCrossesBrokenPath, jobEscapesProbe
+    case stoppingJobIsServed, lostUnitsReturn, fruitlessMovesAreRare, votersKnowTimerRuns
+    case jobStateIsTrue, hostsComeToRest
 
     /// Whether the property still holds after a disk was copied, or an older image was restored.
     ///
-    /// A node may then contradict itself, so no majority proves anything. Alarms are true, and there
-    /// need not be a leader, because a copy that was told of its twin stops voting. But hosts must
-    /// notice the copies (R23), sessions must work, and each host must agree with its own disk.
+    /// A node may then contradict itself, so no majority proves anything. Warnings of copies are
+    /// then justified, and there need not be a leader, because a host that learns of its copy stops
+    /// voting. However, hosts must notice the copies (R23, copies and old images), sessions must
+    /// work, and each host must agree with its own disk.
     var holdsWithCopiedDisks: Bool {
         switch self {
         case .copiesAreNoticed, .copiesAreNotCounted, .toldHostsVoteNoMore, .livingCopiesAreFound,
             .whatIsSentIsRead, .whatIsCutShortIsRefused, .nothingIsHeardTwice,
-            .onlyWhatWasSentIsHeard,
-            .otherClustersGetNoWord, .recordsAreReadable, .durableThenSent, .failedHostsVoteNoMore,
-            .watchHasNoGap:
+            .onlyWhatWasSentIsHeard, .otherClustersGetNoWord, .recordsAreReadable,
+            .durableThenSent, .failedHostsVoteNoMore, .watchHasNoGap:
             true
         default: false
         }

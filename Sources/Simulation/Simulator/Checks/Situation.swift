@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A rare situation that a rule exists for. Seeds that never reach it say nothing about that rule, so
-/// `electsim run --situations` counts how many do.
+/// A rare situation for which a rule of the protocol exists. A seed that never reaches the
+/// situation says nothing about that rule, so `electsim run --situations` counts the seeds that do.
+/// The raw value is the line of that report, and begins with the number of the rule in
+/// `Sources/PROTOCOL.md`.
 package enum Situation: String, CaseIterable, Sendable {
     case lostPromise = "R4   a host loses power before its promise is on disk"
     case jump = "R6   a host skips a slot"

@@ -10,13 +10,16 @@ struct SubmittedCommand {
     let members: [MemberEntry]?
     /// The node to which the command was submitted.
     let asker: NodeID
-    /// The value of `CommandHistory.reportedSlots` at that time. The result must not name an older slot.
+    /// The value of `CommandHistory.reportedSlots` when the command was submitted. Its result must
+    /// not name an older slot.
     let earlierReportedSlots: [Int: Slot]
+    /// The slot of the chosen decree that has carried out the command, if there is one.
     var carriedOutIn: Slot?
+    /// The answer that the operator got; nil until then.
     var result: Outcome?
 
-    /// Whether the command needs no decree in this state. This is written from the manual, and does
-    /// not use the rules of the product.
+    /// Whether the command needs no decree in this state. This follows the manual instead of
+    /// calling the product's code, so that a mistake in that code cannot hide itself.
     func isAlreadyInForce(in state: ClusterState) -> Bool {
         if let members { return members == state.members }
         switch ask.command {

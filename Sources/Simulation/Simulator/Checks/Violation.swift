@@ -13,7 +13,8 @@ package struct Violation: Equatable, Sendable, CustomStringConvertible {
     package var description: String { "\(property.rawValue): \(detail)" }
 }
 
-/// A broken property that a part of a check has found, and that its caller may turn into a `Violation`.
+/// A broken property that is not yet reported. A helper of a check returns it, so that the check
+/// can decide whether to make it a `Violation`, for example only after a timeout.
 struct Finding: Equatable {
     let property: Property
     let detail: String
@@ -25,8 +26,9 @@ struct Finding: Equatable {
 }
 
 extension World {
-    /// Reports a broken property, which ends the run. Only the first one counts, because others may
-    /// merely follow from it.
+    /// Reports a broken property, which ends the run. Only the first violation counts, because
+    /// later ones may merely follow from it. With copied disks, most properties are not expected to
+    /// hold.
     func violate(_ property: Property, _ detail: String) {
         guard violation == nil, !hasCopiedDisks || property.holdsWithCopiedDisks else { return }
         let found = Violation(property: property, detail: detail, moment: now)

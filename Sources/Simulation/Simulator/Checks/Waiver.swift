@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A reason for which a check of progress is skipped, or waits longer than its bound. Each use is
-/// counted, because a range of seeds also passes if all its worlds are excused. `Excuse` has the
-/// reasons for which a job may stay down.
+/// A reason for which a check of progress is skipped, or waits longer than its bound. The raw value
+/// is the text that `electsim run` prints.
+///
+/// Each use is counted, because otherwise nobody would notice if a range of seeds passed only by
+/// skipping its checks. The reasons for which a job may stay down are in `Excuse`.
 package enum Waiver: String, CaseIterable, Sendable {
     case copies = "no election: a disk was copied, or an older image restored"
     case lostFounder = "no election: a founder was lost before the first decree"

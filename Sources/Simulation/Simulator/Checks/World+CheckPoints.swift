@@ -3,14 +3,15 @@
 import Election
 import Paxos
 
-// When the properties of safety are checked. Each one is checked in true time, at the only moments at
-// which it can break.
+// The entry points of the safety checks. The world calls each function at one kind of moment, and
+// the function checks the properties that can break at that moment.
 
 extension World {
-    /// After a step of a replica, before its effects are carried out.
+    /// Checks a step of a replica, before its effects are carried out.
     func checkStep(of host: Int, _ process: DaemonProcess, _ input: Input, _ effects: Effects) {
         copiesAreNoticed(by: host, effects)
-        // The transcript also has the messages that wait for the disk, and those of a host to itself.
+        // The transcript also has the messages that wait for the disk, and those of a host to
+        // itself.
         guard let transcript = process.replica.transcript else { return }
         checkNewProposal(of: host, in: transcript)
         otherClustersGetNoWord(from: host, transcript)
@@ -18,14 +19,14 @@ extension World {
         checkProofClauses(on: host, process, input, transcript)
     }
 
-    /// After all effects of a step have been carried out.
+    /// Checks a host after all effects of a step have been carried out.
     func checkAfterEffects(on host: Int, _ process: DaemonProcess) {
         if !process.replica.holdsEvents { watchHasNoGap(on: host) }
         checkToldHostHasWithdrawn(host)
         currentListsAreFresh(on: host)
     }
 
-    /// When a lease page has changed, which is the only way for a lease to begin.
+    /// Checks a lease page that has changed, which is the only way for a lease to begin.
     func checkPage(of host: Int) {
         leasesNeverOverlap(on: host)
         oneLeaderPerEpoch(on: host)
@@ -38,7 +39,7 @@ extension World {
         tokensAreNeverShared(on: host)
     }
 
-    /// When a message leaves a host.
+    /// Checks a message that leaves a host.
     func checkSent(_ envelope: Envelope, by host: Int) {
         let message = envelope.message
         let cluster = clusterIndex(named: message.cluster)
@@ -52,7 +53,7 @@ extension World {
         checkSentDecrees(in: message, by: host, in: cluster)
     }
 
-    /// When a disk has new contents, which may make a decree chosen.
+    /// Checks the new contents of a disk, which may make a decree chosen.
     func checkRecord(of host: Int) {
         guard let record = hosts[host].record else { return }
         if let proposal = record.accepted {
@@ -74,7 +75,7 @@ extension World {
         promisesSurvive(in: record)
     }
 
-    /// When a decree has just become chosen.
+    /// Checks a decree that has just become chosen.
     func checkNewestDecree(in cluster: Int) {
         votersSpeakTheVersion(in: cluster)
         guard let new = histories[cluster].newest, let old = histories[cluster].chosen(new.slot - 1)
@@ -85,7 +86,7 @@ extension World {
         checkMembers(of: new, after: old)
     }
 
-    /// When a replica emits an event.
+    /// Checks an event that a replica emits.
     func checkEvent(_ event: Event, on host: Int) {
         noFalseAlarm(event, on: host)
         switch event {

@@ -3,8 +3,8 @@
 import Election
 import Paxos
 
-// What a daemon can know from the messages that it has received. The checks work this out with code of
-// their own, so that they can compare the replica's behaviour with it.
+// What a daemon can know from the messages that it has received. The checks work this out with code
+// of their own, so that they can compare the replica's behaviour with it.
 
 /// The highest slot that a node has reported as stored, and when its last report arrived.
 struct SlotReport: Hashable {
@@ -13,7 +13,8 @@ struct SlotReport: Hashable {
 }
 
 extension World {
-    /// Must be called just before the replica gets the message.
+    /// Notes the grants, stored slots and signs of copies in a message. Must be called just before
+    /// the replica gets the message.
     func recordReceived(
         _ message: Message,
         by host: Int,
@@ -43,6 +44,7 @@ extension World {
         }
     }
 
+    /// A Hello can reveal that its sender has a copy, or that its receiver runs on an older image.
     private func recordHello(
         _ hello: Hello,
         from sender: NodeID,
@@ -74,8 +76,11 @@ extension World {
         return localTime(on: host) < known.copiedUntil
     }
 
-    /// A host must believe a voter that calls it a copy, and before the first decree, a founder. Its
-    /// replica may already know a newer decree than its page, so the sender must be a voter in all of them.
+    /// Whether the host must stop voting when this sender tells it that it has a copy.
+    ///
+    /// A host must believe a voter, or a founder if there is no decree yet. Its replica may already
+    /// know a newer decree than its page shows, so the sender must be a voter in each of these
+    /// decrees.
     private func mustBelieve(_ sender: NodeID, on host: Int, _ message: Message) -> Bool {
         if let decree = hosts[host].page.decree ?? hosts[host].record?.decided {
             let newer = histories[clusterIndex(of: decree)].chosen.filter { $0.slot > decree.slot }
@@ -86,11 +91,12 @@ extension World {
         return list.entries.contains { $0.name == sender.name }
     }
 
-    /// Whether the message names another cluster than the host's. Besides a recovery, copied or restored
-    /// disks can create such a cluster, by choosing a second decree for slot 1.
+    /// Whether the message names a cluster other than the host's. Such a cluster comes from a
+    /// recovery, or from copied or restored disks that have chosen a second decree for slot 1.
     func isForeign(_ message: Message, to host: Int) -> Bool {
         guard let theirs = message.cluster else { return false }
-        // A blank host belongs to a cluster as soon as it has learned a decree, even before the sync.
+        // A blank host belongs to a cluster as soon as it has learned a decree, even before the
+        // sync.
         let ours = hosts[host].record?.cluster ?? hosts[host].process?.inspect { $0.learnedCluster }
         return ours != nil && ours != theirs
     }

@@ -6,7 +6,8 @@ import Paxos
 // Recognizes each `Situation` from the state of a replica and the input that it is about to get.
 
 extension World {
-    /// Must be called before the replica gets the input.
+    /// Counts the situations that an input creates. Must be called before the replica gets the
+    /// input.
     func countSituations(on host: Int, _ process: DaemonProcess, before input: Input) {
         if case .started(let recovered) = input {
             count(.inheritedLease, if: recovered.inherited != nil)
@@ -29,7 +30,7 @@ extension World {
         }
     }
 
-    /// Must be called before a running daemon loses power.
+    /// Counts a promise that is not yet on disk. Must be called before the host loses power.
     func countPowerLoss(on host: Int) {
         guard let process = hosts[host].process, let record = hosts[host].record else { return }
         count(.lostPromise, if: process.inspect { $0.voterState }.promised > record.promised)
@@ -41,10 +42,9 @@ extension World {
         from voter: NodeID,
         in cluster: Int
     ) {
-        guard let reported = promise.accepted?.ballot,
-            let proposer = process.inspect({ $0.proposers }).first(where: {
-                $0.ballot == promise.ballot
-            }),
+        guard let reported = promise.accepted?.ballot else { return }
+        let proposers = process.inspect { $0.proposers }
+        guard let proposer = proposers.first(where: { $0.ballot == promise.ballot }),
             !proposer.hasPromise(of: voter, for: promise.slot)
         else { return }
         let olderVote = histories[cluster].highestVote(

@@ -4,20 +4,22 @@ import ElectTypes
 import Election
 import Paxos
 
-/// The trial of the profile `narrow`: once all is calm, the leader is asked for one more decree, which
-/// must get through the narrow links. This is the state from before that request.
+/// The trial of the profile `narrow`: once the hosts agree, the leader is asked for one more
+/// decree, which must get through the links of low bandwidth. This type keeps the state from before
+/// that request, so that the outcome can be compared with it.
 struct DecreeTrial {
     let decree: Decree
     let jobRestartCount: Int
 }
 
 extension World {
-    /// Requests the decree, and returns whether it did. That happens at most once in a world.
+    /// Begins the trial if this world has one and has not begun it yet. Returns whether it did.
     mutating func beginDecreeTrial() -> Bool {
         guard !narrowLinks.isEmpty, decreeTrial == nil, hostsAgree, let leader,
             let decree = history.newest
         else { return false }
         decreeTrial = DecreeTrial(decree: decree, jobRestartCount: jobRestartCount)
+        // The content does not matter, because each decree carries the whole state of the cluster.
         let command = Command.settings([.autoReplace: SettingValue.off])
         let ask = Ask(id: RequestID(faultPRNG.next()), command: command)
         log(.command, on: leader, "is asked: \(ask)")
@@ -25,7 +27,8 @@ extension World {
         return true
     }
 
-    /// The Accept and the decree have reached every host, and have crowded out no heartbeat.
+    /// The new decree has reached every host, and its traffic has not delayed the heartbeats so
+    /// much that the leader or the job had to stop.
     func decreesPassNarrowLinks() {
         guard let trial = decreeTrial, let newest = history.newest else { return }
         if newest.slot == trial.decree.slot || !hostsAgree {

@@ -3,8 +3,9 @@
 import Election
 import Paxos
 
-/// A program starts on every host, but does not work on some. There, a probe sends it SIGTERM a while
-/// after each start, which electd cannot tell from a deployment.
+/// A liveness probe that keeps stopping the job. The job's program starts on every host, but does
+/// not work on the broken ones. There, the probe sends it SIGTERM a while after each start, which
+/// electd cannot tell from a deployment. The job must reach a healthy host nevertheless.
 struct LivenessProbe {
     /// What else happens to a broken host once it has handed over.
     enum Remedy: CaseIterable { case nothing, daemonRestart, reboot }
@@ -19,10 +20,15 @@ struct LivenessProbe {
 extension World {
     /// With more broken hosts, a round of slow probes can outlast `Rotation.memory`, and never end.
     private static let brokenHostsMax = 2
-    /// Each broken host has two planned stops, a turn as a proven host, and one in the rotation.
+    /// Two stops count as planned (`PlannedStops`). A broken host then gets one turn because the
+    /// job has run there before (`TrackRecord`), and another in the `Rotation`.
     private static let stopsPerBrokenHost = 4
     /// A little more than the longest time for which a repaired host still counts as unready.
     private static let timeToRegainReadiness = Span.seconds(70)
+    /// The time that the job gets to move after each stop.
+    private static let timeToMove = Span.minutes(1)
+    /// The delay before the remedy, and again before the daemon returns. Any short time would do.
+    private static let remedyDelay = Span.seconds(1)
 
     mutating func playLivenessProbeTrial() {
         guard violation == nil else { return }
@@ -32,11 +38,13 @@ extension World {
         var prng = PRNG(seed: plan.seed, stream: .trial)
         let candidates = possibleLeaders.map(\.index).shuffled(using: &prng)
         if waive(.noProbe, if: !canElect || candidates.count < 2) { return }
+        // The first candidate stays healthy.
         let probe = LivenessProbe(
             brokenHosts: Array(candidates.dropFirst().prefix(Self.brokenHostsMax)),
             delay: prng.pick(Span.seconds(1)...Span.minutes(5)),
             remedy: prng.pick(from: LivenessProbe.Remedy.allCases)
         )
+        // In some worlds, the priorities also pull the job back to a broken host.
         if prng.one(in: 3) {
             submit(.settings([.preemptAfter: SettingValue.duration(.seconds(10))]), to: leader)
         }
@@ -55,7 +63,8 @@ extension World {
         advance(by: electionBound + Self.timeToRegainReadiness)
     }
 
-    /// Sets up the worst case: the job is on a broken host, and all healthy ones have a lower priority.
+    /// Sets up the worst case: the job is on a broken host, and all healthy ones have a lower
+    /// priority.
     mutating func moveJob(toPreferred brokenHosts: [Int]) {
         for host in possibleLeaders where !brokenHosts.contains(host.index) {
             submit(.set(name: host.node.name, MemberChange(priority: 1)), to: leader)
@@ -64,8 +73,7 @@ extension World {
         advance(by: plan.lease + jobSetup.holdLimit)
     }
 
-    /// A job that a probe keeps stopping reaches a healthy host.
-    /// Returns how many stops that took.
+    /// A job that a probe keeps stopping reaches a healthy host. Returns how many stops that took.
     @discardableResult
     mutating func jobEscapesProbe(_ probe: LivenessProbe) -> Int {
         for host in probe.brokenHosts {
@@ -73,7 +81,7 @@ extension World {
         }
         let healthyHosts = hosts.indices.filter { !probe.brokenHosts.contains($0) }
         let allowedStops = probe.brokenHosts.count * Self.stopsPerBrokenHost
-        let longestTurn: Span = probe.delay + .minutes(1)
+        let longestTurn: Span = probe.delay + Self.timeToMove
         let deadline = now + longestTurn * (allowedStops + 1)
         var stops = 0
         while stops <= allowedStops, now < deadline {
@@ -92,9 +100,9 @@ extension World {
 
     private mutating func fire(_ probe: LivenessProbe, on host: Int) {
         terminateProgram(on: host)
-        advance(by: .seconds(1))
+        advance(by: Self.remedyDelay)
         guard probe.remedy != .nothing, !leads(host) else { return }
         crash(host, losingPower: probe.remedy == .reboot)
-        schedule(.startDaemon(host: host), after: .seconds(1))
+        schedule(.startDaemon(host: host), after: Self.remedyDelay)
     }
 }

@@ -3,16 +3,20 @@
 import Election
 import Paxos
 
-/// The trial of what happens when the other members meet a recovered survivor (R25, recovery). A world
-/// with the fault `recovery` plays it if it still has only one cluster at its end.
+/// A trial in which one voter, the *survivor*, is recovered as a new cluster and then meets the
+/// other members (R25, recovery). They must *give way*, which means stop, unless the recovery was a
+/// mistake.
+///
+/// A world with the fault `recovery` plays this trial at its end, if it still has only one cluster.
 struct RecoveryTrial {
     enum Kind: Equatable {
         /// The others have lost power. They return together after the recovery, and must give way.
         case lostMajority
-        /// The others were running all along. They restart one after another, and must not give way.
+        /// The others were running all along. They restart one after another, and must not give
+        /// way.
         case mistaken
-        /// The others have been paused since that moment, and their packets queue up. They continue
-        /// after the recovery, and must give way.
+        /// The others have been paused from the moment `since`, and their packets queue up. They
+        /// continue after the recovery, and must give way.
         case pausedMajority(survivor: Int, since: Moment, stopsClocks: Bool)
     }
 
@@ -21,13 +25,14 @@ struct RecoveryTrial {
     let others: [Int]
     /// The newest decree before the recovery.
     let newest: Decree
-    /// How many rounds have been played. Each is long enough for an election, and for a host to give way.
+    /// How many rounds have been played. Each is long enough for an election, and for a host to
+    /// give way.
     var round = 0
     /// A host that gives way before this moment has not waited for a new leader.
     var waitsUntil = Moment.zero
 
-    /// Whether the others may elect a leader. Hosts whose clocks stood still cannot know of the outage
-    /// before they reach the survivor.
+    /// Whether the others may elect a leader. Hosts whose clocks stood still cannot know of the
+    /// outage before they reach the survivor.
     var mayElect: Bool {
         switch kind {
         case .lostMajority: false

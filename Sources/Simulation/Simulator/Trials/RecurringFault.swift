@@ -3,16 +3,21 @@
 import Election
 import Paxos
 
-/// One episode of a fault that keeps returning to the same host.
+/// One episode of a fault that keeps returning to the same host, which is then called *sick*. While
+/// the episode lasts, the network and the disks ask it which packets to drop and what to delay.
 struct RecurringFault {
     enum Symptom: CaseIterable {
+        /// The daemon is frozen.
         case paused
         /// The host receives no packets.
         case deaf
         /// The host's own packets are lost.
         case mute
+        /// Packets are lost in both directions.
         case cutOff
+        /// Packets reach the host late.
         case latePackets
+        /// Each sync takes longer.
         case slowDisk
     }
 

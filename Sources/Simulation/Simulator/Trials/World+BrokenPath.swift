@@ -5,11 +5,12 @@ import JobRules
 import Paxos
 
 // The trial at the end of a world of the profile `jobs`. Random cuts heal before any progress is
-// demanded. Here the path between the leader and its only standby stays broken, and then the job fails
-// on the leader.
+// demanded. Here the path between the leader and its only standby stays broken, and then the job
+// fails on the leader.
 
 extension World {
-    /// A crash loop needs a while to count as an idle job, and units must stop and start.
+    /// The time until a crash loop counts as a job that does not run, plus the time to stop and
+    /// start units.
     private static let timeToNoticeAndMove = Span.seconds(20)
 
     mutating func playBrokenPathTrial() {
@@ -17,6 +18,7 @@ extension World {
             return
         }
         jobHistory.progress.isWatched = false
+        // Draining all other hosts leaves the standby as the only possible successor.
         for host in otherHosts(than: leader) where host != standby {
             submit(.drain(name: hosts[host].node.name), force: true, to: leader)
         }
@@ -29,14 +31,18 @@ extension World {
         jobCrossesBrokenPath(to: standby)
     }
 
-    /// Returns nil unless a failed job would move at once without the cut, and leave nothing running.
+    /// Chooses the standby for the trial. Returns nil if the world does not suit it: the trial
+    /// needs a job that moves at once when it fails and leaves no second service running, and a
+    /// voter to spare.
     private func standbyForBrokenPath(from leader: Int) -> Int? {
         let hasSecondService = jobSetup.has(.sidecar) || jobSetup.hasPromotion
         let candidates = healthyCandidates.map(\.index).filter { !runsOlderRelease($0) }
-        guard jobSetup.movesFailingJob, !hasSecondService, !plan.hasOnlyTolerableFaults,
-            candidates.contains(leader), let quorum = history.newest?.quorum,
-            hosts.count(where: { !$0.staysDown && quorum.contains($0.node) }) > quorum.needed
-        else { return nil }
+        guard jobSetup.movesFailingJob, !hasSecondService, !plan.hasOnlyTolerableFaults else {
+            return nil
+        }
+        guard candidates.contains(leader), let quorum = history.newest?.quorum else { return nil }
+        let liveVoterCount = hosts.count { !$0.staysDown && quorum.contains($0.node) }
+        guard liveVoterCount > quorum.needed else { return nil }
         // A standby does not offer to run the job while a check fails, even if it fails everywhere.
         return candidates.first { $0 != leader && !hosts[$0].jobRuntime.isSecondCheckFailing }
     }
@@ -48,9 +54,11 @@ extension World {
         for path in NetworkPath.between(host, and: [peer]) { cuts.set(path, isCut: isBroken) }
     }
 
-    /// A job that fails on the leader reaches a standby that only the other voters hear.
+    /// A job that fails on the leader reaches a standby that can talk only to the other voters.
     mutating func jobCrossesBrokenPath(to standby: Int) {
         let settings = history.newest?.state.settings ?? plan.settings
+        // The standby must first be marked as down. Six leases are a generous time for the
+        // election.
         let timeToHandOver: Span = settings.downAfter + settings.lease * 6
         let limit: Span = jobSetup.moveAfter + Self.timeToNoticeAndMove + timeToHandOver
         let deadline = now + limit.onSlowestClock

@@ -3,32 +3,37 @@
 import Election
 import Paxos
 
-// During random faults, nobody can say which host should take over. So the profile `sick` also makes
-// planned hand-overs while all is well.
+// During random faults, nobody can say which host should take over. So the profile `sick` also
+// makes planned hand-overs while all is well.
 
 extension World {
     private enum HandoverCause: CaseIterable { case transfer, drain, stop }
 
-    /// Raises the priority of a follower, and makes the leader hand over just after that decree, while
-    /// the hosts are still confirming it in any order. Afterwards it undoes its changes.
+    /// A generous time, because the trial checks who takes over, and not how fast.
+    private static let leasesToFinishHandover = 8
+
+    /// Raises the priority of a follower, and makes the leader hand over just after that decree,
+    /// while the hosts are still confirming it in any order. Afterwards the settings are restored.
     mutating func playPlannedHandover() {
         guard violation == nil, let former = leader, hosts.count > 1 else { return }
         var prng = PRNG(seed: plan.seed, stream: .trial)
         let preferred = prng.pick(from: otherHosts(than: former))
         let formerName = hosts[former].node.name
-        // While a job stops, all hosts usually confirm the decree, so half of the worlds have no job.
+        // The time in which a job stops is usually enough for all hosts to confirm the decree,
+        // which would hide the race. So half of the worlds turn the job off.
         if prng.flipCoin() {
             submit(.settings([.jobs: SettingValue.off]), to: former)
             advance(by: plan.handoverTime)
         }
         submit(.setPriority(MemberEntry.highPriority, of: hosts[preferred].node), to: former)
+        // The hand-over begins a moment later, while confirmations may still be under way.
         advance(by: plan.heartbeat / 4)
         switch prng.pick(from: HandoverCause.allCases) {
         case .transfer: submit(.transfer(to: nil), to: former)
         case .drain: submit(.drain(name: formerName), to: former)
         case .stop: stopDaemon(on: former)
         }
-        advance(by: plan.lease * 8)
+        advance(by: plan.lease * Self.leasesToFinishHandover)
         bestHostTakesOver(preferred, from: former)
 
         submit(.settings([.jobs: SettingValue.on]), to: preferred)

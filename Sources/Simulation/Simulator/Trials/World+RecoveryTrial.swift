@@ -3,21 +3,26 @@
 import Election
 import Paxos
 
-// Plays a `RecoveryTrial`. Each round is an event, which acts on the hosts and schedules the next round.
+// Plays a `RecoveryTrial`. Each round is an event, which acts on the hosts and schedules the next
+// round.
 
 extension World {
+    /// After a mistaken recovery, at most this many hosts restart, one in each round.
     private static let mistakenRestartsMax = 3
 
     /// A time that is a long outage even on the slowest clock.
     private var certainLongOutage: Span { plan.longOutage.withClockMargin }
 
+    /// Long enough for an election, and for a host to give way.
     private var roundDuration: Span { electionBound + plan.lease * 3 }
 
+    /// Begins the trial if the world has one, and its cluster is fault-tolerant and at rest.
     mutating func beginRecoveryTrial() {
+        guard plan.has(.recovery), !hasSeveralClusters, !hasCopiedDisks else { return }
         // A host that has moved may not find the survivor, and R25 does not promise that it does.
-        guard plan.has(.recovery), !hasSeveralClusters, !plan.has(.move), !hasCopiedDisks,
-            hostsAgree,
-            let newest = history.newest, newest.state.pause == nil, !newest.state.expectsPromotion
+        guard !plan.has(.move) else { return }
+        guard hostsAgree, let newest = history.newest, newest.state.pause == nil,
+            !newest.state.expectsPromotion
         else { return }
         let members = hosts.indices.filter { host in
             hosts[host].process != nil && newest.state.member(hosts[host].node) != nil
@@ -43,6 +48,8 @@ extension World {
             for host in trial.others { powerOff(host) }
         }
         runRecoverCommand(on: survivor)
+        // The trial is off if the command was refused, or if a mistake has left the others no
+        // majority.
         guard hasSeveralClusters, trial.kind == .lostMajority || canElect(in: Self.firstCluster)
         else {
             return
@@ -90,24 +97,33 @@ extension World {
             }
         case (.lostMajority, round: 0): bringBack(trial.others)
         case (.pausedMajority(let survivor, _, let stopsClocks), round: 0):
-            runRecoverCommand(on: survivor)
-            isOver = !hasSeveralClusters
-            startDaemon(on: survivor)
-            // A survivor that has run for long reveals the pause. Hosts whose clocks kept running must
-            // notice it without that help, so they continue at once.
-            schedule(.recoveryTrialRound, after: stopsClocks ? roundDuration : plan.lease / 2)
+            recoverDuringPause(survivor, stopsClocks: stopsClocks)
         case (.pausedMajority(_, let since, let stopsClocks), round: 1):
-            for host in trial.others where stopsClocks {
-                hosts[host].clock.standStill(from: since, until: now)
-            }
-            for host in trial.others {
-                if let run = hosts[host].process?.run { resumeDaemon(on: host, run: run) }
-            }
-            schedule(.recoveryTrialRound, after: certainLongOutage + roundDuration)
+            resume(trial.others, pausedSince: since, stopsClocks: stopsClocks)
         case (.lostMajority, _), (.pausedMajority, _):
             returningHostsGiveWay(trial)
             isOver = true
         }
+    }
+
+    private mutating func recoverDuringPause(_ survivor: Int, stopsClocks: Bool) {
+        runRecoverCommand(on: survivor)
+        isOver = !hasSeveralClusters
+        startDaemon(on: survivor)
+        // A survivor that has been running for long reveals to the others that they were paused.
+        // Hosts whose clocks kept running must notice the pause without this help, so they continue
+        // soon.
+        schedule(.recoveryTrialRound, after: stopsClocks ? roundDuration : plan.lease / 2)
+    }
+
+    private mutating func resume(_ paused: [Int], pausedSince since: Moment, stopsClocks: Bool) {
+        for host in paused where stopsClocks {
+            hosts[host].clock.standStill(from: since, until: now)
+        }
+        for host in paused {
+            if let run = hosts[host].process?.run { resumeDaemon(on: host, run: run) }
+        }
+        schedule(.recoveryTrialRound, after: certainLongOutage + roundDuration)
     }
 
     /// Boots these hosts, cutting the power of those that still run, and schedules the next round.

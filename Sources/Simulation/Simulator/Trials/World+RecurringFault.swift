@@ -3,15 +3,20 @@
 import Election
 import Paxos
 
-// The trial of the profile `sick`. Random faults choose a new victim each time, so no host stays sick.
-// Here, once the cluster is back to normal after them, one host has the same fault again and again.
+// The trial of the profile `sick`. Random faults choose a new victim each time, so no host stays
+// sick. Here, once the cluster is back to normal after them, one host has the same fault again and
+// again.
 
 extension World {
     private enum Victim { case everyLeader, follower, leader }
 
+    /// Well above the allowed restarts, so that a job which restarts in each episode fails the
+    /// trial.
     private static let episodesOfOneHost = 12
     /// When every leader falls sick, the trial has this many episodes for each host.
     private static let episodesPerLeader = 5
+    /// Allows for the three misses after which a leader hands over (`MissedRenewals`), and for that
+    /// move.
     private static let restartsAllowedToSickLeader = 4
 
     mutating func playRecurringFaultTrial() {
@@ -34,6 +39,7 @@ extension World {
             submit(.settings([.preemptAfter: SettingValue.duration(.seconds(2))]), to: host)
             advance(by: plan.lease)
         }
+        // The duration is around one lease, so that some episodes end the lease and others do not.
         let episode = RecurringFault(
             host: host,
             symptom: faultPRNG.pick(from: RecurringFault.Symptom.allCases),
@@ -41,20 +47,27 @@ extension World {
         )
         let earlierStartCount = startedJobs.count
         for _ in 0..<Self.episodesOfOneHost { play(episode) }
-        var restarts = Array(startedJobs[earlierStartCount...])
-        if episode.symptom == .latePackets, let first = restarts.first, first.host == host {
-            // Until the acks from before the first restart have arrived, the leader cannot tell a
-            // second miss from the backlog of the first; see `MissedRenewals.overdue`.
-            let backlogEnd = first.moment + episode.duration
-            restarts.removeAll {
-                $0.epoch == first.epoch && $0.moment > first.moment && $0.moment <= backlogEnd
-            }
-        }
-        sickHostStopsFewJobs(host, restarts: restarts.count, allowed: allowedRestarts)
+        let restarts = countRestarts(in: Array(startedJobs[earlierStartCount...]), during: episode)
+        sickHostStopsFewJobs(host, restarts: restarts, allowed: allowedRestarts)
     }
 
-    /// The fault follows the leadership, as if the job itself overloaded its host. The pauses are too
-    /// short for an election, so each new epoch is a hand-over.
+    /// Counts the starts of the job for which electd is to blame.
+    ///
+    /// With late packets, a leader cannot tell a second missed renewal from the backlog of the
+    /// first until the acks from before its first restart have arrived; see
+    /// `MissedRenewals.overdue`. So the restarts in that time and in the same epoch count as one.
+    private func countRestarts(in starts: [JobStart], during episode: RecurringFault) -> Int {
+        guard episode.symptom == .latePackets, let first = starts.first, first.host == episode.host
+        else { return starts.count }
+        let backlogEnd = first.moment + episode.duration
+        let excusedCount = starts.count {
+            $0.epoch == first.epoch && $0.moment > first.moment && $0.moment <= backlogEnd
+        }
+        return starts.count - excusedCount
+    }
+
+    /// The fault follows the leadership, as if the job itself overloaded its host. The pauses are
+    /// too short for an election, so each new epoch is a hand-over.
     private mutating func sickenEveryLeader() {
         let firstEpoch = history.epoch
         for _ in 0..<hosts.count * Self.episodesPerLeader {
@@ -77,6 +90,8 @@ extension World {
             submit(.set(name: hosts[host].node.name, change))
         }
         let isDelay = episode.symptom == .latePackets || episode.symptom == .slowDisk
+        // An outage lasts for its duration, whereas a delay must persist over several renewals to
+        // matter.
         advance(by: isDelay ? plan.lease * 8 : episode.duration)
         log(.getsWell, on: host, "IS WELL")
         recurringFault = nil
@@ -84,9 +99,7 @@ extension World {
         advance(by: faultPRNG.pick(plan.lease...plan.lease * 5))
     }
 
-    /// A leader that stays sick restarts the job at most four times, and a sick follower never
-    /// does; with late packets, the sick leader's restarts in one epoch count as one if they follow
-    /// the first within a round trip.
+    /// A leader that stays sick restarts the job only a few times, and a sick follower never does.
     private func sickHostStopsFewJobs(_ host: Int, restarts: Int, allowed: Int) {
         guard restarts > allowed else { return }
         violate(

@@ -3,35 +3,38 @@
 import Election
 import Paxos
 
-// Trouble must leave no marks once it has passed. This trial leaves the cluster idle until it can no
-// longer be told from one that never had a fault.
+// Faults must have no lasting effect, such as a longer lease or a host that stays suspect. This
+// trial leaves the cluster idle until it behaves like one that never had a fault.
 
 extension World {
     /// A leader measures for ten minutes before it shortens its lease, and its clock may be slow.
     private static let normalityTimeout = Span.minutes(12)
+    /// Outside the profile `sick`, one in this many seeds waits for the return to normal.
+    private static let seedsPerSample: UInt64 = 25
+    /// Shorter heartbeats would make that wait cost too many events.
+    private static let shortestSampledHeartbeat = Span.milliseconds(100)
 
-    /// The wait is many times longer than the rest of a world, so outside the profile `sick`, only a
-    /// sample of the worlds with few heartbeats affords it.
+    /// Whether this world plays the trial, which takes many times longer than all the rest of it.
     private var affordsWaitForNormality: Bool {
-        let isSampled = plan.seed.isMultiple(of: 25) && plan.heartbeat >= .milliseconds(100)
+        let isSampled =
+            plan.seed.isMultiple(of: Self.seedsPerSample)
+            && plan.heartbeat >= Self.shortestSampledHeartbeat
         return plan.profile == .sick || (isSampled && tlaWriter == nil)
     }
 
     mutating func awaitReturnToNormal() {
-        guard violation == nil, !hasSeveralClusters, !hasCopiedDisks, canElect, abnormality != nil
-        else {
-            return
-        }
+        guard violation == nil, !hasSeveralClusters, !hasCopiedDisks, canElect else { return }
+        guard abnormality != nil else { return }
         if waive(.longRecovery, if: !affordsWaitForNormality) { return }
-        let deadline = now + Self.normalityTimeout
-        var leaseDeadline = deadline
-        while violation == nil, abnormality != nil,
-            now < (hostAbnormality == nil ? leaseDeadline : deadline), let previous = history.newest
-        {
+        let hostDeadline = now + Self.normalityTimeout
+        var leaseDeadline = hostDeadline
+        while violation == nil, abnormality != nil, let previous = history.newest {
+            let deadline = hostAbnormality == nil ? leaseDeadline : hostDeadline
+            if now >= deadline { break }
             advance(by: plan.lease)
             // When a suspicion ends, a priority may bring the job back. That leader has other round
             // trips, so it measures for ten minutes of its own before it shortens the lease.
-            if now < deadline, history.newest?.preempts(previous) == true {
+            if now < hostDeadline, history.newest?.preempts(previous) == true {
                 leaseDeadline = now + Self.normalityTimeout
             }
         }
@@ -39,13 +42,13 @@ extension World {
     }
 
     /// Twelve minutes after the last fault, the lease is as configured, no command waits, and no
-    /// running host has a penalty; if `preempt-after` moves the leadership meanwhile, the lease has
-    /// twelve minutes from that move.
+    /// running host counts as down or suspect. If `preempt-after` moves the leadership meanwhile,
+    /// the lease has twelve minutes from that move.
     private func clusterReturnsToNormal() {
         if let abnormality { violate(.clusterReturnsToNormal, abnormality) }
     }
 
-    /// Describes a mark that the faults have left; nil if there is none.
+    /// Describes an effect of the faults that still lasts; nil if there is none.
     private var abnormality: String? { hostAbnormality ?? leaseAbnormality }
 
     private var leaseAbnormality: String? {

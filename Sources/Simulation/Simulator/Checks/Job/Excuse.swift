@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A documented reason for which the job may stay down. Every host must then say why it is down.
+/// A documented reason for which the job may stay down. Every host must then report why the job is
+/// down. The raw value describes the reason in the simulator's output.
 package enum Excuse: String, CaseIterable, Sendable {
     case noLeader = "the hosts that are left can elect no leader"
     case noHealthyCandidate = "each host that may lead is broken, or lacks the job"

@@ -13,10 +13,11 @@ struct JobHistory {
     var stopRequestChangedAt = Moment.zero
     var leaderChanges = LeaderChanges()
     var progress = JobProgress()
-    /// Whether all units have run together, and since when they could do so again on another host.
+    /// Whether a leader has run all units of the job together; see `lostUnitsReturn`.
     var wasComplete = false
+    /// Since when the leader has lacked a unit although another host could run them all.
     var incompleteSince: Moment?
-    /// For each host that says that the job runs although it does not, since when it has said so.
+    /// For each host that wrongly reports the job as running, since when it has done so.
     var falseReportSince: [Int: Moment] = [:]
 }
 
@@ -25,7 +26,8 @@ struct LeaderChanges {
     var epoch: UInt64 = 0
     /// Whether an operator has named this leader in a transfer.
     var isChosenByOperator = false
-    /// How many epochs in a row have begun with a hand-over by an unready leader.
+    /// How many epochs in a row have begun with a hand-over by a leader that was unready or
+    /// shutting down.
     var unreadyMoves = 0
 }
 

@@ -24,7 +24,7 @@ extension World {
         return excuseForBlockedHandover(from: leader) ?? excuseForStoppedService(on: leader)
     }
 
-    /// The leader cannot hand over, because a part of its job cannot be ended.
+    /// The excuse of a leader that cannot hand over, because a part of its job cannot be ended.
     private func excuseForBlockedHandover(from leader: Int) -> Excuse? {
         let runtime = hosts[leader].jobRuntime
         if runtime.defect == .busyMount, !runtime.systemd[JobSetup.mount].isDown,
@@ -36,14 +36,15 @@ extension World {
         if hasLostSwitch(runtime), runtime.systemd[JobSetup.promotion].active == .failed {
             return .noDemotion
         }
-        // Another leader would be a second primary, and this one may not run the job again.
+        // Another leader would be a second primary, and this leader may not run the job again.
         let isForbidden = jobSetup.ready.isStrict && runtime.isCheckFailing
-        return runtime.files.switchState.hasReportedFailedDemotion && isForbidden
-            ? .strictDemotion : nil
+        let hasFailedDemotion = runtime.files.switchState.hasReportedFailedDemotion
+        return hasFailedDemotion && isForbidden ? .strictDemotion : nil
     }
 
-    /// Only a leader that is unready or lacks the service tries again after an aborted hand-over. Without
-    /// `MoveAfter=`, a dead service begins no hand-over at all.
+    /// Whether the leader keeps trying to hand over after an aborted attempt. Only a leader that is
+    /// unready or lacks the service does so, and without `MoveAfter=`, a dead service begins no
+    /// hand-over at all.
     private func triesToHandOver(_ leader: Int) -> Bool {
         let runtime = hosts[leader].jobRuntime
         let staysFailed =
@@ -52,7 +53,8 @@ extension World {
         return !staysFailed && (hasUnreadyReason(leader) || !hasService(leader))
     }
 
-    /// The leader may run the job, but its service is down, and electd rightly leaves it so.
+    /// The excuse of a leader that may run the job, but whose service electd rightly leaves
+    /// stopped.
     private func excuseForStoppedService(on leader: Int) -> Excuse? {
         let runtime = hosts[leader].jobRuntime
         let systemd = runtime.systemd
@@ -63,15 +65,16 @@ extension World {
             }
             if hasSwitchMissedStop(runtime) { return .missedStop }
         }
-        let fails =
+        let isFailing =
             systemd.isServiceLeftDown || runtime.defect == .failingService || hasLostSwitch(runtime)
         let canMove =
             jobSetup.moveAfter > .zero && healthyCandidates.contains { $0.index != leader }
-        return fails && !canMove ? .noMove : nil
+        return isFailing && !canMove ? .noMove : nil
     }
 
-    /// Whether a unit has ended while electd-switch was dead, or the service has stopped for a reason that
-    /// electd-switch could not see. It must then assume that an administrator has stopped the unit.
+    /// Whether a unit has ended while electd-switch was dead, or the service has stopped for a
+    /// reason that electd-switch could not see. electd-switch must then assume that an
+    /// administrator has stopped the unit.
     private func hasSwitchMissedStop(_ runtime: JobRuntime) -> Bool {
         let systemd = runtime.systemd
         let notes = runtime.files.switchState.notes

@@ -5,14 +5,15 @@ import Election
 import JobRules
 import Paxos
 
-// In a planned hand-over or a stop of the daemon, the job must end before the next leader can start it.
+// In a planned hand-over or a stop of the daemon, the job must end before the next leader can start
+// it.
 
 extension World {
     /// How long electd-switch or the guard may take to close the gate after a request to stop.
     private static let timeToCloseGate = Span.seconds(1)
 
-    /// A leader releases the voters only when its job has ended. Must be called whenever the job's rules
-    /// allow that release.
+    /// A leader releases the voters only when its job has ended. Must be called whenever the job's
+    /// rules allow that release.
     func handOverWaitsForJob(on host: Int) {
         guard leads(host) else { return }
         if hasAbandonedVirtualIP(host) {
@@ -30,6 +31,7 @@ extension World {
     func handOverReachesUnits(on host: Int) {
         let runtime = hosts[host].jobRuntime
         let isDaemonStopping = hosts[host].process?.isStopping == true
+        // Closing the gate is the task of electd-switch, and that of the guard in its absence.
         let isUpToGuard =
             runtime.files.stopRequest == .unattended
             || (isDaemonStopping && runtime[.electdSwitch].isDead)
@@ -40,18 +42,17 @@ extension World {
             runtime[.systemd].absentUntil,
             runtime.files.fullUntil
         )
-        guard leads(host), runtime.files.isLeaderGateOpen, !responsible.isDead,
-            responsible.wakesAt != nil,
-            now > couldActSince + Self.timeToCloseGate
-        else { return }
+        let canAct = !responsible.isDead && responsible.wakesAt != nil
+        guard leads(host), runtime.files.isLeaderGateOpen, canAct else { return }
+        guard now > couldActSince + Self.timeToCloseGate else { return }
         violate(
             .handOverReachesUnits,
             "\(hosts[host].node) has waited for units behind an open gate"
         )
     }
 
-    /// A stopping daemon that has given up on its units drops its lease at once, because each renewal
-    /// would delay the next leader.
+    /// A stopping daemon that has given up on its units drops its lease at once, because each
+    /// renewal would delay the next leader.
     func stopGivesUpLease(on host: Int) {
         guard let process = hosts[host].process, !process.isPaused, leads(host) else { return }
         violate(.stopGivesUpLease, "\(hosts[host].node) has given up on its units, and still leads")

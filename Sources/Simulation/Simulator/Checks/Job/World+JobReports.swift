@@ -5,21 +5,22 @@ import JobHost
 import JobRules
 import Paxos
 
-// Every host publishes the state of the job, and that state must be true. All checks in this file report
-// the property `jobStateIsTrue`.
+// Every host publishes the state of the job, and that state must be true. All checks in this file
+// report the property `jobStateIsTrue`.
 
 extension World {
     /// How long a change of the job may take to reach the leader's replica.
     private static let reportingDelay = Span.seconds(1)
-    /// A hand-over that has waited for so long has told all hosts what it waits for.
+    /// After a hand-over has waited for this long, all hosts must know what it waits for.
     private static let timeToReportObstacle = Span.seconds(3)
 
-    /// Returns nil if the host's daemon is down, or knows no leader.
+    /// The state of the job as the host reports it; nil if its daemon is down, or knows no leader.
     private func publishedJobState(on host: Int) -> JobState? {
         let time = localTime(on: host)
         return hosts[host].process?.inspect { $0.jobState(at: time) }
     }
 
+    /// Reports that the state which the host publishes contradicts a fact.
     func violateJobState(of host: Int, although fact: String) {
         let report = publishedJobState(on: host).map { "\($0.kind) \($0.unit)" } ?? "nothing"
         violate(.jobStateIsTrue, "\(fact), and \(hosts[host].node) says \(report)")
@@ -27,8 +28,8 @@ extension World {
 
     /// Once the job has been up for a while, all hosts say that it runs.
     ///
-    /// A leader with a defect may not know that. A leader without the virtual IP must report the address
-    /// as missing if a working host has it, and may do so if only a broken host has it.
+    /// A leader with a defect may not know that. A leader without the virtual IP must report the
+    /// address as missing if a working host has it, and may do so if only a broken host has it.
     func checkAllHostsReportJob(runningOn leader: Int) {
         let mayMissAddress = !hasVirtualIP(leader) && hosts.indices.contains(where: hasVirtualIP)
         let mustMissAddress =
@@ -46,11 +47,12 @@ extension World {
         }
     }
 
-    /// While the job is down on an active leader, no host says for long that it runs. Must be called at
-    /// each poll after the faults.
+    /// While the job is down on an active leader, no host says for long that it runs. Must be
+    /// called at each poll after the faults.
     func checkNoHostClaimsDeadJob() {
         guard let leader, isJobDown(onActiveLeader: leader) else {
-            return jobHistory.falseReportSince = [:]
+            jobHistory.falseReportSince = [:]
+            return
         }
         let timeToNotice: Span =
             switch hosts[leader].jobRuntime.defect {
@@ -70,8 +72,11 @@ extension World {
         }
     }
 
-    /// Only a leader that sends heartbeats counts, because followers believe a silent one until its lease
-    /// ends. A leader with only the virtual IP or the mount may take those for the job.
+    /// Whether the job is down on a leader that can be expected to report so.
+    ///
+    /// The leader must be sending heartbeats, because followers believe its last report until its
+    /// lease ends. A leader that has only the virtual IP or the mount is exempt, as it may regard
+    /// them as the job.
     private func isJobDown(onActiveLeader leader: Int) -> Bool {
         guard let process = hosts[leader].process, process.isStarted,
             !process.inspect({ $0.proposers.isEmpty }), hasService(leader) || !hasJob(leader)
@@ -83,12 +88,11 @@ extension World {
     func checkBusyMountIsReported(of leader: Int) {
         let runtime = hosts[leader].jobRuntime
         let requestedAt = jobHistory.stopRequestChangedAt
-        guard runtime.defect == .busyMount, !injectsFaults, timeline.faultsEndedAt < requestedAt,
-            now - requestedAt > Self.timeToReportObstacle,
-            jobSetup.units.leader.units.filter({ !runtime.systemd[$0].hasEnded }) == [
-                JobSetup.mount
-            ]
-        else { return }
+        guard runtime.defect == .busyMount, !injectsFaults else { return }
+        let wasRequestedAfterFaults = timeline.faultsEndedAt < requestedAt
+        guard wasRequestedAfterFaults, now - requestedAt > Self.timeToReportObstacle else { return }
+        let remainingUnits = jobSetup.units.leader.units.filter { !runtime.systemd[$0].hasEnded }
+        guard remainingUnits == [JobSetup.mount] else { return }
         for host in hosts.indices {
             guard let state = publishedJobState(on: host), state.reason.cause != .cannotEnd,
                 !isReported(.busyMount, by: state)

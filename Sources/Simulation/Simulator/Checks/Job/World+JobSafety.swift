@@ -5,7 +5,7 @@ import Election
 import JobRules
 import Paxos
 
-// The promises of docs/supervision.adoc that the job runs at most once, only when it should, and that
+// docs/supervision.adoc promises that the job runs at most once and only when it should, and that
 // it is not ended without need. `JobProgress` watches that it runs at least once.
 
 extension World {
@@ -27,7 +27,8 @@ extension World {
         }
     }
 
-    /// The gate opens without a lease only if the guard is absent, or is about to close it again.
+    /// The leader's gate, which lets the units start, opens without a lease only if the guard is
+    /// absent, or is about to close it again.
     func gateOpensWithinLease(on host: Int) {
         let guardian = hosts[host].jobRuntime[.guardian]
         let isGuardAbsent = guardian.isDead || guardian.absentUntil >= now
@@ -41,9 +42,8 @@ extension World {
     func votersKnowTimerRuns(of leader: Int) {
         guard let lastRun = hosts[leader].jobRuntime.files.timerRuns.first else { return }
         for host in healthyCandidates where host.process?.isStarted == true {
-            if host.jobRuntime.files.timerRuns.contains(where: { $0.time >= lastRun.time }) {
-                continue
-            }
+            let knowsLastRun = host.jobRuntime.files.timerRuns.contains { $0.time >= lastRun.time }
+            if knowsLastRun { continue }
             violate(.votersKnowTimerRuns, "\(host.node) has missed the last run of the timer")
         }
     }
@@ -57,7 +57,8 @@ extension World {
         violate(.stopIsRespected, "\(hosts[host].node) starts what an administrator has stopped")
     }
 
-    /// No job starts under a decree with `jobs=off`. Must be called when a host decides to start the job.
+    /// No job starts under a decree with `jobs=off`. Must be called when a host decides to start
+    /// the job.
     func jobsStayOff(on host: Int) {
         guard let decree = hosts[host].page.decree, !decree.state.settings.runsJobs else { return }
         violate(.jobsStayOff, "\(hosts[host].node) starts the job by slot \(decree.slot)")
@@ -65,7 +66,8 @@ extension World {
 
     // Not ended without need.
 
-    /// No disturbance within the tolerated outage ends the job.
+    /// No disturbance within the outage tolerance ends the job. The fault `ripple` causes such
+    /// disturbances.
     func jobSurvivesRipples(stoppingOn host: Int) {
         guard jobHistory.protectedHost == host else { return }
         violate(.jobSurvivesRipples, "\(hosts[host].node) ends the job after a short disturbance")

@@ -6,26 +6,29 @@ import JobRules
 import Paxos
 import Placement
 
-// How long the job may stay down after the faults. docs/performance.adoc states these times. They are
-// written out here again, so that a change of the product's back-offs does not change the check.
+// How long the job may stay down after the faults. docs/performance.adoc states these times. They
+// are written out here again, so that a change of the product's back-offs does not change the
+// check.
 
 extension World {
-    /// After the faults, each step of a unit takes less than a second.
+    /// The time to stop all units on one host and start them on another. After the faults, each
+    /// step of a unit takes less than a second.
     static let timeToStopAndStartUnits = Span.seconds(5)
     /// The back-off after an aborted hand-over doubles within this range.
     private static let abortBackoffs = Span.seconds(2)...Span.minutes(1)
-    /// The wait before a move to a host that has failed before, and its limit if it doubles.
+    /// The wait before a move to a host that has failed before.
     private static let waitBeforeRetry = Span.seconds(15)
+    /// The limit of the doubling waits in `waitBetweenMoves`.
     private static let longestDoubledWait = Span.minutes(120)
 
+    /// The longest time for which the job may be down: an election, plus each wait that the present
+    /// state of the job justifies.
     var outageBound: Span {
         let progress = jobHistory.progress
         var time = Self.timeToStopAndStartUnits + waitBetweenMoves
         // A command may ignore SIGTERM, and with these defects the units do not stop.
-        if !jobSetup.usesUnits || progress.defect == .busyMount || progress.defect == .silentSystemd
-        {
-            time += longestWaitForJob
-        }
+        let areUnitsStuck = progress.defect == .busyMount || progress.defect == .silentSystemd
+        if !jobSetup.usesUnits || areUnitsStuck { time += longestWaitForJob }
         if installation.hasChanged { time += Placement.installationGrace }
         if progress.wasServiceLeftDown { time += timeToLeaveHost(with: .failingService) }
         if let defect = progress.defect { time += timeToLeaveHost(with: defect) }
@@ -41,12 +44,14 @@ extension World {
 
     /// The sum of the waits that limit the rate of moves to hosts that have failed before.
     private var waitBetweenMoves: Span {
-        // The sidecar may still be at work, so its host waits for a host that is ready.
+        // The job's sidecar service may still be working, so the leader moves only to a host that
+        // is ready.
         if jobSetup.has(.sidecar) { return Backoff.recovery.limit }
         let moves = jobHistory.progress.unreadyMoves.highest
         guard moves > 0 else { return .zero }
         guard jobSetup.hasPromotion else { return Self.waitBeforeRetry }
-        // The promotion is a second service, so the waits double. The next one exceeds their sum.
+        // The promotion is a second service, so the waits double. The next wait exceeds the sum of
+        // all earlier ones, and so serves as their bound.
         let doubling = Backoff(from: jobSetup.moveAfter, to: Self.longestDoubledWait)
         return Self.waitBeforeRetry + doubling.delay(doublings: moves)
     }
@@ -55,7 +60,8 @@ extension World {
     private func timeToLeaveHost(with defect: JobRuntime.Defect) -> Span {
         let timeToNotice: Span =
             switch defect {
-            // Its command may ignore SIGTERM, as that of the previous leader may have done.
+            // A job that is a command may ignore SIGTERM, so that the hand-over waits for
+            // `HoldLimit=`.
             case .failingCheck:
                 jobSetup.ready.interval + (jobSetup.usesUnits ? .zero : jobSetup.holdLimit)
             case .failingService: jobSetup.moveAfter
@@ -72,7 +78,8 @@ extension World {
     func recordAbortedHandover() {
         guard injectsFaults || now < timeline.faultsEndedAt + longestWaitForJob else { return }
         let doubled = max(jobHistory.progress.lastAbort.backoff * 2, Self.abortBackoffs.lowerBound)
-        jobHistory.progress.lastAbort = (now, min(doubled, Self.abortBackoffs.upperBound))
+        let backoff = min(doubled, Self.abortBackoffs.upperBound)
+        jobHistory.progress.lastAbort = (at: now, backoff: backoff)
     }
 
     /// Whether the leader wants to hand over, but may still be waiting after its last attempt.

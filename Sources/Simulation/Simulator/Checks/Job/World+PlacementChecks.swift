@@ -8,21 +8,24 @@ import Paxos
 // After the faults, the job settles on a host that can run all of it, and does not wander.
 
 extension World {
-    /// The moves per minute that the back-offs allow between hosts that all fail, and a margin on top.
+    /// The moves per minute that the back-offs allow between hosts that all fail.
     private static let fruitlessMovesPerMinute = 4
+    /// How many more moves the check tolerates.
     private static let fruitlessMovesMargin = 2
 
-    /// A unit that has run after the faults does not stay lost while a ready host has all units. Must be
-    /// called at each poll while the job is up.
+    /// If all units have run together after the faults, a leader that lacks one of them hands over
+    /// to a ready host that has them all. Must be called at each poll while the job is up.
     func lostUnitsReturn(on leader: Int) {
         guard jobSetup.has(.differentUnits) else { return }
         if hasAllUnits(leader) { jobHistory.wasComplete = true }
         let hasBetterHost = healthyCandidates.contains {
             hasAllUnits($0.index) && $0.process != nil && !hasUnreadyReason($0.index)
         }
-        guard jobHistory.wasComplete, !hasAllUnits(leader), hasBetterHost,
-            hosts[leader].jobRuntime.defect == nil
-        else { return jobHistory.incompleteSince = nil }
+        let hasLostUnit = jobHistory.wasComplete && !hasAllUnits(leader)
+        guard hasLostUnit, hasBetterHost, hosts[leader].jobRuntime.defect == nil else {
+            jobHistory.incompleteSince = nil
+            return
+        }
         let since = jobHistory.incompleteSince ?? now
         jobHistory.incompleteSince = since
         let timeToHandOver: Span = plan.handoverTime + Self.timeToStopAndStartUnits

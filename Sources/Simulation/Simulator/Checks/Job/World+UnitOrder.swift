@@ -5,11 +5,12 @@ import Election
 import JobRules
 import Paxos
 
-// The gates, the list of units and the markers of promotions change in the order that the guard and a
-// hand-over rely on. All checks in this file report the property `unitsKeepTheirOrder`.
+// electd-switch keeps three kinds of file: the gates that let units start, the list of running
+// units, and a marker for each promotion. The guard and a hand-over rely on the order in which
+// these files change. All checks in this file report the property `unitsKeepTheirOrder`.
 
 extension World {
-    /// Must be called before each action of electd-switch.
+    /// Checks that an action of electd-switch is safe now. Must be called before each action.
     func unitsKeepTheirOrder(before action: Supervisor.Action, on host: Int) {
         switch action {
         case .list(nil): checkBeforeRemovingList(on: host)
@@ -18,19 +19,21 @@ extension World {
         }
     }
 
-    /// The marker tells a successor of electd-switch that the promotion must be undone.
+    /// A promotion starts only after its marker exists, because after a crash the marker tells the
+    /// next process of electd-switch that the promotion must be undone.
     func checkMarkerBeforePromotion(on host: Int) {
         let marker = hosts[host].jobRuntime.files.switchState.markers[JobSetup.promotion]
         if marker == nil { violateUnitOrder(on: host, "a promotion starts without a marker") }
     }
 
-    /// A leader that steps down leaves its units to be killed, and a mount would outlast that.
+    /// A leader steps down only without a mount, because it leaves its units to be killed, and
+    /// killing does not end a mount.
     func checkUnitsBeforeStepDown(on host: Int) {
         guard !hosts[host].jobRuntime.systemd[JobSetup.mount].isDown else { return }
         violateUnitOrder(on: host, "a leader steps down with a mount")
     }
 
-    /// Removing the list tells the daemon that the job has ended.
+    /// Removing the list tells the daemon that the job has ended, so no unit may still run.
     private func checkBeforeRemovingList(on host: Int) {
         let runtime = hosts[host].jobRuntime
         let observation = runtime.electdSwitch.observation
@@ -40,7 +43,8 @@ extension World {
         guard runtime.systemd.isPrimary,
             case .finished = runtime.files.switchState.markers[JobSetup.promotion]
         else { return }
-        // A failed demotion must abort a planned hand-over, but cannot abort a stop of electd-switch.
+        // A failed demotion must abort a planned hand-over, but cannot abort a stop of
+        // electd-switch.
         let isPlannedHandover =
             observation.hold == .letGo && observation.lease != nil
             && !observation.isSwitchTerminating
@@ -51,13 +55,16 @@ extension World {
         }
     }
 
+    /// A gate opens only while the other one is closed, and no unit still runs for an earlier
+    /// leader.
     private func checkBeforeOpeningGate(of side: Side, on host: Int) {
         let state = hosts[host].jobRuntime.files.switchState
         let systemd = hosts[host].jobRuntime.systemd
         // If the guard has removed the prepared file, the leader's gate does not open after all.
         guard side == .follower || state.opening != nil else { return }
         if !state.gates.isEmpty { violateUnitOrder(on: host, "both gates are open") }
-        for unit in [JobSetup.service, JobSetup.timedService, JobSetup.followerService]
+        let services = [JobSetup.service, JobSetup.timedService, JobSetup.followerService]
+        for unit in services
         where systemd[unit].hasProcesses && systemd.environments[unit] != state.environments[side] {
             violateUnitOrder(on: host, "\(unit) runs for another leader")
         }

@@ -3,7 +3,8 @@
 import Election
 import Paxos
 
-// A host that has moved to another address must stay reachable after restarts.
+// A host that has moved to another address must stay reachable after restarts, so a decree must
+// record its new address.
 
 extension World {
     /// The room that a further address needs in a decree.
@@ -28,6 +29,8 @@ extension World {
         return !hosts.contains(where: lacksAddressInDecree)
     }
 
+    /// Whether the host is a running member that has moved, and its cluster could have recorded the
+    /// new address but has not.
     private func lacksAddressInDecree(_ host: Host) -> Bool {
         let cluster = clusterIndex(of: host.index)
         guard !host.hasFirstAddress, let newest = histories[cluster].newest else { return false }
@@ -35,8 +38,10 @@ extension World {
             $0.process != nil && newest.state.member($0.node) != nil
                 && clusterIndex(of: $0.index) == cluster
         }
-        // A member that runs alone is exempt, because a host learns its own address from the others.
-        return runningMembers.contains { $0.index == host.index } && runningMembers.count > 1
-            && canElect(in: cluster) && !isPresentAddress(of: host.index, in: newest)
+        guard runningMembers.contains(where: { $0.index == host.index }) else { return false }
+        // A member that runs alone is exempt, because a host learns its own address from the
+        // others.
+        guard runningMembers.count > 1 else { return false }
+        return canElect(in: cluster) && !isPresentAddress(of: host.index, in: newest)
     }
 }

@@ -3,8 +3,8 @@
 import Election
 import Paxos
 
-// What the checks of progress demand: if the hosts that are up can elect a leader, they must all agree
-// on one within `electionBound`.
+// What the checks of progress demand: if the hosts that are up can elect a leader, they must all
+// agree on one within `electionBound`.
 
 extension World {
     /// Whether any cluster can elect a leader.
@@ -12,9 +12,10 @@ extension World {
 
     /// Whether the hosts that are up can elect a leader in this cluster.
     ///
-    /// An election may have to begin with an older decree, namely the newest one that a majority of its
-    /// own voters holds. That decree and each later one then needs a living majority, and a living voter
-    /// that may lead (R22, leaving). Before the first decree, all founders are needed with their disks.
+    /// An election may have to begin with an older decree, namely the newest one that a majority of
+    /// its own voters holds. That decree and each later one then needs a living majority, and a
+    /// living voter that may lead (R22, leaving). Before the first decree, all founders are needed
+    /// with their disks.
     func canElect(in cluster: Int) -> Bool {
         func isAlive(_ node: NodeID) -> Bool {
             hosts.contains {
@@ -22,7 +23,7 @@ extension World {
                     && clusterIndex(of: $0.index) == cluster
             }
         }
-        func holds(_ node: NodeID, _ slot: Slot) -> Bool {
+        func hasStored(_ slot: Slot, on node: NodeID) -> Bool {
             hosts.contains {
                 $0.node == node && ($0.record?.decided?.slot ?? 0) >= slot
                     && clusterIndex(of: $0.index) == cluster
@@ -30,16 +31,19 @@ extension World {
         }
         let founders = hosts.prefix(plan.founderCount)
         guard histories[cluster].newest != nil else {
-            return founders.allSatisfy { $0.incarnation == 0 }
+            return founders.allSatisfy { $0.hasFirstIdentity }
         }
         for decree in histories[cluster].chosen.reversed() {
             let hasCandidate = decree.quorum.voters.contains {
                 isAlive($0) && decree.state.member($0)?.mayLead == true
             }
             guard hasCandidate, decree.quorum.isMet(where: isAlive) else { return false }
-            if decree.quorum.isMet(where: { isAlive($0) && holds($0, decree.slot) }) { return true }
+            let isStored = decree.quorum.isMet { isAlive($0) && hasStored(decree.slot, on: $0) }
+            if isStored { return true }
         }
-        return !hasSeveralClusters && founders.allSatisfy { $0.incarnation == 0 && !$0.staysDown }
+        // No decree has reached a living majority, so the election may have to begin before the
+        // first one.
+        return !hasSeveralClusters && founders.allSatisfy { $0.hasFirstIdentity && !$0.staysDown }
     }
 
     /// Whether one host leads, and all members that are up follow it by the newest decree. After a
@@ -66,4 +70,9 @@ extension World {
         }
         return hasLeader
     }
+}
+
+extension Host {
+    /// Whether the host is still the node that it was at the beginning of the world.
+    fileprivate var hasFirstIdentity: Bool { incarnation == 0 }
 }

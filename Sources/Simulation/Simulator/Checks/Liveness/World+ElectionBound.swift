@@ -3,12 +3,15 @@
 import Election
 import Paxos
 
-// How long the hosts may take to agree on a leader once the faults are over.
+// How long the hosts may take to agree on a leader once the faults are over. The factors are
+// generous estimates rather than exact counts, because the bound only has to tell slow progress
+// from none.
 
 extension World {
     /// The time that the hosts may need to agree once the faults are over.
     var electionBound: Span {
-        // Where the network is too slow, several attempts fail before the leader asks for a longer lease.
+        // Where the network is too slow, several attempts fail before the leader asks for a longer
+        // lease.
         let attempts = plan.profile == .far ? 6 : 1
         // A promise, an Accept and the decree may each have to cross a narrow link.
         let transfers = plan.decreeTransferTime * 3
@@ -20,20 +23,25 @@ extension World {
         let sync = plan.syncTime.upperBound
         // A hold-off, a lease, and two more leases because paths were cut.
         var time = plan.lease * 4
-        // The canvass, the Prepare, the Accept, a recovered value and the first heartbeat.
+        // Round trips and syncs for the canvass, the Prepare, the Accept, a recovered value and the
+        // first heartbeat, with some to spare.
         time += roundTrip * 7
         time += sync * 8
-        // Each host waits for the turns of those before it in the order of succession.
+        // Each host waits for the turns of those before it in the order of succession. Hazard 4 in
+        // `Sources/PROTOCOL.md` gives the length of a turn.
+        let shortestTurn = Span.milliseconds(5)
         let turn: Span = roundTrip * 2 + sync * 4
-        time += max(turn, .milliseconds(5)) * plan.hostCount
-        // A voter that has granted the longer lease for a restart serves no other host for as long, and
-        // again after its own start.
+        time += max(turn, shortestTurn) * plan.hostCount
+        // A voter that has granted the longer lease for a restart serves no other host for as long,
+        // and again after its own start. The remaining half is a margin.
         if plan.has(.stop) { time += plan.restartGrace * 5 / 2 }
         return time
     }
 
+    /// The time that the hosts may need to replace the sessions that the faults have broken.
     private var longestReconnection: Span {
-        // A session is suspected once a second, and a request is repeated after half a second at most.
+        // A session is suspected once a second, and a request is repeated after half a second at
+        // most.
         let timeToReplaceSession = Span.milliseconds(1500)
         // The half-open handshakes of old processes delay new ones.
         let halfOpenTimeout = Span.seconds(6)
@@ -44,10 +52,14 @@ extension World {
         return time
     }
 
-    /// A host that meets a survivor just after a pause cannot tell how old its queued messages are. It
-    /// abstains for ten seconds or five leases, and then gives way (R25, recovery).
+    /// Whether the bound must be extended because a host abstains.
+    ///
+    /// A host that meets the survivor of a recovery just after a pause cannot tell how old its
+    /// queued messages are. It abstains for ten seconds or five leases, and then gives way
+    /// (R25, recovery).
     var isAnyHostAboutToGiveWay: Bool {
-        // Both times are added up here, with a margin for slow clocks and for the meeting itself.
+        // Five leases and ten seconds are added up here, each with a margin for slow clocks and for
+        // the meeting itself.
         let longestAbstention: Span = plan.lease * 8 + .seconds(13)
         guard hasSeveralClusters, now < timeline.faultsEndedAt + longestAbstention else {
             return false

@@ -6,15 +6,17 @@ import Paxos
 // An idle cluster must cost next to nothing.
 
 extension World {
-    /// A generous size of a heartbeat or an ack, and what each member may add to it.
+    /// A generous size of a heartbeat or an ack.
     private static let shortMessageBytes = 200
+    /// What each member of the cluster may add to that size.
     private static let shortMessageBytesPerMember = 8
     /// Allows for the heartbeats that are under way when the count begins and ends.
     private static let extraHeartbeats = 3
     /// Hosts repeat unanswered requests at growing intervals, mostly to members that are down.
     private static let retriesPerMember = 2
 
-    /// When nothing happens, a leader sends only heartbeats and a follower only acks, and all are short.
+    /// When nothing happens, a leader sends only heartbeats and a follower only acks, and all are
+    /// short.
     func idleIsCheap(for duration: Span) {
         guard let newest = history.newest else { return }
         for host in hosts where newest.state.member(host.node) != nil {
@@ -48,13 +50,14 @@ extension World {
     }
 
     private static func heartbeatCountMax(in duration: Span, interval: Span) -> Int {
-        // The leader's clock may run at 11/10. It also sends 11 heartbeats in the time of 9, because it
-        // counts only that share of its lease (R15, heartbeats and grants).
+        // The leader's clock may run at 11/10 of the true rate. The leader also sends 11 heartbeats
+        // in the time of 9, because it counts only 9/11 of its lease (R15, heartbeats and grants).
         let scaledDuration = duration * (11 * 11)
         let scaledInterval = interval * (10 * 9)
         let renewals =
             Int(scaledDuration.nanoseconds / scaledInterval.nanoseconds) + extraHeartbeats
-        // The leader repeats a heartbeat if its ack is late, for which it gets a tenth more.
-        return renewals + renewals / 10
+        // The leader repeats a heartbeat if its ack is late, which is allowed for one in ten.
+        let repetitions = renewals / 10
+        return renewals + repetitions
     }
 }

@@ -3,7 +3,8 @@
 import Election
 import Paxos
 
-// Once the faults are over, a leader that cannot run the job must hand over to a host that is ready.
+// Once the faults are over, a leader that cannot run the job must hand over to a host that is
+// ready.
 
 extension World {
     /// The members that are ready, and to which the leader could hand over.
@@ -11,18 +12,21 @@ extension World {
         guard !hasSeveralClusters, let state = history.newest?.state, state.pause == nil else {
             return []
         }
-        return hosts.filter { host in
+        let candidates = hosts.filter { host in
             guard let member = state.member(host.node) else { return false }
             return host.isReady && host.process != nil && member.mayLead && member.isUp
-        }.map(\.node)
+        }
+        return candidates.map(\.node)
     }
 
     /// The time in which a ready host must lead once the hosts agree.
     var readyLeaderBound: Span {
         let lease = max(plan.lease, history.newest?.state.settings.lease ?? .zero)
-        guard plan.faults != [.readiness] else { return lease * 2 }
-        // After other faults, the leader may need as long as an election to reach a host again. It also
-        // backs off for up to 15 leases after hand-overs that have failed.
+        // If only the readiness of hosts has changed, one hand-over is enough.
+        if plan.faults == [.readiness] { return lease * 2 }
+        // After other faults, the leader may need as long as an election to reach a host again. It
+        // also backs off for up to 15 leases after hand-overs that have failed, and five more are a
+        // margin.
         return electionBound + lease * 20
     }
 

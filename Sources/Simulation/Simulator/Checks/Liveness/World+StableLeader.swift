@@ -3,11 +3,11 @@
 import Election
 import Paxos
 
-// Once the faults are over, the right host leads, and keeps leading.
+// Once the faults are over, the leader changes only for a reason.
 
 extension World {
-    /// A connected majority keeps its leader. The leader changes only if `preempt-after` is set, and the
-    /// new one has a higher priority.
+    /// A connected majority keeps its leader. The leader changes only if `preempt-after` is set,
+    /// and the new one has a higher priority.
     func leadershipIsStable() {
         for (cluster, slot) in timeline.settledSlots.enumerated()
         where !hasSeveralClusters || canElect(in: cluster) {
@@ -21,7 +21,8 @@ extension World {
 
     private func checkLeaderChange(to new: Decree, from old: Decree) {
         // A command from before the observation may be recovered and decided only now.
-        if waive(.lateCommand, if: [.transfer, .stop, .drain].contains(new.state.cause)) { return }
+        let wasRequested = [.transfer, .stop, .drain].contains(new.state.cause)
+        if waive(.lateCommand, if: wasRequested) { return }
         // Over a slow network path, leaders lose their leases until the lease is long enough.
         if waive(.shortLease, if: plan.profile == .far && new.state.cause == .expired) { return }
         guard !new.preempts(old) else { return }

@@ -5,8 +5,8 @@ import Election
 import Paxos
 import RecordFormat
 
-// At the end of a world of the profile `passing`, the list of members must catch up with the hosts that
-// have come and gone, without the help of an operator.
+// At the end of a world of the profile `passing`, the list of members must catch up with the hosts
+// that have come and gone, without the help of an operator.
 
 extension World {
     /// The room that a joining host needs in a decree beside its entry and its name.
@@ -31,6 +31,7 @@ extension World {
         return true
     }
 
+    /// The first change that the cluster still has to make; nil once it has come to rest.
     private var unfinishedChange: Finding? {
         guard hostsAgree, let leader, let state = history.newest?.state else {
             return Finding(.leaderComesToRest, "the hosts do not agree")
@@ -58,11 +59,15 @@ extension World {
             return Finding(.leaderComesToRest, "the list of \(member.id) is not current")
         }
         guard !member.isUp, member.isEphemeral, !member.isDrained else { return nil }
-        // An ephemeral member that is down is forgotten, unless that would leave too few voters.
+        return unfinishedDeparture(of: member, in: state)
+    }
+
+    /// An ephemeral member that is down must be forgotten. If that would leave too few voters, it
+    /// must instead pass its vote on to a member that waits for one.
+    private func unfinishedDeparture(of member: MemberEntry, in state: ClusterState) -> Finding? {
         if !member.role.votes || state.voters.count > Quorum.smallestFaultTolerantSize {
             return Finding(.leaderComesToRest, "\(member.id) is not forgotten")
         }
-        // In that case, it passes its vote on to a member that waits for one.
         guard state.voters.count == Quorum.smallestFaultTolerantSize,
             let successor = state.members.first(where: {
                 $0.isUp && !$0.isDrained && $0.asked == member.role
@@ -74,14 +79,16 @@ extension World {
         )
     }
 
-    /// Whether the host finds the leader, and either takes over an entry by its name or fits into the decree.
+    /// Whether the host finds the leader, and either replaces a member of the same name or fits
+    /// into the decree.
     private func canJoin(_ host: Host, _ state: ClusterState, leader: Int) -> Bool {
         var entry = FieldWriter()
         host.member.encode(into: &entry)
         let byteCount = entry.bytes.count + host.node.name.utf8.count + Self.joinOverheadBytes
-        return
-            (state.member(named: host.node.name) != nil
-            || history.hasRoom(for: byteCount, within: plan.limits))
-            && sendsToPresentAddress(from: host.index, to: leader)
+        let replacesMember = state.member(named: host.node.name) != nil
+        guard replacesMember || history.hasRoom(for: byteCount, within: plan.limits) else {
+            return false
+        }
+        return sendsToPresentAddress(from: host.index, to: leader)
     }
 }

@@ -6,8 +6,7 @@ import Paxos
 // The clauses of `Tests/Formal/Proof/invariant.py` that concern ballots, promises and proposals.
 
 extension World {
-    /// No host takes a ballot twice.
-    /// R3, ballots. The clause `one_value` rests on this.
+    /// No host takes a ballot twice (R3, ballots). The clause `one_value` rests on this.
     func ballotsAreNew(_ ballot: Ballot) {
         if let last = history.takenBallots[ballot.owner], last >= ballot {
             violate(.ballotsAreNew, "\(ballot.owner) takes \(ballot) after \(last)")
@@ -15,8 +14,8 @@ extension World {
         history.takenBallots[ballot.owner] = ballot
     }
 
-    /// A promise that counts as empty hides no older vote.
-    /// R14, who leads. This asks the proposer's own `isClear`, even after the slot is chosen.
+    /// A proposer counts a voter as *clear* for a slot only if that voter has accepted nothing
+    /// there under a lower ballot (R14, who leads). This must hold even after the slot is chosen.
     func clearMeansNoVote(
         _ proposer: Proposer<Decree>,
         of voter: NodeID,
@@ -32,8 +31,7 @@ extension World {
         )
     }
 
-    /// A promise reports the highest vote in its slot.
-    /// R9, Prepare.
+    /// A promise reports the highest vote in its slot (R9, Prepare).
     func reportsAreHighest(_ promise: Promise<Decree>, of voter: NodeID, in cluster: Int) {
         let reported = promise.accepted?.ballot ?? .zero
         let vote = histories[cluster].highestVote(
@@ -48,12 +46,12 @@ extension World {
         )
     }
 
-    /// A majority has promised the ballot of each proposal, and all founders that of the first one.
-    /// R10; R13, proposing.
+    /// A majority has promised the ballot of each proposal (R13, proposing). The first decree needs
+    /// the promises of all founders (R10, founding).
     func proposalsArePrepared(_ accept: Accept<Decree>, in cluster: Int) {
         let previous = histories[cluster].chosen(accept.slot - 1)
         let asked = previous?.quorum.voters ?? accept.value.state.members.map(\.id)
-        let missing = asked.filter { highestPromise(of: $0, seenBy: accept) < accept.ballot }
+        let missing = asked.filter { highestPromise(of: $0, before: accept) < accept.ballot }
         let isPrepared = previous == nil ? missing.isEmpty : missing.count * 2 < asked.count
         guard !isPrepared else { return }
         violate(
@@ -62,14 +60,16 @@ extension World {
         )
     }
 
-    /// When a value is proposed, no other value of a lower ballot is chosen, or can still be chosen.
-    /// R13, proposing.
+    /// When a value is proposed, no other value of a lower ballot is chosen, or can still be chosen
+    /// (R13, proposing).
     func overruledCannotWin(_ accept: Accept<Decree>, in cluster: Int) {
         for vote in histories[cluster].votes(in: accept.slot)
         where vote.ballot < accept.ballot && vote.decree.id != accept.value.id {
             let voters = (histories[cluster].chosen(accept.slot - 1) ?? vote.decree).quorum.voters
+            // A voter can contribute to the older value if it has accepted it, or has promised
+            // nothing higher.
             let willing = voters.filter {
-                vote.voters.contains($0) || highestPromise(of: $0, seenBy: accept) <= vote.ballot
+                vote.voters.contains($0) || highestPromise(of: $0, before: accept) <= vote.ballot
             }
             guard willing.count * 2 > voters.count else { continue }
             violate(
@@ -80,8 +80,9 @@ extension World {
         }
     }
 
-    /// The highest ballot that a node has promised to another host, or to itself by taking it.
-    private func highestPromise(of node: NodeID, seenBy accept: Accept<Decree>) -> Ballot {
+    /// The highest ballot that a node has promised when this Accept is sent. Taking a ballot counts
+    /// as a promise to oneself.
+    private func highestPromise(of node: NodeID, before accept: Accept<Decree>) -> Ballot {
         let taken = node == accept.ballot.owner ? accept.ballot : history.takenBallots[node]
         return max(history.promisedBallots[node] ?? .zero, taken ?? .zero)
     }

@@ -6,7 +6,17 @@ import Paxos
 // The clauses of `Tests/Formal/Proof/invariant.py` that concern grants and their release.
 
 extension World {
-    /// Notes the grants of a voter that a leader counts after its latest reply, and checks them at once.
+    /// The ballot that a voter has promised, and for how long on its own clock it serves no other
+    /// node.
+    private struct Binding {
+        let ballot: Ballot
+        let duration: Span
+        /// Where the voter keeps this, for the detail of a violation.
+        let source: StaticString
+    }
+
+    /// Notes the grants of a voter that a leader counts after its latest reply, and checks them at
+    /// once.
     func recordCountedGrants(
         of voter: NodeID,
         by leader: Int,
@@ -34,9 +44,10 @@ extension World {
         }
     }
 
-    /// A voter serves only one node while that node counts its grant, at the worst rates of both clocks,
-    /// and even if the voter crashes now.
-    /// R7, R8 and R15.
+    /// While a leader counts a voter's grant, that voter serves no other node. This must hold at
+    /// the worst rates of both clocks, and even if the voter crashes now (R7, hold-off after a
+    /// start; R8, voter guard; R15, heartbeats and grants). Grants that have ended are dropped from
+    /// the history.
     func grantsBind(_ host: Int, _ state: VoterState) {
         for index in hostHistories[host].countedGrants.indices.reversed() {
             let grant = hostHistories[host].countedGrants[index]
@@ -46,50 +57,44 @@ extension World {
                 continue
             }
             let grantEnd = state.grantedTo == grant.ballot.owner ? state.grantUntil : .zero
-            let boundTime = max(max(state.holdoffUntil, grantEnd) - localTime(on: host), .zero)
-            check(grant, timeLeft: timeLeft, isBoundTo: state.promised, for: boundTime, "in memory")
+            let boundUntil = max(state.holdoffUntil, grantEnd)
+            let boundTime = max(boundUntil - localTime(on: host), .zero)
+            let inMemory = Binding(ballot: state.promised, duration: boundTime, source: "in memory")
+            check(grant, timeLeft: timeLeft, against: inMemory)
             // After a crash, the voter would hold off for the longest lease in its record.
-            if let stored = hosts[host].recordBox {
-                let holdOff = stored.record.maxLease
-                check(
-                    grant,
-                    timeLeft: timeLeft,
-                    isBoundTo: stored.record.promised,
-                    for: holdOff,
-                    "on disk"
-                )
-            }
+            guard let stored = hosts[host].recordBox else { continue }
+            let onDisk = Binding(
+                ballot: stored.record.promised,
+                duration: stored.record.maxLease,
+                source: "on disk"
+            )
+            check(grant, timeLeft: timeLeft, against: onDisk)
         }
     }
 
-    /// A grant is void once its leader has rebooted or released it, or its voter has become another node
-    /// or joined another cluster.
+    /// A grant is void once its leader has rebooted or released it, or its voter has become another
+    /// node or joined another cluster.
     private func isInForce(_ grant: CountedGrant, on host: Int, _ state: VoterState) -> Bool {
         hosts[grant.leaderHost].bootCount == grant.leaderBootCount
             && hosts[host].node == grant.voter
             && clusterIndex(of: state.newest) == grant.cluster && !isReleased(grant.ballot)
     }
 
-    private func check(
-        _ grant: CountedGrant,
-        timeLeft: Span,
-        isBoundTo promised: Ballot,
-        for boundTime: Span,
-        _ source: StaticString
-    ) {
+    private func check(_ grant: CountedGrant, timeLeft: Span, against binding: Binding) {
         // While the voter's clock runs a tenth fast, the leader's may run a tenth slow.
-        let boundTimeOnLeader = boundTime * 9 / 11
-        let isSameLeader = promised.owner == grant.ballot.owner && promised >= grant.ballot
-        if isSameLeader, timeLeft <= boundTimeOnLeader { return }
+        let durationOnLeader = binding.duration * 9 / 11
+        let isSameLeader =
+            binding.ballot.owner == grant.ballot.owner && binding.ballot >= grant.ballot
+        if isSameLeader, timeLeft <= durationOnLeader { return }
         violate(
             .grantsBind,
             "\(grant.ballot) counts \(grant.voter) for \(timeLeft) more, which is bound to "
-                + "\(promised) for \(boundTime) \(source)"
+                + "\(binding.ballot) for \(binding.duration) \(binding.source)"
         )
     }
 
-    /// No process of a host uses a ballot again that the host has released.
-    /// R18, release.
+    /// A host never uses a ballot again after releasing it (R18, release). The ballot must
+    /// therefore be on disk, so that the host's next process takes a higher one.
     func heldIsNotVoid(_ ballot: Ballot, on host: Int, _ process: DaemonProcess) {
         guard ballot.owner == hosts[host].node, !isReleased(ballot) else { return }
         history.releasedBallots[ballot.owner] = ballot
@@ -103,6 +108,6 @@ extension World {
     }
 
     private func isReleased(_ ballot: Ballot) -> Bool {
-        ballot <= history.releasedBallots[ballot.owner] ?? .zero
+        ballot <= (history.releasedBallots[ballot.owner] ?? .zero)
     }
 }

@@ -3,11 +3,13 @@
 import Election
 import Paxos
 
-// The clauses of `Tests/Formal/Proof/invariant.py` that keep a host from leading by an outdated decree.
+// The clauses of `Tests/Formal/Proof/invariant.py` that keep a host from leading by an outdated
+// decree.
 
 extension World {
-    /// A host leads only by the newest decree, and no older ballot can choose the next one.
-    /// R14, who leads.
+    /// A host leads only by the newest decree, and no older ballot can choose the next decree
+    /// (R14, who leads). So for one of the leader's ballots, a majority must have accepted nothing
+    /// in the next slot under a lower ballot.
     func pageIsBacked(by decree: Decree, ballots: [Ballot]) {
         let cluster = clusterIndex(of: decree)
         let nextSlot = decree.slot + 1
@@ -24,15 +26,16 @@ extension World {
         )
     }
 
-    /// A decree counts as known from its first message, because the proposer's page is withdrawn by then.
+    /// Notes that a message has shown a slot as decided, and checks that no earlier leader still
+    /// leads. The first such message is the deadline, because its sender must have withdrawn its
+    /// own page by then.
     func recordAnnouncement(of slot: Slot, in cluster: Int) {
         guard slot > histories[cluster].announcedSlot else { return }
         histories[cluster].announcedSlot = slot
         for host in hosts.indices { newestDecreeNamesTheLeader(on: host) }
     }
 
-    /// Only the leader of the newest known decree leads.
-    /// R12, chosen.
+    /// Once a message has shown a decree as decided, no host leads in an older epoch (R12, chosen).
     func newestDecreeNamesTheLeader(on host: Int) {
         guard leads(host), !hosts[host].runsFirstRelease, let shown = hosts[host].page.decree else {
             return

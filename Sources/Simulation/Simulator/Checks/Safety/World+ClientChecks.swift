@@ -3,25 +3,25 @@
 import Election
 import Paxos
 
-// What applications may rely on when they read the lease page, watch events, or use a fencing token.
+// What applications may rely on when they read the lease page, watch events, or use a fencing
+// token.
 
 extension World {
-    /// If the applications on all hosts read their pages at once, at most one in each cluster leads.
+    /// If the applications on all hosts read their pages at once, at most one in each cluster
+    /// leads.
     func readersNeverBothHold() {
         let leaders = hosts.indices.filter { leads($0) }
         guard leaders.count > 1 else { return }
         for cluster in histories.indices {
             let holders = leaders.filter { clusterIndex(of: hosts[$0].page.decree) == cluster }
-            guard let first = holders.first, let second = holders.dropFirst().first,
-                !mayOverlap(first, second)
-            else { continue }
+            guard holders.count > 1, !mayOverlap(holders[0], holders[1]) else { continue }
             let names = holders.map { "\(hosts[$0].node)" }.joined(separator: " and ")
             violate(.readersNeverBothHold, "\(names) read that they lead")
         }
     }
 
-    /// The writes that a fenced register accepts come in the order of their epochs, and each epoch has
-    /// only one writer.
+    /// The writes that a fenced register accepts come in the order of their epochs, and each epoch
+    /// has only one writer.
     func fencedResourceTakesNoStaleWrite(_ write: FencedWrite) {
         defer { histories[write.cluster].lastWrite = write }
         guard let last = histories[write.cluster].lastWrite else { return }
@@ -52,13 +52,14 @@ extension World {
         )
     }
 
-    /// The last event for watchers agrees with the page, unless an event is waiting for the disk.
+    /// The last event that watchers have received agrees with the lease page. Must not be called
+    /// while an event is waiting for the disk.
     func watchHasNoGap(on host: Int) {
         guard let process = hosts[host].process, process.isResponsive else { return }
-        let told = process.lastSummaryForWatchers
+        let announced = process.lastSummaryForWatchers
         let shown = hosts[host].page.summary
-        if told != shown {
-            violate(.watchHasNoGap, "\(hosts[host].node) told \(told) and shows \(shown)")
+        if announced != shown {
+            violate(.watchHasNoGap, "\(hosts[host].node) told \(announced) and shows \(shown)")
         }
     }
 }

@@ -3,30 +3,33 @@
 import Election
 import Paxos
 
-// The result of each command is compared with the decrees that are chosen, also long after that result
-// (R26, commands).
+// The result that an operator gets for a command must agree with the chosen decrees, including
+// those that are chosen long after the result was given (R26, commands).
 
 extension World {
     /// Checks the command that a newly chosen decree carries out, if there is one.
     func checkCommand(of new: Decree, after old: Decree) {
         leaversStayOut(new, after: old)
-        guard let id = new.state.lastRequest, let record = commands[id] else { return }
-        // A decree without a command keeps the number of the last one. If a transfer or a pause is
-        // carried out twice in a row, the number stays too, but the decree names the asker again.
+        guard let id = new.state.lastRequest, let submitted = commands[id] else { return }
+        // An unchanged `lastRequest` usually means that the decree has no command. However, it also
+        // stays the same if a transfer or a pause is wrongly carried out twice in a row, which
+        // shows only in that the decree names the asker as its initiator again.
         let isTransferOrPause = new.state.cause == .transfer || new.state.pause?.since == new.slot
-        let isRepetition = isTransferOrPause && new.state.initiator == .member(record.asker.name)
+        let isRepetition = isTransferOrPause && new.state.initiator == .member(submitted.asker.name)
         guard id != old.state.lastRequest || isRepetition else { return }
-        commandsTakeEffectOnce(record, in: new.slot)
+        commandsTakeEffectOnce(submitted, in: new.slot)
         commands[id]?.carriedOutIn = new.slot
-        if new.state.cause == .left { commands.haveLeft.insert(record.asker) }
+        if new.state.cause == .left { commands.haveLeft.insert(submitted.asker) }
     }
 
     /// No two decrees carry out the same command, and none does so after a definite result.
-    private func commandsTakeEffectOnce(_ record: SubmittedCommand, in slot: Slot) {
-        var fact: String { "slot \(slot) carries out '\(record.ask.command)' of \(record.asker)" }
-        if let earlierSlot = record.carriedOutIn {
+    private func commandsTakeEffectOnce(_ submitted: SubmittedCommand, in slot: Slot) {
+        var fact: String {
+            "slot \(slot) carries out '\(submitted.ask.command)' of \(submitted.asker)"
+        }
+        if let earlierSlot = submitted.carriedOutIn {
             violate(.commandsTakeEffectOnce, "\(fact), as slot \(earlierSlot) did")
-        } else if let result = record.result, result != .unknown {
+        } else if let result = submitted.result, result != .unknown {
             violate(.resultsAreTrue, "\(fact), after the result '\(result.text)'")
         }
     }
@@ -43,37 +46,38 @@ extension World {
     /// A command that succeeded was carried out or already in force, and one that was refused is
     /// never carried out.
     func resultsAreTrue(_ outcome: Outcome, of id: RequestID, on host: Int) {
-        guard let record = commands[id] else { return }
+        guard let submitted = commands[id] else { return }
         commands[id]?.result = outcome
-        guard let objection = objection(to: outcome, of: record, on: host) else { return }
+        guard let objection = objection(to: outcome, of: submitted, on: host) else { return }
         violate(
             .resultsAreTrue,
-            "\(record.asker) says '\(outcome.text)' of '\(record.ask.command)', \(objection)"
+            "\(submitted.asker) says '\(outcome.text)' of '\(submitted.ask.command)', \(objection)"
         )
     }
 
-    /// Returns why the result cannot be true, as the end of a sentence; nil if it is true.
-    private func objection(to outcome: Outcome, of record: SubmittedCommand, on host: Int)
+    /// Returns why the result cannot be true, as the end of a sentence; nil if it is true. It also
+    /// notes the slot of a successful result, which later results must not fall behind.
+    private func objection(to outcome: Outcome, of submitted: SubmittedCommand, on host: Int)
         -> String?
     {
-        if let earlier = record.result { return "after '\(earlier.text)'" }
+        if let earlier = submitted.result { return "after '\(earlier.text)'" }
         switch outcome {
         case .unknown: return nil
         case .refused, .postponed, .noLeader:
-            return record.carriedOutIn.map { "which slot \($0) has carried out" }
+            return submitted.carriedOutIn.map { "which slot \($0) has carried out" }
         case .done(let slot):
             let cluster = clusterIndex(of: hosts[host].process?.inspect { $0.voterState.newest })
             commands.reportedSlots[cluster] = max(slot, commands.reportedSlots[cluster] ?? slot)
-            if let earlierSlot = record.earlierReportedSlots[cluster], slot < earlierSlot {
+            if let earlierSlot = submitted.earlierReportedSlots[cluster], slot < earlierSlot {
                 return "but an earlier command had ended in a later slot"
             }
-            return isInForce(record, in: slot, of: cluster) ? nil : "which is not in force there"
+            return isInForce(submitted, in: slot, of: cluster) ? nil : "which is not in force there"
         }
     }
 
-    private func isInForce(_ record: SubmittedCommand, in slot: Slot, of cluster: Int) -> Bool {
-        if let carriedOutIn = record.carriedOutIn { return carriedOutIn <= slot }
+    private func isInForce(_ submitted: SubmittedCommand, in slot: Slot, of cluster: Int) -> Bool {
+        if let carriedOutIn = submitted.carriedOutIn { return carriedOutIn <= slot }
         guard let decree = histories[cluster].chosen(slot) else { return false }
-        return record.isAlreadyInForce(in: decree.state)
+        return submitted.isAlreadyInForce(in: decree.state)
     }
 }

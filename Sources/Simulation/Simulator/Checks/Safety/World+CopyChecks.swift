@@ -6,8 +6,8 @@ import Paxos
 // Hosts must notice copied disks and older images (R23, copies and old images).
 
 extension World {
-    /// A host that meets two running copies reports an event, and tells the copy that it has just heard.
-    /// R23b.
+    /// A host that meets two running copies of a node reports an event, and sends a refusal to that
+    /// node, so that the copy which it has just heard stops voting.
     func copiesAreNoticed(by host: Int, _ effects: Effects) {
         guard let copy = copyToReport.take() else { return }
         // A halted host sends nothing.
@@ -35,7 +35,8 @@ extension World {
             case .olderImage, .olderImageOf, .copied, .chosenTwice, .contradiction, .listsDiffer:
                 true
             case .otherCluster: !hasSeveralClusters
-            // A founder that has heard nothing since may have been removed, or left out by a recovery.
+            // A founder that has been out of touch may have been removed, or left out by a
+            // recovery.
             case .foundedBefore: plan.spareCount == 0 && !hasSeveralClusters
             case .notBlank: !hasLostDisks
             default: false
@@ -55,14 +56,14 @@ extension World {
         }
     }
 
-    /// Nor does such a host count the grants of either copy towards its own lease.
+    /// A host that has met two running copies counts the grants of neither towards its own lease.
     func checkCopiesGiveNoLease(to host: Int) {
         guard hasCopiedDisks, leadsWithoutGrants(host) else { return }
         violate(.copiesAreNotCounted, "\(hosts[host].node) leads by the grants of copies")
     }
 
-    /// A host that is told of its copy, or of its own later writes, stops voting. That includes messages
-    /// that were already waiting for the disk.
+    /// A host that is told of its copy, or of its own later writes, stops voting. That includes
+    /// messages that were already waiting for the disk.
     func toldHostsVoteNoMore(_ host: Int, sending message: Message) {
         guard hosts[host].process?.mustNotVote == true, message.body.takesPartInVoting else {
             return
@@ -73,7 +74,7 @@ extension World {
         )
     }
 
-    /// Such a host also withdraws its page.
+    /// A host that must stop voting also withdraws its lease page, which then says `unsure`.
     func checkToldHostHasWithdrawn(_ host: Int) {
         let standing = hosts[host].page.standing
         guard hosts[host].process?.mustNotVote == true, standing != .unsure else { return }

@@ -3,28 +3,23 @@
 import Election
 import Paxos
 
-// The agreement of Paxos: a host takes only the chosen decree of a slot as decided.
+// The agreement property of Paxos: a host regards a decree as decided only if it is the one that
+// was chosen for its slot.
 
 extension World {
-    /// How a host has shown that it takes a decree as decided.
+    /// How a host has shown that it regards a decree as decided.
     enum DecisionEvidence: String { case recorded, sent, published }
 
     /// Adds a vote to the history, and checks the decree if the vote makes it chosen.
     func recordVote(of node: NodeID, for id: DecreeID, slot: Slot, ballot: Ballot, in cluster: Int)
     {
         let previousSlot = histories[cluster].highestSlot
-        if let finding = histories[cluster].recordVote(
-            of: node,
-            for: id,
-            slot: slot,
-            ballot: ballot
-        ) {
-            violate(finding.property, finding.detail)
-        }
+        let finding = histories[cluster].recordVote(of: node, for: id, slot: slot, ballot: ballot)
+        if let finding { violate(finding.property, finding.detail) }
         if histories[cluster].highestSlot > previousSlot { checkNewestDecree(in: cluster) }
     }
 
-    /// A decree that a host takes as decided was chosen, and its slot never holds another one.
+    /// A decree that a host regards as decided was chosen, and its slot never holds another one.
     func chosenNeverChanges(_ decree: Decree, seenAs evidence: DecisionEvidence, on host: Int) {
         let node = hosts[host].node
         guard let chosen = histories[clusterIndex(of: decree)].chosen(decree.slot) else {
@@ -54,8 +49,7 @@ extension World {
         recordAnnouncement(of: message.slot, in: cluster)
     }
 
-    /// A host publishes only what is on its disk.
-    /// R5b, learned decrees.
+    /// A host publishes only what is on its disk (R5b, learned decrees).
     func publishedNeverExceedsDecided(on host: Int) {
         guard let decree = hosts[host].page.decree, !keepsPageAfterFailedSync(host) else { return }
         let storedSlot = hosts[host].recordBox?.record.decided?.slot ?? 0
@@ -68,8 +62,9 @@ extension World {
         chosenNeverChanges(decree, seenAs: .published, on: host)
     }
 
-    /// After a failed sync of the only intact copy, nothing is on disk. The page may then keep the decree
-    /// that it showed before, but must be withdrawn once the daemon knows of the failure.
+    /// Whether the page may show a decree although nothing is on disk, which happens after a failed
+    /// sync of the record's only intact copy. The page may then keep the decree that it showed
+    /// before, but must be withdrawn once the daemon knows of the failure.
     private func keepsPageAfterFailedSync(_ host: Int) -> Bool {
         guard hosts[host].recordBox == nil, hosts[host].hasFailedSync,
             let process = hosts[host].process

@@ -4,7 +4,8 @@ import Election
 import Paxos
 import RecordFormat
 
-// What a host has said is on its disk, and stays there (R4, sync before reply).
+// Whatever a host has promised or accepted in a message must already be on its disk, and must stay
+// there (R4, sync before reply).
 
 extension World {
     /// No record forgets a ballot that its owner has promised.
@@ -60,6 +61,7 @@ extension World {
             violate(.durableThenSent, "\(node) says accepted \(ballot) and has not")
         case .ack(let ack) where ack.lease > .zero:
             checkPromise(ack.ballot, in: .ack, of: node, stored)
+            // After a crash, the voter holds off only for the longest lease in its record.
             let remembered = stored.record.maxLease
             guard remembered < ack.lease else { return }
             violate(
@@ -70,7 +72,8 @@ extension World {
         }
     }
 
-    /// A promise, an acceptance and a grant all promise their ballot.
+    /// Checks and records the promise that a message makes. An acceptance and a grant also promise
+    /// their ballot.
     private func checkPromise(
         _ ballot: Ballot,
         in kind: MessageKind,
@@ -90,9 +93,12 @@ extension World {
         }
     }
 
-    /// After a failed sync of the only intact copy, the disk holds nothing. The host may then still
-    /// greet, exchange inventories, reply that a command was not carried out, and release its ballots
-    /// (R18, release), because its next process is a new node (R2, identity) that cannot use them.
+    /// Checks a message of a host whose disk holds nothing, which happens after a failed sync of
+    /// the record's only intact copy.
+    ///
+    /// The host may still greet, exchange inventories, and reply that a command was not carried
+    /// out. It may also release its ballots (R18, release), because its next process is a new node
+    /// (R2, identity) that cannot use them.
     func checkSentWithoutRecord(_ message: Message, by host: Int) {
         let knowsOfFailure = hosts[host].process?.knowsOfFailedSync == true
         let isAllowed: Bool =

@@ -3,8 +3,8 @@
 import Election
 import Paxos
 
-// Applications use the epoch as a fencing token, so each epoch must have one leader, and epochs must
-// only rise.
+// Applications use the epoch as a fencing token, so each epoch must have one leader, and epochs
+// must only rise.
 
 extension World {
     /// An epoch never has two leaders.
@@ -26,7 +26,7 @@ extension World {
         }
     }
 
-    /// The slot and the epoch that an identity publishes never go back.
+    /// The slot and the epoch that a node publishes never go back.
     func epochsNeverGoBack(on host: Int) {
         guard let decree = hosts[host].page.decree else { return }
         let node = hosts[host].node
@@ -39,18 +39,20 @@ extension World {
                     + "\(decree.slot) epoch \(decree.epoch)"
             )
         } else {
-            history.publications[node] = (decree.slot, decree.epoch)
+            history.publications[node] = (slot: decree.slot, epoch: decree.epoch)
         }
     }
 
-    /// A host never shows a leader of an older epoch, even after it has lost its disk (R5d).
+    /// A host never shows a leader of an older epoch, even after it has lost its disk and
+    /// become another node (R5d, learned decrees).
     func epochsNeverGoBackOnAHost(_ host: Int) {
         let page = hosts[host].page
         guard page.standing != .unsure, let decree = page.decree else { return }
         let cluster = clusterIndex(of: decree)
         let shownEpoch = hostHistories[host].shownEpoch
         let shownCluster = hostHistories[host].shownCluster
-        // A host that was set up again may have joined a cluster that knows nothing of its last one.
+        // A host that was set up again may have joined a cluster that knows nothing of its last
+        // one.
         let areEpochsComparable =
             cluster == shownCluster || histories[cluster].parent == shownCluster
         if areEpochsComparable, decree.epoch < shownEpoch {

@@ -24,14 +24,16 @@ extension World {
         }
     }
 
-    /// Whether the older of two leases is on a host that is known to count it for too long.
+    /// Whether the leases of two hosts are allowed to overlap. That is so only if the older lease
+    /// is on a host that imitates release 0.1.0, which counts its lease for too long while its
+    /// clock is slewed.
     func mayOverlap(_ host: Int, _ other: Int) -> Bool {
         let older = hosts[host].page.epoch < hosts[other].page.epoch ? host : other
         return hosts[older].runsFirstRelease
     }
 
-    /// Only votes and grants of voters make a majority.
-    /// R14, who leads.
+    /// A lease rests on the grants of a majority of the voters, so those of observers do not count
+    /// (R14, who leads).
     func observersNeverCount(on host: Int) {
         guard leadsWithoutGrants(host), let process = hosts[host].process else { return }
         let grants = process.grantEnds.entries.map { "\($0.node) until \($0.value.nanoseconds)" }
@@ -51,11 +53,13 @@ extension World {
         let node = hosts[host].node
         let leaseEnd = hosts[host].page.validUntil
         func isGranted(by quorum: Quorum) -> Bool {
-            quorum.isMet { voter in voter == node || process.grantEnds[voter] ?? .zero >= leaseEnd }
+            quorum.isMet { voter in
+                voter == node || (process.grantEnds[voter] ?? .zero) >= leaseEnd
+            }
         }
         if process.inheritedLeaseEnd == leaseEnd || isGranted(by: decree.quorum) { return false }
         // The replica may lead by a newer decree, which the page does not show until it is on disk
-        // (R5b). So the voters of newer decrees of the same epoch count as well.
+        // (R5b, learned decrees). So the voters of newer decrees of the same epoch count as well.
         return !histories[clusterIndex(of: decree)].chosen.contains {
             $0.slot > decree.slot && $0.epoch == decree.epoch && isGranted(by: $0.quorum)
         }

@@ -9,8 +9,8 @@ import Paxos
 extension World {
     /// At the end of a world, an original and its copy do not both vote.
     ///
-    /// R23 promises only that a peer that hears both of them notices. So this is checked only if both
-    /// may become candidates, and all voters that they would ask can answer.
+    /// The rule promises only that a peer notices the copy if it hears both hosts. So this is
+    /// checked only if both may become candidates, and all voters that they would ask can answer.
     func livingCopiesAreFound() {
         for copy in hosts where copy.stateOwner != copy.index {
             let original = hosts[copy.stateOwner]
@@ -34,7 +34,8 @@ extension World {
         return !otherVoters.isEmpty && otherVoters.allSatisfy { wouldAnswer($0, to: host.index) }
     }
 
-    /// Whether the voter has no copy itself, is in the host's cluster, and can be found by the host.
+    /// Whether the voter has no copy itself, is in the host's cluster, and can be found by the
+    /// host.
     private func wouldAnswer(_ voter: NodeID, to host: Int) -> Bool {
         let owners = hosts.filter { $0.node == voter }
         guard owners.count == 1, let peer = owners.first else { return false }
@@ -45,5 +46,9 @@ extension World {
 }
 
 extension Host {
-    fileprivate var stillVotes: Bool { process.map { $0.isStarted && !$0.mustNotVote } ?? false }
+    /// Whether the daemon runs, and has not been told to stop voting.
+    fileprivate var stillVotes: Bool {
+        guard let process else { return false }
+        return process.isStarted && !process.mustNotVote
+    }
 }

@@ -8,11 +8,12 @@ import RecordFormat
 // What every change of the members must respect, in every world.
 
 extension World {
-    /// Checks the members of a newly chosen decree. A command may do more than an automatic change, and a
-    /// forced one may do more still.
+    /// Checks the members of a newly chosen decree. The leader's automatic changes have the
+    /// strictest limits. An operator's command has fewer, and a forced command has none of these.
     func checkMembers(of new: Decree, after old: Decree) {
         leadersCountAsUp(in: new)
-        if new.state.lastRequest == old.state.lastRequest {
+        let isAutomatic = new.state.lastRequest == old.state.lastRequest
+        if isAutomatic {
             permanentVotesStay(in: new, after: old)
             checkEphemeralVoters(in: new, after: old)
         } else if let id = new.state.lastRequest, commands[id]?.ask.force == false {
@@ -41,8 +42,8 @@ extension World {
         }
     }
 
-    /// No automatic change raises the majority of a fault-tolerant cluster for an ephemeral member, which
-    /// may vanish at any time.
+    /// No automatic change raises the majority of a fault-tolerant cluster for an ephemeral member,
+    /// which may vanish at any time.
     private func checkEphemeralVoters(in new: Decree, after old: Decree) {
         guard old.quorum.voters.count >= Quorum.smallestFaultTolerantSize,
             new.quorum.needed > old.quorum.needed
@@ -56,13 +57,15 @@ extension World {
         }
     }
 
-    /// No command without force lets one failure leave a majority that is up and cannot lead.
+    /// An unforced command does not reduce the candidates for leader to one, if the failure of that
+    /// host would leave a majority that is up but has no host that may lead.
     private func majoritiesCanLead(in new: Decree, after old: Decree) {
         func candidateCount(_ decree: Decree) -> Int {
             decree.state.members.count { $0.mayLead && $0.isUp }
         }
         let hasMajorityWithoutCandidate = new.quorum.isMet { voter in
-            new.state.member(voter).map { $0.isUp && !$0.mayLead } ?? false
+            guard let member = new.state.member(voter) else { return false }
+            return member.isUp && !member.mayLead
         }
         guard candidateCount(old) > 1, candidateCount(new) == 1, hasMajorityWithoutCandidate else {
             return

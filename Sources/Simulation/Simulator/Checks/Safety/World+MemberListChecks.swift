@@ -7,7 +7,8 @@ import Paxos
 // newest decree, but only for a bounded time.
 
 extension World {
-    /// Notes that a host has published this slot, which makes all earlier lists of members outdated.
+    /// Notes that a host has published this slot, which makes all earlier lists of members
+    /// outdated.
     func recordPublication(of slot: Slot) {
         while publicationTimes.count < slot { publicationTimes.append(now) }
     }
@@ -19,17 +20,20 @@ extension World {
             return
         }
         let currentUntil = process.inspect { $0.membersUntil }
+        // Each value needs to be checked only once.
         guard currentUntil != process.checkedMembersUntil else { return }
         process.checkedMembersUntil = currentUntil
         let timeLeft = currentUntil - localTime(on: host)
         guard timeLeft > .zero, !hasSeveralClusters, !plan.delaysHeartbeatsWithoutLimit else {
             return
         }
-        let slotCount = Int(decree.slot)
-        let outdatedAt = publicationTimes.dropFirst(slotCount).first ?? now
+        // Both arrays begin with slot 1, so a slot's number is the index of the next slot.
+        let nextIndex = Int(decree.slot)
+        let outdatedAt = publicationTimes.dropFirst(nextIndex).first ?? now
         let age = (now - outdatedAt) + timeLeft
-        let lease =
-            history.chosen.dropFirst(slotCount - 1).map(\.state.settings.lease).max() ?? .zero
+        // The setting may have changed since this decree, so the longest lease counts.
+        let decrees = history.chosen.dropFirst(nextIndex - 1)
+        let lease = decrees.map(\.state.settings.lease).max() ?? .zero
         guard age > lease.withClockMargin + plan.packetDelay.upperBound else { return }
         violate(
             .currentListsAreFresh,
@@ -40,10 +44,9 @@ extension World {
 }
 
 extension Plan {
+    /// Whether a heartbeat can be later than the network's usual delay, so that no bound holds.
     fileprivate var delaysHeartbeatsWithoutLimit: Bool {
-        !narrowLinks.isEmpty || profile == .sick
-            || [Fault.delay, .overtake, .pause, .halfPause, .halfAction, .replay].contains(
-                where: has
-            )
+        let delayingFaults: [Fault] = [.delay, .overtake, .pause, .halfPause, .halfAction, .replay]
+        return !narrowLinks.isEmpty || profile == .sick || delayingFaults.contains(where: has)
     }
 }

@@ -8,9 +8,11 @@ import RecordFormat
 // A recovery begins a new cluster, which must stay apart from the old one (R25, recovery).
 
 extension World {
-    /// A recovery has a new id, and a higher epoch than the old cluster.
+    /// A recovered cluster has a new id, and begins with a higher epoch than the old cluster has
+    /// reached.
     func recoveriesAreApart(root: Decree, parent: Int) {
-        if root.cluster != root.id || histories.contains(where: { $0.newest?.cluster == root.id }) {
+        let isIDTaken = histories.contains { $0.newest?.cluster == root.id }
+        if root.cluster != root.id || isIDTaken {
             violate(.recoveriesAreApart, "\(root.cluster) names two clusters")
         }
         if let newest = histories[parent].newest, root.epoch <= newest.epoch {
@@ -47,8 +49,9 @@ extension World {
         }
     }
 
-    /// A host gives way only to the survivor of a later recovery, or to a host that has joined that
-    /// survivor. Such a host may have been replaced since, so its messages decide, and not its disk.
+    /// A host gives way, which means that it stops, only to a node of a later cluster: the survivor
+    /// of a recovery, or a host that has joined it. That node may have been replaced since, so the
+    /// check asks in which cluster it has sent messages, and not what its disk holds now.
     func checkGivingWay(of host: Int, to survivor: NodeID) {
         if let recoveryTrial, now < recoveryTrial.waitsUntil { gaveWayEarly = true }
         let laterClusters = histories.dropFirst(clusterIndex(of: host) + 1)

@@ -3,10 +3,14 @@
 import Election
 import Paxos
 
-// The outcome of a `RecoveryTrial`. A host *gives way* when it stops because it has met the survivor of a
-// recovery. It must do so if its own cluster was lost, and must not if that cluster still has a leader.
+// The outcome of a `RecoveryTrial`. A host *gives way* when it stops because it has met the
+// survivor of a recovery. It must do so if its own cluster was lost, and must not if that cluster
+// still has a leader.
 
 extension World {
+    /// A generous estimate of the syncs for which an election waits, including repeated attempts.
+    private static let syncsPerElection = 20
+
     /// A mistaken recovery stops no host of a cluster with a leader, even after restarts.
     func mistakesStopNoMajority(_ trial: RecoveryTrial) {
         guard let stopped = trial.others.first(where: { hosts[$0].staysDown }) else { return }
@@ -14,9 +18,11 @@ extension World {
         let state = (history.newest ?? trial.newest).state
         let hasCandidate = trial.others.contains { state.member(hosts[$0].node)?.mayLead == true }
         if waive(.onlySurvivor, if: !hasCandidate) { return }
-        // R25 waits only `longOutage` for a new leader, and slow disks can delay the election for longer.
+        // Hosts wait only `longOutage` for a new leader (R25, recovery). An election needs several
+        // syncs in a row, so slow disks can delay it for longer.
         let isLeaderless = !trial.others.contains { hosts[$0].node == history.newest?.leader }
-        let hasSlowDisks = plan.syncTime.upperBound > max(plan.lease, plan.longOutage / 20)
+        let hasSlowDisks =
+            plan.syncTime.upperBound > max(plan.lease, plan.longOutage / Self.syncsPerElection)
         if waive(.slowFailover, if: isLeaderless && hasSlowDisks && !gaveWayEarly) { return }
         violate(
             .mistakesStopNoMajority,
@@ -24,8 +30,8 @@ extension World {
         )
     }
 
-    /// Hosts that return or continue beside a recovered survivor elect no leader, and stop with their
-    /// records unchanged; if their clocks stood still, they only have to stop.
+    /// Hosts that return or continue beside a recovered survivor elect no leader, and stop with
+    /// their records unchanged. However, if their clocks stood still, they only have to stop.
     func returningHostsGiveWay(_ trial: RecoveryTrial) {
         let haveGivenWay = trial.others.filter { mustGiveWay($0, in: trial) }.allSatisfy { host in
             hosts[host].staysDown && (trial.mayElect || hosts[host].record?.decided == trial.newest)
@@ -34,7 +40,7 @@ extension World {
         violate(.returningHostsGiveWay, "not all have stopped with their records; \(hostSummary)")
     }
 
-    /// Checks the first half of `returningHostsGiveWay` whenever a host begins to lead.
+    /// A host that must give way does not begin to lead. This is a part of `returningHostsGiveWay`.
     func checkLeaderBesideSurvivor(_ host: Int) {
         guard let trial = recoveryTrial, trial.kind != .mistaken, mustGiveWay(host, in: trial)
         else { return }
@@ -42,7 +48,8 @@ extension World {
         violate(.returningHostsGiveWay, "\(hosts[host].node) leads beside the survivor")
     }
 
-    /// A host whose record has rotted returns with a new identity, and may join the survivor instead.
+    /// Whether the host is still the member that it was before the recovery. A host whose record
+    /// was corrupted returns with a new identity, and may join the survivor instead of giving way.
     private func mustGiveWay(_ host: Int, in trial: RecoveryTrial) -> Bool {
         trial.others.contains(host) && trial.newest.state.member(hosts[host].node) != nil
     }
