@@ -34,19 +34,6 @@ extension World {
         crashAndRestart(host, losingPower: false)
     }
 
-    /// Every voter supports the protocol version of the newest decree.
-    func votersSpeakTheVersion(in cluster: Int) {
-        guard plan.has(.upgrade), let newest = histories[cluster].newest else { return }
-        let version = newest.state.settings.protocolVersion
-        for host in hosts
-        where newest.quorum.contains(host.node) && !host.protocolVersions.contains(version) {
-            violate(
-                .votersSpeakTheVersion,
-                "slot \(newest.slot) has version \(version), \(host.node) speaks \(host.protocolVersions)"
-            )
-        }
-    }
-
     /// Whether the host's daemon is of a release without `Abilities`. In a world with upgrades, every
     /// third process is, so that restarts both upgrade and downgrade hosts.
     func runsOlderRelease(_ host: Int) -> Bool {

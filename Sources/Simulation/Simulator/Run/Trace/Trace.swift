@@ -28,22 +28,3 @@ final class Trace {
         shownPages.updateValue(page.summary, forKey: host) == page.summary
     }
 }
-
-extension World {
-    /// Adds a line to the trace. The text is evaluated only if it is wanted, so it is not part of the
-    /// hash; `detail` stands for it there.
-    ///
-    /// - Parameter host: Nil for something that concerns the whole world.
-    @inline(__always)
-    func log<Detail: BinaryInteger>(
-        _ kind: TraceKind,
-        on host: Int? = nil,
-        detail: Detail = UInt64.zero,
-        topic: @autoclosure () -> TraceLine.Topic? = nil,
-        _ text: @autoclosure () -> String
-    ) {
-        trace.addToHash(kind, on: host, at: now, detail: UInt64(truncatingIfNeeded: detail))
-        guard let receiver = trace.receiver else { return }
-        receiver(TraceLine(at: now, on: host, topic: topic() ?? kind.topic, message: text()))
-    }
-}

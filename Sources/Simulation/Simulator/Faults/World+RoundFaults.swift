@@ -11,17 +11,6 @@ import Paxos
 //
 //     midRound    n1 ── accept ───▶ n2,  then n1 dies or is cut off
 
-/// Holds back the messages of one kind in front of a host, until others have overtaken them.
-struct ReorderBuffer {
-    let kind: MessageKind
-    let senders: [Int]
-    /// How many messages of other kinds must still overtake.
-    var overtakesLeft: Int64
-    /// When the packets are released even if too few have overtaken them.
-    let deadline: Moment
-    var packets: [Packet] = []
-}
-
 extension World {
     /// Gives both faults their chance. Must be called for each message that leaves a host.
     mutating func disturbRound(after envelope: Envelope, from host: Int) {
