@@ -44,7 +44,8 @@ struct World {
     var decreeTrial: DecreeTrial?
     var recoveryTrial: RecoveryTrial?
 
-    // Randomness.
+    // Each part of the world draws from a PRNG of its own. For every packet, sync and step, one of the
+    // three factories replaces the PRNG of that part with a fresh one.
     var faultPRNG: PRNG
     var networkPRNG: PRNG
     var diskPRNG: PRNG
@@ -121,10 +122,8 @@ struct World {
 
     private mutating func scheduleFirstEvents() {
         for host in 0..<plan.memberCount {
-            schedule(
-                .startDaemon(host: host),
-                after: faultPRNG.pickLogUniform(.nanosecond...plan.lease)
-            )
+            let delay = faultPRNG.pickLogUniform(.nanosecond...plan.lease)
+            schedule(.startDaemon(host: host), after: delay)
         }
         for fault in plan.faults where fault.isTimed { scheduleNext(fault) }
         schedule(.readLeasePages, after: plan.lease)
@@ -136,8 +135,8 @@ struct World {
     /// The state of all hosts, for the detail of a violation.
     var hostSummary: String { hosts.map { $0.summary(at: now) }.joined(separator: "; ") }
 
-    /// Returns a copy that shares no ghost state with this world, so that a test can show a check
-    /// several states.
+    /// Returns a copy that shares no ghost state with this world, so that a test can run a check on
+    /// several variants of one state.
     func detached() -> World {
         var copy = self
         copy._histories.detach()

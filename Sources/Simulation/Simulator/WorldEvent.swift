@@ -36,7 +36,7 @@ enum WorldEvent {
     case replaceHost(host: Int, keepsName: Bool)
     case joinSurvivor(host: Int)
 
-    // The end of the world.
+    // The phases that follow the random faults.
     case endFaults
     case undoSuspensions(UndoStep)
     case pollJob

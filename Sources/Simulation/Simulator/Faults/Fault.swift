@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A kind of fault. Each seed selects a random subset, because faults hide each other if all of them
-/// happen at once (swarm testing).
+/// A kind of fault. Each seed selects a random subset of the kinds, because faults hide each other if
+/// all of them happen at once (swarm testing).
 ///
 /// Saved plans and `--only` use the names of the cases, and `summary` explains them. Add new kinds at
 /// the end, because the number of a kind seeds its PRNG.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Numbers the faults of a run, and lets only the selected ones happen.
+/// Numbers the faults of a run, and lets only the selected ones happen. That is how `--only` and the
+/// `Shrinker` repeat a run with fewer faults.
 struct FaultFilter {
     /// Nil selects all faults.
     private let selection: FaultSelection?
@@ -37,6 +38,7 @@ extension World {
         return tryInject(injected, on: host, text())
     }
 
+    /// The same for a fault that already has its number, because the caller needed its PRNG.
     mutating func tryInject(
         _ injected: InjectedFault,
         on host: Int?,

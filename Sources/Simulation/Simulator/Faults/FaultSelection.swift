@@ -35,6 +35,7 @@ package struct FaultSelection: Hashable, Sendable, CustomStringConvertible {
         return first...last
     }
 
+    /// Whether at least one fault of this kind is selected.
     func containsAny(_ fault: Fault) -> Bool { !numbers[fault.rawValue].isEmpty }
 
     package func contains(_ injected: InjectedFault) -> Bool {

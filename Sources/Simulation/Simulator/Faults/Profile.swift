@@ -1,28 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A family of worlds that concentrates on one kind of trouble. docs/simulator.adoc describes each.
+/// A family of worlds that concentrates on one kind of trouble. `--profile` and saved plans use
+/// the names of the cases.
 package enum Profile: String, CaseIterable, Sendable {
+    /// No faults.
     case calm
+    /// A random subset of the general faults. This is the default.
     case swarm
+    /// All general faults at once.
     case storm
+    /// Hosts forget their promises on purpose, so the checks must find a violation.
     case canary
+    /// Real sessions, with replayed datagrams.
     case session
+    /// Disks are copied, or restored from older images.
     case clones
+    /// Clocks are slewed, and some hosts run the first release, which does not allow for that.
     case slewed
+    /// Packets and syncs may take longer than the lease.
     case far
+    /// Hosts become unready, and ready again.
     case ready
+    /// Long decrees must cross links with little bandwidth.
     case narrow
+    /// Ephemeral members come and go.
     case passing
+    /// The job runs with its units and processes, which have faults of their own.
     case jobs
+    /// After the random faults, one fault keeps recurring; see `RecurringFault`.
     case sick
 
     /// Whether the hosts use the daemon's real sessions, rather than a `FakeSession`.
     var usesRealSessions: Bool { self == .session || self == .clones || self == .narrow }
 
-    /// Draws the kinds of fault for one world.
+    /// Draws the kinds of fault for one world. The odds are merely plausible choices.
     func drawFaults(_ prng: inout PRNG) -> [Fault] {
-        func general(percent: Int, including certain: Fault? = nil) -> [Fault] {
-            Fault.general.filter { prng.chance(percent: percent) || $0 == certain }
+        func general(percent: Int, including required: Fault? = nil) -> [Fault] {
+            Fault.general.filter { prng.chance(percent: percent) || $0 == required }
         }
         func subset(of faults: [Fault], oneIn count: Int) -> [Fault] {
             faults.filter { _ in prng.one(in: count) }

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Holds back the messages of one kind in front of a host, until others have overtaken them.
+/// Holds back the messages of one kind before they reach a host, until messages of other kinds have
+/// overtaken them. The fault `overtake` creates these buffers.
 struct ReorderBuffer {
     let kind: MessageKind
+    /// The hosts whose messages are held back.
     let senders: [Int]
     /// How many messages of other kinds must still overtake.
     var overtakesLeft: Int64

@@ -18,14 +18,16 @@ extension World {
     mutating func restoreLostAddresses() {
         for host in hosts.indices where !hosts[host].hasFirstAddress {
             for peer in hosts.indices where peer > host && !hosts[peer].hasFirstAddress {
-                if keepsAddress(of: peer, on: host) || keepsAddress(of: host, on: peer) { continue }
+                let canMeet = keepsAddress(of: peer, on: host) || keepsAddress(of: host, on: peer)
+                if canMeet { continue }
                 hosts[peer].addressNumber = HostAddress.firstNumber
                 log(.firstAddress, on: peer, detail: host, "RETURNS TO ITS FIRST ADDRESS")
             }
         }
     }
 
-    /// Whether the host has its peer's present address, and still will after it has caught up.
+    /// Whether the host knows its peer's present address, and will still know it after it has learned
+    /// the newest decree.
     private func keepsAddress(of peer: Int, on host: Int) -> Bool {
         hasStoredAddress(of: peer, on: host)
             && isPresentAddress(of: peer, in: histories[clusterIndex(of: host)].newest)

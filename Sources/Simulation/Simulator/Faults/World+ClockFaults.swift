@@ -3,7 +3,8 @@
 import Election
 import Paxos
 
-// The fault `drift` changes the rate of a clock, at random or as a time daemon does to correct it.
+// The fault `drift` changes the rate of a clock, either for good or as a time daemon does while it
+// corrects the clock.
 
 extension World {
     private enum RateChange: CaseIterable {
@@ -32,7 +33,7 @@ extension World {
         }
     }
 
-    /// Sets an error of the rate that shrinks by a quarter after each lease.
+    /// Gives the clock an error in its rate, and lets that error shrink by a quarter after each lease.
     mutating func slewClock(of host: Int, ppm: Int64) {
         setClockRate(of: host, ppm: ppm)
         guard abs(ppm) > Self.residualSlewPPM else { return }

@@ -15,12 +15,14 @@ extension World {
         schedule(.startDaemon(host: host), after: downtime)
     }
 
+    /// Ends the host's daemon if it runs, and starts it again after a random downtime.
     mutating func crashAndRestart(_ host: Int, losingPower: Bool) {
         guard hosts[host].process != nil else { return }
         crash(host, losingPower: losingPower)
         scheduleStart(of: host, within: plan.longestDowntime)
     }
 
+    /// The fault `blackout`. Either all hosts lose power, or only their daemons die.
     mutating func crashAndRestartAllHosts() {
         let losesPower = plan.has(.power) && faultPRNG.flipCoin()
         for host in hosts.indices { crashAndRestart(host, losingPower: losesPower) }

@@ -18,7 +18,7 @@ extension World {
         host >= plan.memberCount && hosts[host].process == nil && hosts[host].stateOwner == host
     }
 
-    /// Starts another host from a copy of this one's disk, while the original keeps running.
+    /// Starts another host from a copy of the original's disk, while the original keeps running.
     mutating func cloneDisk(of original: Int) {
         guard let copy = hosts.indices.first(where: { isReservedForCopy($0) }),
             original < plan.memberCount, hosts[original].process?.isStarted == true
@@ -37,11 +37,15 @@ extension World {
     /// Takes an image of the host's disk, or restores the image that an earlier call has taken.
     mutating func saveOrRestoreImage(of host: Int) {
         guard host < plan.memberCount else { return }
-        guard let image = hosts[host].diskImage, image.node == hosts[host].node else {
+        if let image = hosts[host].diskImage, image.node == hosts[host].node {
+            restore(image, on: host)
+        } else {
             log(.image, on: host, "AN IMAGE IS TAKEN")
             hosts[host].diskImage = DiskImage(disk: hosts[host].disk, node: hosts[host].node)
-            return
         }
+    }
+
+    private mutating func restore(_ image: DiskImage, on host: Int) {
         crash(host, losingPower: true)
         hosts[host].diskImage = nil
         installCopy(of: image.disk, on: host)

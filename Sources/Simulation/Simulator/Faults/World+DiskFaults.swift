@@ -16,6 +16,7 @@ extension World {
         if plan.has(.slowSync), diskPRNG.one(in: FaultOdds.slowSync),
             tryInject(.slowSync, on: host, "a sync takes long")
         {
+            // The delay ranges from harmless to longer than the lease.
             duration += diskPRNG.pickLogUniform(plan.lease / 20...plan.lease * 3)
         }
         if plan.has(.hangingSync), diskPRNG.one(in: FaultOdds.hangingSync),
@@ -46,20 +47,22 @@ extension World {
     /// survives a disk that silently loses what it has synced.
     mutating func rotRecord(on host: Int) {
         let node = hosts[host].node
-        guard let a = hosts[host].disk.recordID(in: .a, of: node),
-            let b = hosts[host].disk.recordID(in: .b, of: node)
+        guard let idInA = hosts[host].disk.recordID(in: .a, of: node),
+            let idInB = hosts[host].disk.recordID(in: .b, of: node)
         else { return }
+        let areEqual = idInA == idInB
         hosts[host].hasDamagedRecordCopy = true
-        if a == b, faultPRNG.one(in: 6), mayLoseDisk(host) {
+        if areEqual, faultPRNG.one(in: 6), mayLoseDisk(host) {
             for side in RecordSide.allCases { hosts[host].disk.flipRandomBit(in: side, &faultPRNG) }
             return log(.bothCopiesRot, on: host, "BOTH COPIES ROT")
         }
-        let damagesA = a == b ? faultPRNG.flipCoin() : a < b
+        let damagesA = areEqual ? faultPRNG.flipCoin() : idInA < idInB
         let side: RecordSide = damagesA ? .a : .b
         hosts[host].disk.flipRandomBit(in: side, &faultPRNG)
         log(.oneCopyRots, on: host, "COPY \(side) ROTS")
     }
 
+    /// Replaces the host's disk with an empty one, so that the host returns as a new node.
     mutating func wipeDisk(of host: Int) {
         // Before the first decree, an operator would have to create the cluster again.
         guard history.newest != nil, !isReservedForCopy(host), !hosts[host].isStarting,

@@ -12,7 +12,8 @@ extension World {
 
     /// The bytes that a label needs in a decree beside its key and its value.
     private static let labelOverhead = 4
-    /// A decree is filled only if so much room is left: enough for a label, but not for very many.
+    /// A decree is filled only while its free bytes are in this range, because a smaller gap holds no
+    /// label and a larger one needs too many.
     private static let fillableRoom = 8..<2000
 
     mutating func submitMaintenanceCommand() {
@@ -30,7 +31,8 @@ extension World {
         case .drain: if areLossesNoticed { submit(.drain(name: name), to: leader) }
         case .undrain: submit(.undrain(name: name), to: leader)
         case .remove:
-            // About half of the members are removed by `electctl leave` on their own host.
+            // About half of the members are removed by `electctl leave` on their own host. The
+            // parity of the step count decides which.
             let ownHost =
                 stepCount.isMultiple(of: 2) ? hosts.firstIndex { $0.node == member.id } : nil
             if areLossesNoticed { submit(.remove(name: name), to: ownHost ?? leader) }
@@ -51,8 +53,8 @@ extension World {
         var next = state
         next.initiator = .member(hosts[leader].node.name)
         next.lastRequest = RequestID(0)
-        let slack: Int = faultPRNG.pick(0...3)
-        var room = plan.limits.decreeSizeBudget - next.encoded.count - slack
+        let unusedBytes: Int = faultPRNG.pick(0...3)
+        var room = plan.limits.decreeSizeBudget - next.encoded.count - unusedBytes
         var labels: [Label] = []
         while Self.fillableRoom.contains(room) {
             let number = member.labels.count + labels.count

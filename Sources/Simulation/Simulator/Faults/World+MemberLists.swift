@@ -13,23 +13,24 @@ extension World {
 
     /// Takes the members from any host's page, which may be outdated, and requests an edited list.
     mutating func submitRandomMemberList() {
-        guard var members = hosts[faultPRNG.below(plan.hostCount)].page.decree?.state.members else {
-            return
-        }
+        let source = faultPRNG.below(plan.hostCount)
+        guard var members = hosts[source].page.decree?.state.members else { return }
         let host = hosts[faultPRNG.below(plan.hostCount)]
         if let index = members.firstIndex(where: { $0.id == host.node }) {
             editMember(at: index, of: &members)
         } else if let index = members.firstIndex(where: { $0.id.name == host.node.name }) {
+            // The host has lost its disk, and its new identity replaces the old one.
             members[index].id = host.node
         } else {
             var member = MemberEntry(id: host.node, role: faultPRNG.flipCoin() ? .voter : .observer)
             member.addresses = host.member.addresses
             members.append(member)
         }
+        // Some lists make a second change at once.
         if faultPRNG.one(in: 4), members.count > 2 {
             members.remove(at: faultPRNG.below(members.count))
         }
-        // A list has no command of its own, so the checks record it as a forced one without an effect.
+        // A list has no command of its own, so `resume` stands in for it where the checks record it.
         let ask = Ask(id: RequestID(faultPRNG.next()), command: .resume, force: true)
         submit(ask, members: members, to: drawVictim())
     }

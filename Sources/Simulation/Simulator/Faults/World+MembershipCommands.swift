@@ -6,7 +6,7 @@ import Paxos
 import RecordFormat
 
 // The fault `membership`: a careless operator submits random commands. Most of them are mistakes, and
-// the replica must refuse those that are unsafe.
+// the replica must refuse those that are unsafe. The weights and ranges are merely plausible choices.
 
 extension World {
     private enum CommandKind {
@@ -22,16 +22,14 @@ extension World {
     private mutating func drawCommand() -> Command {
         let kind: CommandKind = faultPRNG.pick(weighted: [
             .remove: 2, .setRole: 2, .setPriority: 1, .replace: 1, .admit: 1, .drain: 2,
-            .undrain: 2,
-            .pause: 1, .resume: 1, .setLabels: 1, .setAddresses: 2, .changeSettings: 3,
+            .undrain: 2, .pause: 1, .resume: 1, .setLabels: 1, .setAddresses: 2,
+            .changeSettings: 3,
         ])
         switch kind {
         case .remove: return .remove(name: drawName())
         case .setRole:
-            return .set(
-                name: drawName(),
-                MemberChange(role: faultPRNG.pick(from: VotingRole.allCases))
-            )
+            let name = drawName()
+            return .set(name: name, MemberChange(role: faultPRNG.pick(from: VotingRole.allCases)))
         case .setPriority:
             let raised = MemberEntry.defaultPriority * 3 / 2
             return .set(name: drawName(), MemberChange(priority: faultPRNG.one(in: 3) ? 0 : raised))
@@ -60,7 +58,8 @@ extension World {
         return .set(name: drawName(), MemberChange(labels: labels))
     }
 
-    /// The first address always stays in the list, because a host that has moved may return to it.
+    /// Gives a member one or two addresses. Its first address always stays in the list, because a host
+    /// that has moved may return to it.
     private mutating func drawAddressChange() -> Command {
         let host = faultPRNG.below(plan.hostCount)
         let owner = hosts[host].stateOwner
@@ -82,18 +81,19 @@ extension World {
             plan.settings.leaseMilliseconds * quarters / 4
         )
         change[.lease] = lease
-        change[.heartbeat] = lease / faultPRNG.pick(3...8)
+        let heartbeatsPerLease: UInt32 = faultPRNG.pick(3...8)
+        change[.heartbeat] = lease / heartbeatsPerLease
         if faultPRNG.one(in: 3) {
             // The setting is never lower than planned, because the clocks do not get any better.
-            change[.drift] = UInt32(
-                faultPRNG.pickLogUniform(Int64(plan.settings.driftPPM)...Plan.clockPPMMax)
-            )
+            let allowed = Int64(plan.settings.driftPPM)...Plan.clockPPMMax
+            change[.drift] = UInt32(faultPRNG.pickLogUniform(allowed))
         }
         change[.autoPromote] = SettingValue.flag(!faultPRNG.one(in: 4))
         change[.autoReplace] = SettingValue.flag(!faultPRNG.one(in: 4))
         change[.admission] = (faultPRNG.one(in: 4) ? Admission.approve : .open).number
         change[.maxVoters] = faultPRNG.pick(1...7) as UInt32
-        change[.downAfter] = lease * faultPRNG.pick(1...4)
+        let leasesUntilDown: UInt32 = faultPRNG.pick(1...4)
+        change[.downAfter] = lease * leasesUntilDown
         if plan.has(.upgrade) {
             change[.protocolVersion] = UInt32(faultPRNG.pick(1...Self.newestProtocolVersion))
         }

@@ -9,26 +9,29 @@ extension World {
     /// How many datagrams the attacker of the fault `replay` keeps.
     private static let captureCapacity = 64
 
+    /// Sends a packet on its way. If it is duplicated, each copy is delayed or damaged
+    /// independently.
     mutating func transmitWithFaults(_ packet: Packet) {
         if networkPRNG.chance(ppm: plan.lossPPM), tryInject(.loss, into: packet) { return }
         var copyCount = 1
         if networkPRNG.chance(ppm: plan.duplicationPPM), tryInject(.duplication, into: packet) {
             copyCount = networkPRNG.pick(2...3)
         }
-        for _ in 0..<copyCount {
-            var delay = networkPRNG.pick(plan.packetDelay)
-            if plan.has(.delay), networkPRNG.one(in: FaultOdds.delay),
-                tryInject(.delay, into: packet)
-            {
-                delay += networkPRNG.pickLogUniform(plan.shortestStall...plan.lease * 5)
-            }
-            if plan.has(.damage), networkPRNG.one(in: FaultOdds.damage),
-                tryInject(.damage, into: packet)
-            {
-                propagate(damaged(packet), delay: delay)
-            } else {
-                propagate(packet, delay: delay)
-            }
+        for _ in 0..<copyCount { transmitCopy(of: packet) }
+    }
+
+    private mutating func transmitCopy(of packet: Packet) {
+        var delay = networkPRNG.pick(plan.packetDelay)
+        if plan.has(.delay), networkPRNG.one(in: FaultOdds.delay), tryInject(.delay, into: packet) {
+            // The packet may arrive several leases late, after a whole election.
+            delay += networkPRNG.pickLogUniform(plan.shortestStall...plan.lease * 5)
+        }
+        if plan.has(.damage), networkPRNG.one(in: FaultOdds.damage),
+            tryInject(.damage, into: packet)
+        {
+            propagate(damaged(packet), delay: delay)
+        } else {
+            propagate(packet, delay: delay)
         }
     }
 
@@ -36,7 +39,7 @@ extension World {
         tryInject(fault, on: packet.from, packet.description)
     }
 
-    /// A fake handshake has no bytes, so it stays as it is.
+    /// Returns the packet truncated or with flipped bits. A fake handshake has no bytes to damage.
     private mutating func damaged(_ packet: Packet) -> Packet {
         var packet = packet
         switch packet.content {
@@ -74,6 +77,7 @@ extension World {
             tryInject(.replay, on: packet.from, "a recorded datagram is sent again")
         else { return }
         var replayed = networkPRNG.pick(from: capturedPackets)
+        // Sometimes the attacker also forges the source address.
         if networkPRNG.one(in: 4) {
             replayed = Packet(
                 from: networkPRNG.below(plan.hostCount),
@@ -85,9 +89,7 @@ extension World {
         replayed.sourceAddressNumber = hosts[replayed.from].addressNumber
         replayed.targetAddressNumber = hosts[replayed.to].addressNumber
         log(.replay, on: replayed.from, detail: replayed.to, "REPLAYED: \(replayed)")
-        propagate(
-            replayed,
-            delay: networkPRNG.pickLogUniform(plan.packetDelay.lowerBound...plan.longestStall)
-        )
+        let delay = networkPRNG.pickLogUniform(plan.packetDelay.lowerBound...plan.longestStall)
+        propagate(replayed, delay: delay)
     }
 }

@@ -13,6 +13,7 @@ extension World {
     mutating func cutRandomPaths() {
         let paths = drawPaths().filter { $0.from != $0.to }
         guard !paths.isEmpty else { return }
+        // A short cut loses at most a heartbeat, and a long one outlasts an election.
         cut(paths, for: faultPRNG.pickLogUniform(plan.lease / 10...plan.lease * 8))
     }
 
@@ -27,9 +28,10 @@ extension World {
         case .allToHost: return allHosts.map { NetworkPath(from: $0, to: host) }
         case .isolatedHost: return NetworkPath.between(host, and: allHosts)
         case .twoSides:
-            let sides = allHosts.map { _ in faultPRNG.flipCoin() }
+            let isOnFirstSide = allHosts.map { _ in faultPRNG.flipCoin() }
             return allHosts.flatMap { from in
-                allHosts.filter { sides[$0] != sides[from] }.map { NetworkPath(from: from, to: $0) }
+                let otherSide = allHosts.filter { isOnFirstSide[$0] != isOnFirstSide[from] }
+                return otherSide.map { NetworkPath(from: from, to: $0) }
             }
         }
     }
@@ -42,7 +44,7 @@ extension World {
         schedule(.heal(paths), after: duration)
     }
 
-    /// Undoes one cut. The end of the faults has already undone them all.
+    /// Undoes one cut. After the faults there is nothing to do, because `endFaults` heals all paths.
     mutating func heal(_ paths: [NetworkPath]) {
         guard injectsFaults else { return }
         for path in paths { cuts.remove(path) }

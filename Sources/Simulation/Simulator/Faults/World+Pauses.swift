@@ -40,13 +40,15 @@ extension World {
         if hosts[host].process === process { setReplicaTimer(on: host) }
     }
 
-    /// The previous input may have paused the daemon again, in which case this one keeps waiting.
+    /// Delivers an input that has waited. If the previous input has paused the daemon again, the input
+    /// returns to the inbox instead.
     private mutating func deliverOrRequeue(_ input: DaemonProcess.PendingInput, to host: Int) {
         guard let process = hosts[host].process else { return }
         guard !process.isPaused else { return process.inbox.append(input) }
         switch input {
         case .packet(let packet): receive(packet)
         case .syncResult(let id, let failed): deliverSyncResult(of: id, failed: failed, to: host)
+        // `resumeDaemon` checks the deadline itself, and sets the timer again.
         case .timer: break
         }
     }

@@ -5,8 +5,8 @@ import JobHost
 import JobRules
 import Paxos
 
-// The fault `readiness`: hosts become unready and ready again, without the delays that the daemon adds.
-// After the faults, each host stays as it is.
+// The fault `readiness`: hosts become unready and ready again. The replica is told directly, without the
+// delays that the job's rules would add. When the faults end, an unready host stays unready.
 
 extension World {
     mutating func toggleReadiness(of host: Int) {
@@ -29,7 +29,8 @@ extension World {
         report(process.job.control.local, to: host)
     }
 
-    /// Gives the state of the job to the replica. This fault overrides what the job's rules say.
+    /// Gives the state of the job to the replica. A host that this fault has made unready is reported as
+    /// unready, with an empty reason, whatever the job's rules say.
     mutating func report(_ localJob: LocalJob, to host: Int) {
         var localJob = localJob
         if hosts[host].process?.isReady == false { localJob.unreadyReason = .other("") }

@@ -14,6 +14,7 @@ import RecordFormat
 //                          └─────── 9″             n3 is recovered too
 
 extension World {
+    /// The first cluster and three recovered ones.
     private static let clusterCountMax = 4
     /// What a correct wall clock shows when the world begins: a day in November 2004.
     private static let wallClockStart = Span.milliseconds(1 << 40)
@@ -22,15 +23,17 @@ extension World {
     private static let wallClockErrorUnitsMax = 1 << 15
 
     mutating func recoverSurvivor(_ host: Int) {
-        guard histories.count < Self.clusterCountMax, history.newest != nil,
-            host < plan.memberCount,
-            !hosts[host].isStarting, !hosts[host].staysDown, !hosts[host].isRemoved,
+        let isUsable =
+            host < plan.memberCount && !hosts[host].isStarting && !hosts[host].staysDown
+            && !hosts[host].isRemoved
+        guard isUsable, history.newest != nil, histories.count < Self.clusterCountMax,
             !plan.leavesRecoveryToTrial
         else { return }
         if faultPRNG.flipCoin() { loseMajority(sparing: host) }
         runRecoverCommand(on: host)
     }
 
+    /// Powers off other voters for good, until too few are left for a quorum.
     private mutating func loseMajority(sparing survivor: Int) {
         guard let quorum = hosts[survivor].record?.decided?.quorum else { return }
         var voterCount = quorum.voters.count
@@ -46,7 +49,7 @@ extension World {
     mutating func runRecoverCommand(on host: Int) {
         crash(host, losingPower: false)
         scheduleStart(of: host, within: plan.lease * 2)
-        guard case .recovered(let record, var slots) = hosts[host].disk.read(as: hosts[host].node),
+        guard case .recovered(let record, let slots) = hosts[host].disk.read(as: hosts[host].node),
             let decided = record.decided
         else { return }
         let keptNames = decided.state.members
@@ -65,12 +68,7 @@ extension World {
         } catch {
             return log(.recoveryRefused, on: host, "is not recovered: \(error)")
         }
-        let (renewed, writes) = slots.renew(record.recovered(by: root))
-        for write in writes {
-            hosts[host].disk.write(write)
-            hosts[host].disk.sync()
-        }
-        hosts[host].syncedRecordID = renewed.id
+        store(record.recovered(by: root), in: slots, on: host)
         log(
             .recovery,
             on: host,
@@ -81,6 +79,17 @@ extension World {
         addCluster(root: root, parent: clusterIndex(of: decided))
         diskDidChange(on: host)
         scheduleJoins(of: keptNames)
+    }
+
+    /// Writes and syncs a record while the host's daemon is stopped.
+    private mutating func store(_ record: Record, in slots: RecordSlots<MixDigest>, on host: Int) {
+        var slots = slots
+        let (renewed, writes) = slots.renew(record)
+        for write in writes {
+            hosts[host].disk.write(write)
+            hosts[host].disk.sync()
+        }
+        hosts[host].syncedRecordID = renewed.id
     }
 
     /// The time since 1970 as the survivor's wall clock shows it, which is wrong in half of the cases.
@@ -99,7 +108,7 @@ extension World {
         registers.append(FencedRegister())
     }
 
-    /// The operator sets up most of the kept hosts again, and forgets the others.
+    /// The operator sets up most of the kept hosts again, and neglects the others.
     private mutating func scheduleJoins(of names: [String]) {
         for host in hosts.indices
         where names.contains(hosts[host].node.name) && !faultPRNG.one(in: 4) {

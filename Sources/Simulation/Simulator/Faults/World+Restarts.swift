@@ -11,7 +11,8 @@ extension World {
     private enum StopKind { case stop, restart, rollingRestart }
 
     mutating func stopOrRestartDaemon(on host: Int) {
-        switch faultPRNG.pick(weighted: [StopKind.stop: 3, .restart: 3, .rollingRestart: 2]) {
+        let kind: StopKind = faultPRNG.pick(weighted: [.stop: 3, .restart: 3, .rollingRestart: 2])
+        switch kind {
         case .stop: stopDaemon(on: host)
         case .restart: restartDaemon(on: host)
         case .rollingRestart: restartAllDaemons()
@@ -40,6 +41,7 @@ extension World {
         step(host, .asked(.restart(grace: plan.restartGrace)))
     }
 
+    /// Ends a daemon that was asked to restart, as soon as its replica allows that.
     mutating func exitIfReadyToRestart(_ host: Int) {
         guard let process = hosts[host].process, process.isRestarting,
             process.replica.mayRestart(at: localTime(on: host))
@@ -58,16 +60,16 @@ extension World {
         let grace = plan.restartGrace
         let followers = otherHosts(than: leader)
         restartDaemon(on: leader)
+        // Each follower is back before the grace ends.
         for host in followers {
             let delay = faultPRNG.pick(.zero...grace / 2)
             let downtime = faultPRNG.pickLogUniform(Self.shortestDowntime...grace / 2)
             schedule(.killDaemon(host: host, downtime: downtime), after: delay)
         }
+        // The cut begins within the grace, and may outlast it.
         let duration = faultPRNG.pickLogUniform(plan.lease...grace * 2)
         let delay = faultPRNG.pick(grace / 8...grace * 3 / 4)
-        schedule(
-            .cut(NetworkPath.between(leader, and: followers), duration: duration),
-            after: delay
-        )
+        let paths = NetworkPath.between(leader, and: followers)
+        schedule(.cut(paths, duration: duration), after: delay)
     }
 }

@@ -7,7 +7,7 @@ import Paxos
 // messages of an election. These two faults are therefore triggered by such a message:
 //
 //     overtake    n1 ── decided ──────────────────╮
-//                 n1 ── release ──▶ n2            ╰──▶ n2     any kinds, on any paths
+//                 n1 ── release ──▶ n2            ╰──▶ n2     n2 gets them in reverse
 //
 //     midRound    n1 ── accept ───▶ n2,  then n1 dies or is cut off
 
@@ -20,12 +20,17 @@ extension World {
         // A new ballot begins with a Prepare, and a change of the voters with an Accept.
         if plan.has(.overtake), kind == .prepare || kind == .accept {
             let receiver = hosts.indices.first { hosts[$0].node == envelope.to } ?? host
-            // The receiver gets two buffers, so that two kinds can wait there at once.
-            for end in [receiver, receiver, host] { tryAddReorderBuffer(at: end) }
+            // The receiver gets two buffers, so that two kinds can wait there at once. The sender
+            // gets one for the replies.
+            tryAddReorderBuffer(at: receiver)
+            tryAddReorderBuffer(at: receiver)
+            tryAddReorderBuffer(at: host)
         }
         if plan.has(.midRound) { tryInterruptRound(of: host, after: kind) }
     }
 
+    /// Usually adds a buffer that holds back a random kind of message from most senders. In half of
+    /// the cases a single other message releases it, which swaps the two.
     private mutating func tryAddReorderBuffer(at host: Int) {
         let injected = faultFilter.next(.overtake)
         var prng = PRNG(seed: plan.seed, for: injected)
@@ -44,7 +49,8 @@ extension World {
         queue.schedule(.releaseHeldPackets(host: host), at: buffer.deadline)
     }
 
-    /// Returns true if a buffer takes the packet. Otherwise the packet overtakes those that wait.
+    /// Returns true if a buffer takes the packet. Otherwise the packet overtakes the waiting packets of
+    /// other kinds.
     mutating func holdBack(_ packet: Packet) -> Bool {
         let host = packet.to
         guard injectsFaults, !hosts[host].reorderBuffers.isEmpty, let message = packet.message,
@@ -65,7 +71,7 @@ extension World {
         return false
     }
 
-    /// Empties and removes the buffers that have done their work.
+    /// Delivers the packets of each buffer that was overtaken often enough or has reached its deadline.
     mutating func releaseHeldPackets(at host: Int) {
         for (index, buffer) in hosts[host].reorderBuffers.enumerated().reversed()
         where buffer.overtakesLeft == 0 || buffer.deadline <= now {
@@ -74,6 +80,7 @@ extension World {
         }
     }
 
+    /// Sometimes kills the sender of a message, or cuts it off from most of its peers.
     private mutating func tryInterruptRound(of host: Int, after kind: MessageKind) {
         let injected = faultFilter.next(.midRound)
         var prng = PRNG(seed: plan.seed, for: injected)

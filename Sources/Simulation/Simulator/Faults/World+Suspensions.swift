@@ -7,7 +7,8 @@ import Paxos
 // The fault `control`: an operator switches the job off, or pauses elections for a day. After the last
 // fault, the operator undoes both, and the job must run again:
 //
-//      paused? ── resume ──▶ a leader, in time      off? ── the job ends ── jobs=on ──▶ the job runs
+//     elections are paused ── resume ──▶ a host leads in time
+//     the job is off ── it ends on every host ── jobs=on ──▶ the job runs
 
 /// What the operator does next to switch the job and the elections on again.
 enum UndoStep {
@@ -26,9 +27,10 @@ extension World {
     private var undoPollInterval: Span { plan.lease / 4 }
 
     mutating func submitSuspensionCommand() {
-        switch faultPRNG.pick(weighted: [
-            SuspensionCommand.jobsOff: 2, .jobsOn: 1, .pause: 2, .resume: 1,
-        ]) {
+        let command: SuspensionCommand = faultPRNG.pick(weighted: [
+            .jobsOff: 2, .jobsOn: 1, .pause: 2, .resume: 1,
+        ])
+        switch command {
         case .jobsOff: submit(.settings([.jobs: SettingValue.off]))
         case .jobsOn: submit(.settings([.jobs: SettingValue.on]))
         case .pause: submit(.pause(milliseconds: Settings.longestMilliseconds))
@@ -39,20 +41,34 @@ extension World {
     mutating func undoSuspensions(_ step: UndoStep) {
         switch step {
         case .inspect: undoNextSuspension()
-        case .awaitLeader(let deadline):
-            if leader != nil { return schedule(.undoSuspensions(.inspect), after: electionBound) }
-            if now < deadline { return schedule(.undoSuspensions(step), after: undoPollInterval) }
+        case .awaitLeader(let deadline): awaitLeaderAfterResume(until: deadline)
+        case .awaitJobEnd(let deadline): switchJobOnOnceEnded(by: deadline)
+        }
+    }
+
+    private mutating func awaitLeaderAfterResume(until deadline: Moment) {
+        if leader != nil {
+            schedule(.undoSuspensions(.inspect), after: electionBound)
+        } else if now < deadline {
+            schedule(.undoSuspensions(.awaitLeader(deadline: deadline)), after: undoPollInterval)
+        } else {
             violate(.resumeBringsLeader, "no host leads; \(hostSummary)")
-        case .awaitJobEnd(let deadline):
-            guard let host = hosts.indices.first(where: { runsJob($0) }) else {
-                submit(.settings([.jobs: SettingValue.on]), to: leader)
-                return schedule(.undoSuspensions(.inspect), after: electionBound)
-            }
-            if now < deadline { return schedule(.undoSuspensions(step), after: undoPollInterval) }
+        }
+    }
+
+    private mutating func switchJobOnOnceEnded(by deadline: Moment) {
+        guard let host = hosts.indices.first(where: { runsJob($0) }) else {
+            submit(.settings([.jobs: SettingValue.on]), to: leader)
+            return schedule(.undoSuspensions(.inspect), after: electionBound)
+        }
+        if now < deadline {
+            schedule(.undoSuspensions(.awaitJobEnd(deadline: deadline)), after: undoPollInterval)
+        } else {
             violate(.jobsStayOff, "\(hosts[host].node) still runs the job")
         }
     }
 
+    /// Undoes the pause first, and then `jobs=off`. Once nothing is left, the world watches the job.
     private mutating func undoNextSuspension() {
         // A command from the time of the faults can still be waiting behind a hand-over.
         let hasOpenCommands = hosts.contains { $0.process?.inspect { $0.hasOpenCommands } == true }
@@ -75,7 +91,8 @@ extension World {
         }
     }
 
-    /// If the other hosts are a majority, the leader dies first, so that `resume` must work without one.
+    /// Submits `resume` to a host that may lead. If the other hosts are a majority, the leader dies
+    /// first, so that the command must work without a leader.
     private mutating func resumeElections(pausedIn state: ClusterState) {
         if let leader {
             hosts[leader].staysDown = true

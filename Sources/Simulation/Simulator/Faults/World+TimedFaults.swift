@@ -6,6 +6,8 @@ import Paxos
 // The faults that come at random times. Each one schedules the next of its kind.
 
 extension World {
+    /// Draws when a fault of this kind comes next. The most destructive kinds are the rarest, so
+    /// that the cluster can recover in between; the exact ranges are merely plausible choices.
     mutating func scheduleNext(_ fault: Fault) {
         let interval: ClosedRange<Span> =
             switch fault {
@@ -19,7 +21,8 @@ extension World {
         schedule(.fault(fault), after: faultPRNG.pickLogUniform(interval))
     }
 
-    /// Lets a fault strike with a PRNG of its own, so that it is the same even if others are left out.
+    /// Lets a fault strike with a PRNG of its own, so that it makes the same choices even if other faults
+    /// are left out.
     mutating func injectTimed(_ fault: Fault) {
         let injected = faultFilter.next(fault)
         faultPRNG = PRNG(seed: plan.seed, for: injected)

@@ -31,12 +31,13 @@ extension World {
         hosts[host].member.labels = [Label(key: ForgetAfter.label, value: forgetAfter.timeSpan)]
     }
 
-    /// Takes a host away, for a while or for good. One that was already removed is replaced at once.
+    /// Takes a host away, for a while or for good. A removed host is replaced at once.
     mutating func takeHostAway(_ host: Int) {
         if hosts[host].isRemoved { return replaceHost(host, keepsName: false) }
         guard let process = hosts[host].process, process.isStarted, !hosts[host].staysDown else {
             return
         }
+        // Three in four hosts leave for good, if the cluster can spare them.
         let isForGood = !faultPRNG.one(in: 4) && canSpare(host)
         let stopsCleanly = faultPRNG.flipCoin() && !process.isPaused && isForGood
         if isForGood {
@@ -48,6 +49,7 @@ extension World {
         if stopsCleanly { stopDaemon(on: host) } else { crash(host, losingPower: true) }
         let absence = faultPRNG.pickLogUniform(plan.lease / 4...plan.lease * 16)
         guard isForGood else { return schedule(.startDaemon(host: host), after: absence) }
+        // The replacement of an ephemeral member has the same name less often.
         let keepsName = faultPRNG.one(in: hosts[host].member.isEphemeral ? 4 : 2)
         schedule(.replaceHost(host: host, keepsName: keepsName), after: absence)
     }
@@ -55,17 +57,20 @@ extension World {
     /// Whether the cluster can do without the host, both according to the leader's status and in
     /// truth. No change may be under way, because an operator would wait for it to finish.
     private func canSpare(_ host: Int) -> Bool {
-        guard let leader, let process = hosts[leader].process, let newest = history.newest,
-            hosts[leader].page.decree == newest, history.votes(in: newest.slot + 1).isEmpty,
-            history.chosen.contains(where: { $0.id == process.lastProposal ?? newest.id })
+        guard let leader, let process = hosts[leader].process, let newest = history.newest
         else { return false }
+        let lastProposal = process.lastProposal ?? newest.id
+        let isSettled =
+            hosts[leader].page.decree == newest && history.votes(in: newest.slot + 1).isEmpty
+            && history.chosen.contains { $0.id == lastProposal }
+        guard isSettled else { return false }
         let view = process.replica.view(at: localTime(on: leader))
         var afterLoss = self
         afterLoss.hosts[host].staysDown = true
         return view.reachable > view.needed && afterLoss.canElect
     }
 
-    /// Puts a new host with an empty disk in the place of one that has left.
+    /// Puts a new host with an empty disk in the place of a host that has left.
     mutating func replaceHost(_ host: Int, keepsName: Bool) {
         guard injectsFaults else { return }
         crash(host, losingPower: true)
@@ -74,10 +79,8 @@ extension World {
             let padding = String(repeating: "x", count: faultPRNG.pick(from: [0, 8, 16]))
             // The first host in a place has the incarnation 0, and its successor is called n1-2.
             let generation = hosts[host].incarnation + 2
-            hosts[host].node = NodeID(
-                name: "\(hostLabel(host))-\(generation)\(padding)",
-                key: .none
-            )
+            let name = "\(hostLabel(host))-\(generation)\(padding)"
+            hosts[host].node = NodeID(name: name, key: .none)
         }
         createIdentity(on: host)
         drawMemberEntry(of: host)

@@ -10,6 +10,7 @@ extension World {
     /// No host supports this version before its first upgrade.
     static let newestProtocolVersion: UInt8 = 4
 
+    /// Gives each host a random range of protocol versions. All ranges share at least one version.
     mutating func installMixedReleases() {
         let newestInstalled = Self.newestProtocolVersion - 1
         let common = faultPRNG.pick(1...newestInstalled)
@@ -20,6 +21,7 @@ extension World {
         }
     }
 
+    /// Restarts the host's daemon with a release that supports one more version.
     mutating func upgrade(_ host: Int) {
         let oldest = hosts[host].protocolVersions.lowerBound
         let newest = hosts[host].protocolVersions.upperBound + 1
@@ -34,8 +36,8 @@ extension World {
         crashAndRestart(host, losingPower: false)
     }
 
-    /// Whether the host's daemon is of a release without `Abilities`. In a world with upgrades, every
-    /// third process is, so that restarts both upgrade and downgrade hosts.
+    /// Whether the host's daemon comes from a release that has no `Abilities`. In a world with upgrades,
+    /// that is true of every third process, so that restarts both upgrade and downgrade hosts.
     func runsOlderRelease(_ host: Int) -> Bool {
         hosts[host].runsFirstRelease
             || (plan.has(.upgrade) && hosts[host].process?.run.isMultiple(of: 3) == true)

@@ -33,8 +33,10 @@ extension ClusterShape {
     private static let failoverTimeout = Span.minutes(10)
     /// In this time the lease adapts to the network and the disks.
     private static let warmUpTime = Span.minutes(1)
-    /// How long all hosts run before each failure, and how long a failed one gets to rejoin.
+    /// How long all hosts run before each failure.
     private static let healthyTime = Span.seconds(20)
+    /// How long a failed host gets to rejoin. This time and the next vary, so that the faults do
+    /// not always strike at the same point between two heartbeats.
     private static let rejoinTime = Span.seconds(10)...Span.seconds(11)
     private static let timeBetweenOutages = Span.seconds(29)...Span.seconds(31)
     /// An ordinary virtual machine can stand still this long, under load or when it is migrated.
@@ -54,6 +56,7 @@ extension ClusterShape {
     package func measureFailovers(count: Int) -> FailoverOutcome {
         guard var world = warmedUpWorld() else { return FailoverOutcome(times: [nil]) }
         var outcome = FailoverOutcome()
+        // A millionth of the whole time in which all hosts run.
         let onePPM = Self.healthyTime * count / 1_000_000
         for _ in 0..<count {
             let leaderlessTime = world.advance(by: Self.healthyTime)
@@ -109,6 +112,7 @@ extension ClusterShape {
         shape.outage = max(outage, Self.ordinaryPause)
         for lease in JobMargin.roundLeases {
             shape.lease = lease
+            // `electctl create` sets the same ratio.
             shape.heartbeat = lease / 10
             guard shape.margin.silence >= shape.outage,
                 let job = shape.watchJob(for: Self.adviceTestTime)

@@ -12,9 +12,9 @@ package struct ClusterShape: Sendable {
     package var lossPPM: Int
     package var lease: Span
     package var heartbeat: Span
-    /// While the job is watched: how long each network outage of the leader lasts, and how many
-    /// followers are down.
+    /// How long each network outage of the leader lasts in `watchJob`.
     package var outage = Span.zero
+    /// How many followers are down in `watchJob`.
     package var downCount = 0
 
     /// The error of an ordinary quartz clock.
@@ -29,24 +29,27 @@ package struct ClusterShape: Sendable {
         heartbeat = .milliseconds(lease.millisecondsUp / Int64(Plan.heartbeatsPerLease))
     }
 
+    /// What `electctl timing` would promise for this cluster.
     package var margin: JobMargin {
         JobMargin(lease: lease, heartbeat: heartbeat, roundTrip: roundTrip)
     }
 
     /// A world with a job, no faults but lost packets, and no end of its own.
     var plan: Plan {
-        func upToATenthBelow(_ span: Span) -> ClosedRange<Span> {
+        // Each packet or sync is up to a tenth faster than the operator has said.
+        func withJitter(_ span: Span) -> ClosedRange<Span> {
             let longest = max(span, .microseconds(1))
             return longest * 9 / 10...longest
         }
+        // An odd seed gives the world a job; see `Plan.hasJobs`.
         var plan = Plan(seed: 1, profile: .calm, faults: lossPPM > 0 ? [.loss] : [])
         plan.founderEntries = Array(repeating: MemberEntry(id: .nobody), count: memberCount)
         plan.settings = Settings(
             leaseMilliseconds: SettingValue.duration(lease),
             heartbeatMilliseconds: SettingValue.duration(heartbeat)
         )
-        plan.packetDelay = upToATenthBelow(roundTrip / 2)
-        plan.syncTime = upToATenthBelow(syncTime)
+        plan.packetDelay = withJitter(roundTrip / 2)
+        plan.syncTime = withJitter(syncTime)
         plan.lossPPM = lossPPM
         plan.clockPPM = Self.clockPPM
         plan.faultDuration = .forever

@@ -15,11 +15,12 @@ struct JobProgress {
     var isWatched = true
     /// Where the job is up, and since when.
     var running: (host: Int, since: Moment)?
+    /// Whether the last fault is still to come. It strikes once the job runs.
     var isLastFaultDue = false
 
     // The present outage.
     var outage = Span.zero
-    /// How much of it has passed in the back-off after an aborted hand-over.
+    /// How much of the outage has passed in the back-off after an aborted hand-over.
     var backoffTime = Span.zero
     /// `LeaderChanges.unreadyMoves` when the outage began, and its highest value since then.
     var unreadyMoves = (atStart: 0, highest: 0)

@@ -7,7 +7,8 @@ import Election
 /// Each part of a world has a PRNG of its own, so that leaving out one fault does not change the others.
 /// Any change in the order of the draws gives every seed another meaning.
 struct PRNG: RandomNumberGenerator {
-    /// What the generator is for. Two streams of the same seed are independent.
+    /// What the generator is for. Two streams of the same seed are independent. The numbers are
+    /// arbitrary, but they go into the seed of the generator, so they must not change.
     enum Stream: UInt64 {
         case plan = 1
         case founders = 2
@@ -92,7 +93,8 @@ struct PRNG: RandomNumberGenerator {
         Span(nanoseconds: pick(range.lowerBound.nanoseconds...range.upperBound.nanoseconds))
     }
 
-    /// Picks a positive number so that each order of magnitude is equally likely.
+    /// Picks a positive number so that each order of magnitude is equally likely. It first chooses how
+    /// often to double the lower bound, and then a number between that value and its double.
     mutating func pickLogUniform(_ range: ClosedRange<Int64>) -> Int64 {
         let lowest = max(range.lowerBound, 1)
         var doublingsMax: Int64 = 0

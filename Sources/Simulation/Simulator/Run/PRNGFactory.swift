@@ -5,6 +5,7 @@
 struct PRNGFactory {
     private let seed: UInt64
     private let stream: PRNG.Stream
+    /// For each user, how many generators it has been given.
     private var occasions: [Int]
 
     init(seed: UInt64, stream: PRNG.Stream, users: Int) {

@@ -9,6 +9,7 @@ package struct Run: Sendable {
     package let violation: Violation?
     /// A hash of the whole trace, which is the same in each run of a plan.
     package let hash: UInt64
+    /// The faults that have happened, in their order.
     package let faults: [InjectedFault]
 
     package let eventCount: Int
@@ -64,7 +65,7 @@ package struct Run: Sendable {
         }
     }
 
-    /// Whether the world did not have to get a leader, or a running job.
+    /// Whether the faults did so much damage that no leader or no running job could be expected.
     package var isExcused: Bool {
         !excuses.isEmpty || !waivers.isDisjoint(with: [.copies, .lostFounder, .lostMajority])
     }

@@ -5,6 +5,7 @@ import Election
 /// Finds the few faults that make a world fail, by delta debugging (Zeller and Hildebrandt 2002).
 /// It also tries fewer hosts and less time. A smaller world is kept only if it fails in the same way.
 package struct Shrinker {
+    /// How a world has failed, and which faults happened in it.
     package struct Failure: Hashable, Sendable {
         package enum Cause: Hashable, Sendable, CustomStringConvertible {
             case violation(Property)
@@ -91,9 +92,8 @@ package struct Shrinker {
 
     private mutating func leaveOutKindsOfFault() {
         for kind in Fault.allCases where failure.faults.contains(where: { $0.fault == kind }) {
-            keepIfFailing(
-                plan.reduced(only: FaultSelection(failure.faults.filter { $0.fault != kind }))
-            )
+            let remaining = failure.faults.filter { $0.fault != kind }
+            keepIfFailing(plan.reduced(only: FaultSelection(remaining)))
         }
     }
 
@@ -103,7 +103,8 @@ package struct Shrinker {
         }
     }
 
-    /// Removes ever shorter chunks of faults. The last ones are tried first, because they matter least.
+    /// Removes ever shorter chunks of faults. The latest faults are tried first, because leaving them
+    /// out does not change the earlier part of the run.
     private mutating func leaveOutSingleFaults() {
         var chunkLength = max(failure.faults.count / 2, 1)
         while chunkLength > 0 {
@@ -120,6 +121,7 @@ package struct Shrinker {
         }
     }
 
+    /// Halves the time of the faults, for as long as the failure comes after that time.
     private mutating func shortenFaultPhase() {
         while failure.isAfterFaults {
             let half = Span.milliseconds(plan.faultDuration.wholeMilliseconds / 2)

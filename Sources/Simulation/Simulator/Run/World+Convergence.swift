@@ -7,9 +7,10 @@ import Paxos
 // When the random faults end, the hosts must agree on a leader in time; see `Timeline`.
 
 extension World {
-    /// Real sessions are suspected only once a second, so a dead one lingers after a restart.
+    /// Real sessions are checked only once a second, so a dead session lingers after a peer's restart.
     private static let sessionSettlingTime = Span.seconds(3)
 
+    /// Heals the network, gets the daemons and their disks going again, and begins the convergence.
     mutating func endFaults() {
         timeline.beginConvergence(at: now)
         log(.faultsEnd, "THE FAULTS ARE OVER")
@@ -59,10 +60,8 @@ extension World {
             "all agree, \(electionTime) after the last fault"
         )
         // For a while, hosts still forward older commands and repeat their releases.
-        var settlingTime = max(
-            plan.lease * 6,
-            plan.usesRealSessions ? Self.sessionSettlingTime : .zero
-        )
+        var settlingTime = plan.lease * 6
+        if plan.usesRealSessions { settlingTime = max(settlingTime, Self.sessionSettlingTime) }
         if plan.has(.readiness) {
             schedule(.readyLeaderDeadline, after: readyLeaderBound)
             settlingTime += readyLeaderBound
@@ -70,7 +69,8 @@ extension World {
         schedule(.beginObservation, after: settlingTime + plan.decreeTransferTime)
     }
 
-    /// Ends a world whose hosts have not agreed in time, which is a violation unless they could not.
+    /// Ends a world whose hosts have not agreed in time, which is a violation unless agreement was
+    /// impossible. A host that is about to give way to a recovered cluster gets more time.
     mutating func handleAgreementDeadline() {
         if waive(.copies, if: hasCopiedDisks) {
             isOver = true

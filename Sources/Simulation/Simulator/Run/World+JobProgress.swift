@@ -10,6 +10,8 @@ extension World {
     static let jobPollInterval = Span.milliseconds(100)
     /// Once the job has run for so long, no earlier fault can still end it.
     private static let jobSettlingTime = Span.seconds(15)
+    /// The last fault strikes at one in so many polls, so the job first runs for about three seconds.
+    private static let lastFaultOdds = 30
 
     /// Ends the random faults of the job, adds the lasting ones, and begins to watch the job.
     mutating func beginWatchingJob() {
@@ -23,6 +25,7 @@ extension World {
         pollJob()
     }
 
+    /// Starts to measure a new outage of the job.
     func beginOutage() {
         let moves = jobHistory.leaderChanges.unreadyMoves
         jobHistory.progress.running = nil
@@ -52,7 +55,7 @@ extension World {
     private mutating func watchRunningJob(on host: Int, since: Moment) {
         lostUnitsReturn(on: host)
         if jobHistory.progress.isLastFaultDue {
-            if faultPRNG.one(in: 30) { injectLastFault(on: host) }
+            if faultPRNG.one(in: Self.lastFaultOdds) { injectLastFault(on: host) }
         } else if now - since > Self.jobSettlingTime {
             isOver = true
             checkAllHostsReportJob(runningOn: host)
@@ -74,6 +77,7 @@ extension World {
         jobHistory.progress.excuse = excuse
         jobHistory.progress.excuses.insert(excuse)
         if let host = firstHost(notReporting: excuse) {
+            // The hosts get the same time again to report the excuse.
             if outage > outageBound * 2 { violateJobState(of: host, although: excuse.rawValue) }
         } else {
             isOver = true

@@ -8,9 +8,11 @@ import Paxos
 extension World {
     /// How long the hosts may need to write a new address into the decree.
     private static let newAddressTimeout = Span.seconds(30)
-    /// A host that meets a survivor while it has no leader gives way only after this time (R25).
+    /// A host that meets a survivor while it has no leader gives way only after this time
+    /// (R25, recovery).
     private static let givingWayDelay = Span.seconds(1)
 
+    /// Several leases, so that the leader must renew its lease while it is observed.
     private var observationTime: Span { plan.lease * 4 }
 
     /// How long the last checks wait for work that is under way. An election and a few decrees must fit.
@@ -44,6 +46,11 @@ extension World {
         }
         isOver = true
         if waive(.lateLoss, if: !canElect) { return }
+        makeLastChecks()
+        beginRecoveryTrial()
+    }
+
+    private mutating func makeLastChecks() {
         waive(.lostCluster, if: !histories.indices.allSatisfy { canElect(in: $0) })
         movedHostsAreWrittenDown()
         leadershipIsStable()
@@ -53,7 +60,6 @@ extension World {
         if !waive(.notIdle, if: !wasIdle || plan.profile == .far) {
             idleIsCheap(for: now - timeline.settledAt)
         }
-        beginRecoveryTrial()
     }
 
     private mutating func reasonToExtendObservation() -> Waiver? {
@@ -67,7 +73,7 @@ extension World {
         guard !hostsAgree else { return nil }
         // A leader that sometimes loses its lease makes the lease longer after a while.
         if plan.profile == .far { return .longerLease }
-        return hasSeveralClusters && now < timeline.settledAt + Self.givingWayDelay
-            ? .givingWay : nil
+        let mayStillGiveWay = hasSeveralClusters && now < timeline.settledAt + Self.givingWayDelay
+        return mayStillGiveWay ? .givingWay : nil
     }
 }

@@ -5,8 +5,8 @@ import JobHost
 import JobRules
 import Paxos
 
-/// A release whose command or service fails soon after each start, so that only a leader notices. It
-/// is installed on all hosts when the random faults end, and rolled back later.
+/// A release whose command or service fails soon after each start, so that only a leader notices. The
+/// release is installed on all hosts when the random faults end, and rolled back later.
 struct BadRelease {
     /// Long enough for the back-offs between moves to reach their limits before the last minute.
     fileprivate static let usualDuration = Span.seconds(150)
@@ -24,6 +24,7 @@ extension World {
         if jobSetup.usesUnits { killUnits([JobSetup.service], on: host) }
     }
 
+    /// Breaks the job on all hosts, and decides when the rollback comes.
     mutating func installBadRelease() {
         for host in hosts.indices { breakJob(on: host) }
         var duration = BadRelease.usualDuration
@@ -47,7 +48,7 @@ extension World {
         beginOutage()
     }
 
-    /// Repairs one host. The others stay broken, so they are the standbys for the last fault.
+    /// Repairs one host. The others stay broken, so the last fault finds only broken standbys.
     private mutating func rollBackService() {
         let candidates = possibleLeaders
         guard !candidates.isEmpty else { return }

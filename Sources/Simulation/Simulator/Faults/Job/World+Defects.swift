@@ -5,8 +5,8 @@ import JobHost
 import JobRules
 import Paxos
 
-// When the random faults end, one host of most worlds of the profile `jobs` stays broken. A running job
-// can outlive such a defect, so one last fault then forces it to start again.
+// In most worlds of the profile `jobs`, one host stays broken after the random faults. A job that is
+// already running may not notice such a defect, so one last fault forces the job to start again.
 
 extension World {
     private enum LastFault: CaseIterable {
@@ -35,6 +35,7 @@ extension World {
         wakeAllProcesses(on: host)
     }
 
+    /// Installs a bad release, or else gives one host a defect in three of four worlds.
     mutating func addLastingFaults() {
         if jobSetup.has(.badRelease) { return installBadRelease() }
         if jobSetup.has(.twoChecks), !jobSetup.ready.isStrict, faultPRNG.flipCoin() {
@@ -44,10 +45,9 @@ extension World {
         guard !faultPRNG.one(in: 4), mayFail(.electdSwitch, on: host), !hosts[host].staysDown else {
             return
         }
-        add(
-            jobSetup.usesUnits ? faultPRNG.pick(from: JobRuntime.Defect.allCases) : .failingCheck,
-            to: host
-        )
+        let defect: JobRuntime.Defect =
+            jobSetup.usesUnits ? faultPRNG.pick(from: JobRuntime.Defect.allCases) : .failingCheck
+        add(defect, to: host)
     }
 
     private mutating func add(_ defect: JobRuntime.Defect, to host: Int) {
@@ -59,6 +59,7 @@ extension World {
         switch defect {
         case .failingCheck: runtime.isCheckFailing = true
         case .failingService: killUnits([JobSetup.service], on: host)
+        // This defect shows only later, when the mount is asked to stop.
         case .busyMount: break
         case .noSwitch: kill(.electdSwitch, on: host, for: .seconds(1))
         case .fullRun: runtime.files.fullUntil = .distantFuture
@@ -66,7 +67,8 @@ extension World {
         }
     }
 
-    /// Ends the job on the leader in one of several ways. A transfer replaces those that do not apply.
+    /// Ends the job on the leader in one of several ways. If the chosen way does not apply to this
+    /// world, a transfer takes its place.
     mutating func injectLastFault(on leader: Int) {
         log(.jobChange, on: leader, "THE LAST FAULT")
         jobHistory.progress.isLastFaultDue = false

@@ -8,15 +8,15 @@ import Paxos
 // The planned stops of a program under `electctl run`.
 
 extension World {
+    /// How long the program is gone while it is replaced.
+    private static let deploymentDowntime = Span.milliseconds(10)...Span.seconds(1)
+
     /// Deploys a new release: restarts the program on all standbys, and then asks for a transfer.
     mutating func deployProgram() {
         guard let leader else { return }
         for host in otherHosts(than: leader) {
-            kill(
-                .program,
-                on: host,
-                for: faultPRNG.pickLogUniform(Span.milliseconds(10)...Span.seconds(1))
-            )
+            let downtime = faultPRNG.pickLogUniform(Self.deploymentDowntime)
+            kill(.program, on: host, for: downtime)
         }
         submit(.transfer(to: nil), to: leader)
     }

@@ -14,6 +14,8 @@ extension World {
     /// systemd kills electd-switch or the guard if it stalls for longer.
     private static let watchdogTimeout = Span.seconds(2)
 
+    /// The fault `helper`: stops, stalls or kills one of the job's processes, other than the daemon
+    /// and systemd.
     mutating func disturbJobProcess(on host: Int, for duration: Span) {
         if jobSetup.has(.livenessProbe), faultPRNG.flipCoin() { return terminateProgram(on: host) }
         if jobSetup.has(.program), faultPRNG.flipCoin() { return deployProgram() }
@@ -39,8 +41,8 @@ extension World {
         }
     }
 
-    /// electd promises that the job runs at most once only if the guard works, or else electd-switch
-    /// and systemd do. Returns whether that still holds after a failure of this process.
+    /// Whether this process may fail without breaking an assumption of electd. The job is guaranteed to
+    /// run at most once only while the guard works, or while both electd-switch and systemd work.
     func mayFail(_ process: JobProcess, on host: Int) -> Bool {
         let runtime = hosts[host].jobRuntime
         func works(_ process: JobProcess) -> Bool {
@@ -58,18 +60,14 @@ extension World {
     /// Lets a process die or stall before its next action, and returns whether it did. For the daemon,
     /// the caller carries out the crash.
     mutating func tryInterrupt(_ process: JobProcess, on host: Int, by fault: Fault) -> Bool {
-        guard injectsFaults, plan.profile == .jobs, plan.has(fault),
-            jobPRNG.one(in: FaultOdds.interruptedAction),
-            mayFail(process, on: host),
+        guard injectsFaults, plan.profile == .jobs, plan.has(fault) else { return false }
+        guard jobPRNG.one(in: FaultOdds.interruptedAction), mayFail(process, on: host),
             tryInject(fault, on: host, "the \(process), before its next action")
         else { return false }
         guard process != .daemon else { return true }
         if jobPRNG.flipCoin() {
-            stall(
-                process,
-                on: host,
-                for: jobPRNG.pickLogUniform(Self.shortestJobFault...Self.watchdogTimeout)
-            )
+            let duration = jobPRNG.pickLogUniform(Self.shortestJobFault...Self.watchdogTimeout)
+            stall(process, on: host, for: duration)
             // If the daemon pauses too, the lease may end before that action.
             if jobPRNG.flipCoin(), hosts[host].process?.isStarted == true { pauseDaemon(on: host) }
         } else {
@@ -78,6 +76,7 @@ extension World {
         return true
     }
 
+    /// Keeps a process from running for a while, without closing its connections.
     mutating func stall(_ process: JobProcess, on host: Int, for duration: Span) {
         let runtime = hosts[host].jobRuntime
         log(

@@ -32,6 +32,7 @@ extension World {
         else { return }
         jobHistory.protectedHost = host
         let longest = toleratedOutage(roundTrip: plan.longestRoundTrip).onFastestClock
+        // Half of the disturbances are as long as they may be, because mistakes show at the limit.
         let duration = faultPRNG.flipCoin() ? longest : faultPRNG.pick(longest / 2...longest)
         switch faultPRNG.pick(from: TolerableFault.allCases) {
         case .networkOutage: cut(NetworkPath.between(host, and: hosts.indices), for: duration)
@@ -50,15 +51,12 @@ extension World {
         daemon.isPaused = true
         schedule(.resumeDaemon(host: host, run: daemon.run), after: duration)
         for process in jobSetup.processes where process != .daemon {
-            stall(
-                process,
-                on: host,
-                for: process == .checker ? duration + Self.checkDuration : duration
-            )
+            let absence = process == .checker ? duration + Self.checkDuration : duration
+            stall(process, on: host, for: absence)
         }
     }
 
-    /// The interface of the virtual IP loses its carrier, for a little less than the daemon tolerates.
+    /// The interface of the virtual IP loses its carrier, for no longer than the daemon tolerates.
     private mutating func loseCarrier(on host: Int, _ daemon: DaemonProcess, for duration: Span) {
         daemon.job.control.readiness.record(
             Readiness.addressName,

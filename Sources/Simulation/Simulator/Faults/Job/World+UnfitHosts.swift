@@ -14,13 +14,16 @@ extension World {
         hosts[host].jobRuntime.files.fullUntil = now + duration
     }
 
-    /// Lets a readiness check begin or cease to fail. The first check passes most of the time.
+    /// Lets a readiness check begin or cease to fail. The first check always recovers at its next turn,
+    /// but fails only at every other turn on average, so it passes most of the time.
     mutating func toggleCheck(on host: Int) {
         let runtime = hosts[host].jobRuntime
         if jobSetup.has(.twoChecks), faultPRNG.flipCoin() {
             runtime.isSecondCheckFailing.toggle()
+        } else if runtime.isCheckFailing {
+            runtime.isCheckFailing = false
         } else {
-            runtime.isCheckFailing = !runtime.isCheckFailing && faultPRNG.flipCoin()
+            runtime.isCheckFailing = faultPRNG.flipCoin()
         }
     }
 }

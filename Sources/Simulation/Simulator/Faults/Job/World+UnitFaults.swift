@@ -8,9 +8,9 @@ import JobRules
 // electd.
 
 extension World {
-    private enum UnitDisturbance {
-        case killService, restartPromotion, reloadSystemd, stopManually, disturbDependency,
-            startAnyUnit
+    private enum UnitDisturbance: CaseIterable {
+        case killService, restartPromotion, reloadSystemd, stopManually, disturbDependency
+        case startAnyUnit
     }
 
     private enum DependencyDisturbance: CaseIterable { case start, stop, crash }
@@ -20,11 +20,7 @@ extension World {
         if installation.mayLackJob, faultPRNG.one(in: 4) { return toggleInstallation(on: host) }
         let systemd = hosts[host].jobRuntime.systemd
         let promotion = systemd[JobSetup.promotion]
-        let disturbance: UnitDisturbance = faultPRNG.pick(from: [
-            .killService, .restartPromotion, .reloadSystemd, .stopManually, .disturbDependency,
-            .startAnyUnit,
-        ])
-        switch disturbance {
+        switch faultPRNG.pick(from: UnitDisturbance.allCases) {
         case .killService:
             killUnits([JobSetup.service], on: host, by: faultPRNG.pick(from: UnitDeath.allCases))
         case .restartPromotion where promotion.active == .active && promotion.queuedJob == nil:
@@ -54,6 +50,7 @@ extension World {
         }
     }
 
+    /// Kills the unit that the service depends on, and lets its next few starts fail.
     mutating func crashDependency(on host: Int, failingStarts: Int) {
         hosts[host].jobRuntime.systemd.dependencyFailuresLeft = failingStarts
         killUnits([JobSetup.dependency], on: host)

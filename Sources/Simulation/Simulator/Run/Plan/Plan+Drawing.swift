@@ -4,7 +4,7 @@ package import Election
 import Paxos
 
 // How a seed becomes a plan. A value is drawn even if an option replaces it, so that the option does
-// not change the rest of the plan.
+// not change the rest of the plan. Odds and ranges without a comment are merely plausible choices.
 
 extension Plan {
     /// The lease and the heartbeat that `electctl create` sets.
@@ -33,6 +33,7 @@ extension Plan {
     init(seed: UInt64, profile: Profile, overrides: Overrides) {
         var prng = PRNG(seed: seed, stream: .plan)
         var detailPRNG = PRNG(seed: seed, stream: .profileDetails)
+        // Half of the clusters have three founders.
         let usualCount = prng.pick(weighted: [1: 1, 2: 1, 3: 6, 4: 1, 5: 2, 7: 1])
         self.init(seed: seed, profile: profile, faults: profile.drawFaults(&prng))
         self.overrides = overrides
@@ -52,10 +53,14 @@ extension Plan {
         let leaseCount: Int = prng.pick(20...60)
         faultDuration = overrides.faultDuration ?? lease * leaseCount
 
+        drawSpares(&prng)
+        if profile == .passing { drawLimits(&detailPRNG) }
+    }
+
+    private mutating func drawSpares(_ prng: inout PRNG) {
         if profile == .passing {
             let wantedHostCount: Int = prng.pick(5...8)
             spareCount = max(1, wantedHostCount - founderCount)
-            drawLimits(&detailPRNG)
         } else if has(.membership) {
             spareCount = prng.pick(1...3)
         }
@@ -79,6 +84,7 @@ extension Plan {
         }
     }
 
+    /// - Parameter narrowLabelCount: How many labels each founder has in the profile `narrow`.
     private func drawFounder(isFirst: Bool, narrowLabelCount: Int, _ prng: inout PRNG)
         -> MemberEntry
     {
@@ -128,6 +134,7 @@ extension Plan {
     }
 
     private mutating func drawDelays(stressesClocks: Bool, _ prng: inout PRNG) {
+        // Packets and syncs are usually much faster than the lease, except in the profile `far`.
         var longest = stressesClocks ? Span.microseconds(400) : lease / 20
         if profile == .jobs || profile == .sick { longest = min(longest, .milliseconds(5)) }
         if profile == .far {

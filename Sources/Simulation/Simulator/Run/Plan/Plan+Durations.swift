@@ -20,7 +20,7 @@ extension Plan {
     /// The longest time for which a crashed daemon stays down. The others may elect a leader meanwhile.
     var longestDowntime: Span { lease * 4 }
 
-    /// The longest `electctl pause` of a random operator. It can outlast a lease, yet ends by itself soon.
+    /// The longest `electctl pause` of a random operator. It can outlast a lease, but soon expires.
     var longestElectionPause: Span { lease * 2 }
 
     /// The time that a healthy cluster gets for a hand-over, apart from the time that its job needs to

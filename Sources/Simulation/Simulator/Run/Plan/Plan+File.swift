@@ -16,6 +16,7 @@ extension Plan {
     private static let linkRates = 1000...Int64.max
     private static let queueLengths: ClosedRange<Int64> = 1...100_000_000
 
+    /// The text that `electsim replay --save` writes.
     package var fileText: String {
         func line(_ key: PlanFile.Key, _ values: [Any]) -> String {
             ([key.rawValue] + values.map { "\($0)" }).joined(separator: " ")
@@ -52,6 +53,7 @@ extension Plan {
         }
         lines += jobFeatures.map { line(.job, [$0]) }
         if !narrowLinks.isEmpty { lines.append("# host, bits per second, and bytes in the queue") }
+        // The file numbers hosts from 1, as their names do.
         for link in narrowLinks {
             let key: PlanFile.Key = link.isUplink ? .uplink : .downlink
             lines.append(line(key, [link.host + 1, link.bitsPerSecond, link.queueBytes]))
@@ -59,7 +61,8 @@ extension Plan {
         return lines.joined(separator: "\n") + "\n"
     }
 
-    /// Reads a saved plan. Nothing is drawn here, so it stays the same when the drawing of plans changes.
+    /// Reads a saved plan. Nothing is drawn here, so the plan stays the same even if a later commit
+    /// draws plans differently.
     package init(seed: UInt64, file: PlanFile) throws(PlanFile.ParseError) {
         var profileLine = try file.line(.profile)
         let profile: Profile = try profileLine.name()
@@ -68,9 +71,8 @@ extension Plan {
         while faultLine.hasMoreValues { faults.append(try faultLine.name()) }
         self.init(seed: seed, profile: profile, faults: faults)
         path = file.path
-        keepsMajority =
-            try file.number(.keepsMajority, in: SettingValue.off...SettingValue.on)
-            == SettingValue.on
+        let flag = try file.number(.keepsMajority, in: SettingValue.off...SettingValue.on)
+        keepsMajority = flag == SettingValue.on
         for var line in file.lines(.job) { jobFeatures.append(try line.name()) }
         try readSettings(from: file)
         try readLimits(from: file)

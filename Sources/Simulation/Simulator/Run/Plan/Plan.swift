@@ -92,9 +92,11 @@ package struct Plan: Sendable {
     /// Whether the job must survive all faults of this world.
     var hasOnlyTolerableFaults: Bool { has(.ripple) }
 
-    // The seed decides the following without a PRNG, so a saved plan gets them from its seed too.
+    // The following properties come from remainders of the seed rather than from a PRNG. A file does not
+    // store them, so a saved plan gets them from its seed too.
 
-    /// Whether leaders run a job. In the other half of the worlds, a hand-over waits for nothing.
+    /// Whether leaders run a job, which they do for odd seeds and in the profiles that need one. Without
+    /// a job, a hand-over waits for nothing.
     var hasJobs: Bool {
         !seed.isMultiple(of: 2) || profile == .narrow || profile == .jobs || profile == .sick
     }
@@ -120,6 +122,7 @@ package struct Plan: Sendable {
             selection: selection ?? overrides.selection,
             faultDuration: faultDuration ?? overrides.faultDuration
         )
+        // A drawn plan is drawn again, whereas a plan from a file can only be trimmed.
         guard path != nil else { return Plan(seed: seed, profile: profile, overrides: overrides) }
         var plan = self
         plan.overrides = overrides

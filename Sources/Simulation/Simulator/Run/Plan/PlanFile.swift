@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A saved plan, which preserves a world when its seed comes to mean another one. Each line has a key
-/// and its values. Lines with other beginnings, such as comments, are ignored.
+/// A saved plan, which preserves a world even if a later commit draws another plan from its seed. Each
+/// line has a key and its values, for example `lease-ms 500`. Other lines, such as comments, are ignored.
 package struct PlanFile {
     /// The first word of a line. Existing files depend on these texts.
     enum Key: String {
@@ -50,10 +50,13 @@ package struct PlanFile {
         mutating func number<Number: FixedWidthInteger>(
             in range: ClosedRange<Number> = 0...Number.max
         ) throws(ParseError) -> Number {
-            try read { Number($0).flatMap { range.contains($0) ? $0 : nil } }
+            try read { word in
+                guard let number = Number(word), range.contains(number) else { return nil }
+                return number
+            }
         }
 
-        /// Reads the name of a case.
+        /// Reads the name of a case of an enum, such as a `Fault`.
         mutating func name<Value: CaseIterable>() throws(ParseError) -> Value {
             try read { word in Value.allCases.first { "\($0)" == word } }
         }

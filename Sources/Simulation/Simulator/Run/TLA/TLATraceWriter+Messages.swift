@@ -6,6 +6,8 @@ import Paxos
 // The action of the model that each message of a replica stands for.
 
 extension TLATraceWriter {
+    /// Appends the action for a message that a host sends, if the model has one.
+    ///
     /// - Parameter longestLease: The longest lease that the sender has granted, as its record holds it.
     func recordMessage(_ body: Message.Body, from host: Int, longestLease: Span) {
         let longest = TLAStep.Field(.longest, longestLease)
@@ -25,26 +27,14 @@ extension TLATraceWriter {
         case .accept(let request): recordProposal(request, from: host)
         case .accepted(let reply):
             let slot = TLAStep.Field(.slot, reply.accepted.slot)
-            append(
-                .accept,
-                by: host,
-                ballot: reply.accepted.ballot,
-                slot,
-                declare(reply.lease),
-                longest
-            )
+            let lease = declare(reply.lease)
+            append(.accept, by: host, ballot: reply.accepted.ballot, slot, lease, longest)
         case .heartbeat(let heartbeat):
             guard isNew(.heartbeat(heartbeat.ballot, sentAt: heartbeat.sentAt)) else { return }
             append(.heartbeat, by: host, ballot: heartbeat.ballot, declare(heartbeat.lease))
         case .ack(let ack) where ack.lease > .zero:
-            append(
-                .hear,
-                by: host,
-                ballot: ack.ballot,
-                .init(.slot, ack.slot),
-                declare(ack.lease),
-                longest
-            )
+            let slot = TLAStep.Field(.slot, ack.slot)
+            append(.hear, by: host, ballot: ack.ballot, slot, declare(ack.lease), longest)
         case .release(let release):
             if isNew(.release(release.ballot)) {
                 append(.release, by: host, ballot: release.ballot)
@@ -86,7 +76,8 @@ extension TLATraceWriter {
 
     private func numberSet(of ids: [NodeID]) -> String { "{\(ids.map(number).commaSeparated)}" }
 
-    /// Ends the trace if the node has no number yet, in which case the result is not used for a step.
+    /// Returns the model's number for a node. If the node has none yet, the trace ends, so the 0 that is
+    /// returned never appears in a step.
     private func number(of id: NodeID) -> Int {
         if let number = nodeNumbers[id] { return number }
         endTrace(because: "\(id) is named before it began")

@@ -6,7 +6,8 @@ import Paxos
 // The text of a finished trace, which is a TLA+ module that extends Tests/Formal/Model/Trace.tla.
 
 extension TLATraceWriter {
-    /// Returns nil if the trace is empty. TLC demands that the file has the name of the module.
+    /// Returns the text of the module, or nil if the trace is empty. TLC demands that the file has the
+    /// same name as the module.
     package func module(named name: String) -> String? {
         guard !steps.isEmpty else { return nil }
         let ballotNumbers = numberBallots()
@@ -45,13 +46,13 @@ extension TLATraceWriter {
     /// The part of a lease that the leader may count. It is computed here from R15 (heartbeats and
     /// grants), and not by the code that the model is to check.
     private static func leaderShare(of lease: Span) -> Span {
-        let nominalRate = 1_000_000
-        let rateError = 100_000
+        let nominalPPM = 1_000_000
+        let errorPPM = 100_000
         let roundingMargin = Span.microseconds(1)
-        return lease * (nominalRate - rateError) / (nominalRate + rateError) - roundingMargin
+        return lease * (nominalPPM - errorPPM) / (nominalPPM + errorPPM) - roundingMargin
     }
 
-    /// Returns nil for a write that never reached the disk.
+    /// Formats a step as a TLA+ record. Returns nil for a write that never reached the disk.
     private func record(
         for step: TLAStep,
         _ ballotNumbers: [Ballot: Int]
@@ -82,13 +83,14 @@ extension TLATraceWriter {
     /// number that belongs to its owner, which keeps their order.
     private func numberBallots() -> [Ballot: Int] {
         let identityCount = plan.memberCount * identitiesPerHost
+        func ownerOfNumber(_ number: Int) -> Int { (number - 1) % identityCount + 1 }
         var ballots: Set<Ballot> = []
         for case .action(_, _, let ballot?, _) in steps { ballots.insert(ballot) }
         var numbers: [Ballot: Int] = [:]
         var next = 1
         for ballot in ballots.sorted() {
             let owner = nodeNumbers[ballot.owner] ?? 1
-            while (next - 1) % identityCount + 1 != owner { next += 1 }
+            while ownerOfNumber(next) != owner { next += 1 }
             numbers[ballot] = next
             next += 1
         }

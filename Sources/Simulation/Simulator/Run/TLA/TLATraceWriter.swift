@@ -11,7 +11,8 @@ package final class TLATraceWriter {
     /// What the model knows about the present identity of a host.
     struct NodeState {
         let id: NodeID
-        /// The model numbers identities from 1. A host's next identity adds the number of members.
+        /// The model numbers identities from 1. Each further identity of a host has the number of the
+        /// previous one plus the number of members.
         let number: Int
         var syncedRecord: Record
         /// Later writes, each with the position of its `unfinishedWrite` in `steps`.
@@ -96,17 +97,7 @@ package final class TLATraceWriter {
         case .received: recordFreeing(of: replica.released, by: host)
         default: break
         }
-        var decrees: [Decree] = transcript.events.compactMap { event in
-            if case .decided(let decree) = event { decree } else { nil }
-        }
-        for envelope in transcript.messages {
-            // A message shows the slot that was known when it was made, which gives the order.
-            while let decree = decrees.first, decree.slot <= envelope.message.slot {
-                recordDecision(decrees.removeFirst(), by: host, after: input)
-            }
-            recordMessage(envelope.message.body, from: host, longestLease: replica.longestLease)
-        }
-        for decree in decrees { recordDecision(decree, by: host, after: input) }
+        recordTranscript(transcript, of: host, longestLease: replica.longestLease, after: input)
         recordFreeing(of: replica.released, by: host)
         for record in effects.records where nodes[host] != nil {
             nodes[host]?.unfinishedWrites.append((record, steps.count))
@@ -118,6 +109,26 @@ package final class TLATraceWriter {
             steps.removeSubrange(countBeforeTick...)
             clocks = clocksBeforeTick
         }
+    }
+
+    /// Records the decrees that a step has decided and the messages that it has made, in their order.
+    private func recordTranscript(
+        _ transcript: Effects,
+        of host: Int,
+        longestLease: Span,
+        after input: Input
+    ) {
+        var decrees: [Decree] = transcript.events.compactMap { event in
+            if case .decided(let decree) = event { decree } else { nil }
+        }
+        for envelope in transcript.messages {
+            // A message shows the slot that was known when it was made, which gives the order.
+            while let decree = decrees.first, decree.slot <= envelope.message.slot {
+                recordDecision(decrees.removeFirst(), by: host, after: input)
+            }
+            recordMessage(envelope.message.body, from: host, longestLease: longestLease)
+        }
+        for decree in decrees { recordDecision(decree, by: host, after: input) }
     }
 
     /// Must be called whenever a lease page has changed.
@@ -134,6 +145,7 @@ package final class TLATraceWriter {
         }
     }
 
+    /// Records how far each clock has advanced since the last tick.
     private func recordTick(in world: World) {
         let readings = world.hosts.map {
             ClockReading(time: world.localTime(on: $0.index), bootCount: $0.bootCount)
@@ -146,6 +158,7 @@ package final class TLATraceWriter {
         if advances.contains(where: { $0 > .zero }) { steps.append(.tick(advances)) }
     }
 
+    /// A daemon starts either with the host's previous identity, or with a new one.
     private func recordStart(of host: Int, with record: Record) {
         if let previous = nodes[host], previous.id == record.node {
             return recordRestart(of: host, from: previous, with: record)

@@ -5,6 +5,7 @@
 /// The violation and the faults have precedence. Any room that they leave goes to the actions of hosts,
 /// then to the messages of Paxos, and finally to routine lines. Later lines are preferred to earlier ones.
 package struct TraceExcerpt: Sendable {
+    /// The groups of lines, the most important first.
     private enum Rank: CaseIterable {
         case cause, action, paxosMessage, routine
 
@@ -25,10 +26,10 @@ package struct TraceExcerpt: Sendable {
     package let lines: [TraceLine]
 
     package init(_ trace: [TraceLine], lineCountMax: Int = 40) {
-        let ranked = Rank.allCases.flatMap { rank in
+        let indicesByImportance = Rank.allCases.flatMap { rank in
             let window = rank == .routine ? trace.indices.suffix(Self.routineWindow) : trace.indices
             return window.reversed().filter { Rank(trace[$0].topic) == rank }
         }
-        lines = ranked.prefix(lineCountMax).sorted().map { trace[$0] }
+        lines = indicesByImportance.prefix(lineCountMax).sorted().map { trace[$0] }
     }
 }

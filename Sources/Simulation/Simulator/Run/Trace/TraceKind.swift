@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// The kind of a line in a trace. The numbers go into the hash of a run, so they must not change, or
-/// else hashes could no longer be compared between two commits.
+/// else hashes could no longer be compared between two commits. Apart from that they are arbitrary,
+/// so gaps and repetitions do no harm.
 struct TraceKind {
     let number: UInt64
     /// Tells apart related kinds that share a number.
@@ -99,7 +100,7 @@ struct TraceKind {
     static let jobStop = TraceKind(60)
     static let jobStart = TraceKind(61)
 
-    // The end of a world.
+    // The course of the run.
     static let faultsEnd = TraceKind(20)
     static let agreement = TraceKind(22)
     static let violation = TraceKind(99)

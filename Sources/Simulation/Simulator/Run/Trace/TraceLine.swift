@@ -28,13 +28,10 @@ package struct TraceLine: Sendable, CustomStringConvertible {
     }
 
     init(at moment: Moment, on host: Int?, topic: Topic, message: String) {
-        let (whole, fraction) = moment.elapsed.wholeMicroseconds.quotientAndRemainder(
-            dividingBy: 1000
-        )
-        let time = "\(whole)." + "\(fraction)".rightAligned(width: 3, filler: "0")
-        let columns = [
-            time.rightAligned(width: Self.timeWidth), host.map(hostLabel) ?? "--", message,
-        ]
+        let microseconds = moment.elapsed.wholeMicroseconds
+        let fraction = "\(microseconds % 1000)".rightAligned(width: 3, filler: "0")
+        let time = "\(microseconds / 1000).\(fraction)".rightAligned(width: Self.timeWidth)
+        let columns = [time, host.map(hostLabel) ?? "--", message]
         self.init(topic: topic, description: columns.joined(separator: "  "))
     }
 
