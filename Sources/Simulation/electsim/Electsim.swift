@@ -50,10 +50,3 @@ struct Electsim: ParsableCommand {
         }
     }
 }
-
-/// An error that is not the fault of the command line, such as a file that cannot be read.
-struct CommandFailure: Error {
-    let message: String
-
-    init(_ message: String) { self.message = message }
-}

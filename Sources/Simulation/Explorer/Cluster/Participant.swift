@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Paxos
-
 /// One host of a `ClusterWorld`: a proposer, an acceptor or a whole replica, with its disk.
 ///
 /// What it does with an input must depend only on its own value and on the time, because
@@ -47,12 +45,4 @@ struct Reaction<Fact> {
     var notes: [String] = []
     /// A property that the participant has broken on its own.
     var violation: Violation?
-}
-
-extension NodeID {
-    /// The identity of a participant. Nothing is encrypted in these worlds, so its key only has to differ
-    /// from the others, and from the empty key.
-    init(name: String, index: Int) {
-        self.init(name: name, key: PublicKey(words: (UInt64(index) + 1, 0, 0, 0)))
-    }
 }

@@ -5,15 +5,6 @@ import Paxos
 // The two roles of Paxos as protocols, so that a test can replace the real ones with broken ones, and
 // show that the search finds their mistakes.
 
-/// The value that a proposer wants for a slot.
-struct ProposedValue: Chained, CustomStringConvertible {
-    let slot: Slot
-    /// The index of the proposer in `PaxosNodes`.
-    let proposer: Int
-
-    var description: String { "\(PaxosNodes.name(proposer))'s value for slot \(slot)" }
-}
-
 /// The interface of `Acceptor`.
 protocol AcceptorProtocol: Hashable, Sendable {
     init()

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Election
-
 /// Spreads the bits of a word, for a fingerprint or a digest. This is one step of SplitMix64 (Steele, Lea
 /// and Flood, OOPSLA 2014), with the constants of that paper.
 func mix(_ word: UInt64) -> UInt64 {
@@ -9,17 +7,4 @@ func mix(_ word: UInt64) -> UInt64 {
     mixed = (mixed ^ (mixed >> 30)) &* 0xBF58_476D_1CE4_E5B9
     mixed = (mixed ^ (mixed >> 27)) &* 0x94D0_49BB_1331_11EB
     return mixed ^ (mixed >> 31)
-}
-
-/// A weak but fast digest, which is enough because no host forges decrees here.
-struct MixDigest: DigestFunction {
-    static func digest(_ bytes: [UInt8]) -> Digest {
-        var high: UInt64 = 0
-        var low: UInt64 = 1
-        for byte in bytes {
-            high = mix(high ^ UInt64(byte))
-            low = mix(low &+ (UInt64(byte) << UInt8.bitWidth))
-        }
-        return Digest(high: high, low: low)
-    }
 }

@@ -4,13 +4,6 @@ import ElectTypes
 import Election
 import Paxos
 
-/// A line of a script that cannot be played.
-struct ScriptError: Error, CustomStringConvertible {
-    let description: String
-
-    init(_ description: String) { self.description = description }
-}
-
 /// The words of one line of a script, which are read from left to right.
 struct ScriptWords {
     private static let anyHost = "*"

@@ -38,26 +38,6 @@ extension Stage {
         }
     }
 
-    func claim(_ summary: String, _ holds: Bool) {
-        claims.append(Claim(summary: summary, holds: holds))
-    }
-
-    /// Lets time pass until the claim holds, but for at most a minute.
-    func claim(_ summary: String, soon condition: @autoclosure () -> Bool) {
-        claim(summary, run(until: condition()))
-    }
-
-    /// Ends the story with the two claims that every story makes.
-    func finishAct(_ title: String? = nil) -> Act {
-        claim(
-            "at no moment did two hosts lead, and no epoch had two leaders",
-            !violations.contains(.twoLeaders)
-        )
-        claim("no slot has two decrees", !violations.contains(.twoDecrees))
-        diagram.states = hostStates
-        return Act(title: title, diagram: diagram, claims: claims)
-    }
-
     private func report(_ violation: Violation, _ text: String) {
         violations.insert(violation)
         log(text)

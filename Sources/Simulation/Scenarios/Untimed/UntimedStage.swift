@@ -2,21 +2,6 @@
 
 import Election
 
-/// A node in a story without clocks, which only reacts to messages. Nodes know each other by name.
-protocol UntimedNode {
-    associatedtype Message: CustomStringConvertible
-
-    /// Takes a message, and returns what the node sends.
-    mutating func receive(_ message: Message, from sender: String) -> [Outgoing<Message>]
-}
-
-/// A message that a node sends.
-enum Outgoing<Message> {
-    case send(Message, to: String)
-    /// Goes to every node, including the sender.
-    case broadcast(Message)
-}
-
 /// The world of a story as papers tell it: there are no timeouts, and a message arrives when the script
 /// says so. The naive protocols run here, and so do the bare roles of Paxos.
 struct UntimedStage<Node: UntimedNode> {

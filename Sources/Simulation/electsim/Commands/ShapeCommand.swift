@@ -17,8 +17,7 @@ struct ShapeCommand: ParsableCommand {
             """
     )
 
-    private static let headingWidth = 17
-    private static let ppmPerPercent = 10_000.0
+    static let ppmPerPercent = 10_000.0
 
     @Option(help: "How many voters there are, 1 to 15.")
     var members = 3
@@ -54,7 +53,7 @@ struct ShapeCommand: ParsableCommand {
     var failures = 50
 
     /// How many voters can fail while a majority is left.
-    private var spareVoters: Int { (members - 1) / 2 }
+    var spareVoters: Int { (members - 1) / 2 }
 
     func validate() throws {
         func require<Value: Comparable>(
@@ -122,61 +121,6 @@ struct ShapeCommand: ParsableCommand {
         shape.lease = max(lease, failovers.lease, job?.lease ?? lease)
         reportMargin(of: shape)
         reportAdvice(shape.advised())
-    }
-
-    private func report(_ failovers: ClusterShape.FailoverOutcome) {
-        if spareVoters > 0 {
-            printRow(
-                "failover",
-                "\(text(failovers.median)) in the median, \(text(failovers.worst)) at worst"
-            )
-            printRow("by the sum", "\(text(failovers.bound)) at worst, if no packet is lost")
-        } else {
-            printRow("failover", "none: \(members) voters have none to spare")
-        }
-        let percent = Double(failovers.leaderlessPPM) / Self.ppmPerPercent
-        let rounded = (percent * 100).rounded() / 100
-        printRow("without a leader", "\(rounded) % of the time in which all hosts run")
-    }
-
-    private func report(_ job: ClusterShape.JobOutcome) {
-        let outages = job.outageCount > 0 ? " with \(job.outageCount) silences" : ""
-        printRow(
-            "job ended",
-            "\(job.jobRestartCount) times under the same leader, "
-                + "\(job.leaderChanges) by a new one, in \(text(watch))\(outages)"
-        )
-    }
-
-    private func reportMargin(of shape: ClusterShape) {
-        let margin = shape.margin
-        printRow(
-            "job survives",
-            "\(text(margin.silence)) of silence, then has \(text(margin.timeToStop)) to stop"
-        )
-        if shape.lease > lease {
-            printRow(
-                "lease in force",
-                "\(text(shape.lease)): no leader could hold \(text(lease)) safely"
-            )
-        }
-    }
-
-    private func reportAdvice(_ advised: ClusterShape?) {
-        guard let advised else { return printRow("lease to set", "none suits this cluster") }
-        printRow("lease to set", text(advised.lease))
-        printRow("heartbeat to set", text(advised.heartbeat))
-    }
-
-    private func printRow(_ heading: String, _ value: String) {
-        printLine(heading.leftAligned(width: Self.headingWidth) + value)
-    }
-
-    /// Rounds down to whole milliseconds, or to two decimals for a short time.
-    private func text(_ span: Span?) -> String {
-        guard let span else { return "never" }
-        let precision: Span = span < .milliseconds(10) ? .microseconds(10) : .milliseconds(1)
-        return (precision * (span.nanoseconds / precision.nanoseconds)).timeSpan
     }
 
     @Sendable private static func parseSpan(_ text: String) throws -> Span {

@@ -41,19 +41,3 @@ struct RunSummary: BitwiseCopyable {
         waivers = CaseSet(run.waivers)
     }
 }
-
-/// A set of the cases of an enum, with one bit for each case.
-struct CaseSet<Case: CaseIterable & Hashable>: BitwiseCopyable {
-    private var bits: UInt64 = 0
-
-    init(_ cases: Set<Case>) {
-        precondition(Case.allCases.count <= UInt64.bitWidth, "\(Case.self) has too many cases")
-        for (position, candidate) in Case.allCases.enumerated() where cases.contains(candidate) {
-            bits |= 1 << position
-        }
-    }
-
-    var cases: [Case] {
-        Case.allCases.enumerated().filter { bits & (1 << $0.offset) != 0 }.map(\.element)
-    }
-}

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Paxos
+
+enum PaxosMessage: Hashable, CustomStringConvertible {
+    case prepare(Prepare)
+    case promise(Promise<ProposedValue>)
+    case accept(Accept<ProposedValue>)
+    case accepted(Accepted)
+    case decided(ProposedValue)
+
+    var description: String {
+        switch self {
+        case .prepare(let prepare): "prepare \(prepare.ballot) slot=\(prepare.slot)"
+        case .promise(let promise):
+            "promise \(promise.ballot) slot=\(promise.slot)"
+                + (promise.accepted.map { " accepted=\($0.ballot) (\($0.value))" } ?? "")
+        case .accept(let accept): "accept \(accept.ballot) \(accept.value)"
+        case .accepted(let accepted): "accepted \(accepted.ballot) slot=\(accepted.slot)"
+        case .decided(let value): "decided \(value)"
+        }
+    }
+}

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The commands of a script that show, hold back, repeat or lose packets.
+
+extension Stage {
+    func play(_ verb: NetworkVerb, _ words: inout ScriptWords) throws(ScriptError) {
+        switch verb {
+        case .show where words.peek == "all": hiddenKinds = []
+        case .show where words.peek == "less": hiddenKinds = PacketKind.routine
+        case .show: hiddenKinds.subtract(try words.rest().map(ScriptWords.packetKind))
+        case .hide: hiddenKinds.formUnion(try words.rest().map(ScriptWords.packetKind))
+        case .hold: holds.append(try words.nextFilter())
+        case .unhold: holds = []
+        case .deliver: for packet in try takeHeldPackets(words.nextFilter()) { deliver(packet) }
+        case .drop:
+            for packet in try takeHeldPackets(words.nextFilter()) { log("\(packet) (dropped)") }
+        case .duplicate:
+            let originals = heldBack
+            for packet in try takeHeldPackets(words.nextFilter()) { deliver(packet) }
+            heldBack = originals
+        case .cut: cuts.append(try words.nextFilter())
+        case .partition: partition(into: words.rest().split(separator: "|").map(Array.init))
+        case .heal: cuts = []
+        }
+    }
+
+    /// Returns the packets in the order in which they were sent.
+    private func takeHeldPackets(_ filter: PacketFilter) throws(ScriptError) -> [Packet] {
+        let taken = heldBack.filter(filter.matches)
+        guard !taken.isEmpty else { throw ScriptError("nothing of that is held back") }
+        heldBack.removeAll(where: filter.matches)
+        return taken
+    }
+}

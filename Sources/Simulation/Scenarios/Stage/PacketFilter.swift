@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// Selects the packets that a script holds back or loses. Nil stands for any host, or any kind.
+struct PacketFilter {
+    var from: String?
+    var to: String?
+    var kind: PacketKind?
+
+    func matches(_ packet: Packet) -> Bool {
+        (from == nil || from == packet.from.label)
+            && (to == nil || to == packet.to.label)
+            && (kind == nil || kind == packet.kind)
+    }
+}

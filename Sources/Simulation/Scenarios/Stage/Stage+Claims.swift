@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The claims of a scenario: sentences about what has happened, each with the condition that proves it.
+
+extension Stage {
+    func claim(_ summary: String, _ holds: Bool) {
+        claims.append(Claim(summary: summary, holds: holds))
+    }
+
+    /// Lets time pass until the claim holds, but for at most a minute.
+    func claim(_ summary: String, soon condition: @autoclosure () -> Bool) {
+        claim(summary, run(until: condition()))
+    }
+
+    /// Ends the story with the two claims that every story makes.
+    func finishAct(_ title: String? = nil) -> Act {
+        claim(
+            "at no moment did two hosts lead, and no epoch had two leaders",
+            !violations.contains(.twoLeaders)
+        )
+        claim("no slot has two decrees", !violations.contains(.twoDecrees))
+        diagram.states = hostStates
+        return Act(title: title, diagram: diagram, claims: claims)
+    }
+}
