@@ -29,6 +29,7 @@ package struct Exploration: Sendable {
         defaultDepth = depth
     }
 
+    /// Searches the world, up to the given distance from the start or else up to its default depth.
     package func run(depth: Int? = nil, progress: (SearchProgress) -> Void = { _ in })
         -> SearchResult
     {
@@ -38,6 +39,8 @@ package struct Exploration: Sendable {
         }
     }
 
+    /// The number of states grows steeply with each step, so most worlds have a default depth. It has no
+    /// meaning for the protocol, and only limits the time and the memory that a search takes.
     package static let all = [
         Exploration(
             "paxos",

@@ -11,6 +11,7 @@ struct Budget: Hashable, Sendable {
         ticks >= cost.ticks && crashes >= cost.crashes && commands >= cost.commands
     }
 
+    /// The budget must cover the cost.
     mutating func spend(_ cost: Budget) {
         ticks -= cost.ticks
         crashes -= cost.crashes

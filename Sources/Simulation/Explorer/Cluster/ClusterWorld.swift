@@ -14,13 +14,15 @@ struct ClusterWorld<Host: Participant>: SearchState {
         case tick
     }
 
-    /// The state of each participant. A vector needs no allocation, and has room for eight of them.
+    /// The state of each participant. Unlike an array, a SIMD vector is copied without an allocation, but
+    /// it limits a world to eight participants.
     private var states = SIMD8<Cache.StateID>()
     private let hostCount: Int
     private var tick: Int
     private var budget: Budget
-    /// The oldest first, and a hash of them that does not depend on their order.
+    /// Everything that has happened so far, oldest first.
     private var facts: [Cache.FactID] = []
+    /// The sum of the hashes of the facts, which does not depend on their order.
     private var factHash: UInt64 = 0
     /// The transition in which a participant has broken a property on its own.
     private var violatingTransition: Cache.TransitionID?
@@ -110,11 +112,7 @@ struct ClusterWorld<Host: Participant>: SearchState {
     /// Returns the world after a transition of one participant, or nil if nothing would change.
     private func applying(_ id: Cache.TransitionID, to host: Int, cost: Budget) -> ClusterWorld? {
         let transition = cache.transition(id)
-        if transition.state == states[host], transition.violation == nil,
-            transition.facts.allSatisfy({ facts.contains($0) })
-        {
-            return nil
-        }
+        if changesNothing(transition, of: host) { return nil }
         var successor = self
         successor.needsCheck = false
         successor.states[host] = transition.state
@@ -122,6 +120,11 @@ struct ClusterWorld<Host: Participant>: SearchState {
         for fact in transition.facts { successor.add(fact) }
         if transition.violation != nil { successor.violatingTransition = id }
         return successor
+    }
+
+    private func changesNothing(_ transition: Cache.Transition, of host: Int) -> Bool {
+        transition.state == states[host] && transition.violation == nil
+            && transition.facts.allSatisfy { facts.contains($0) }
     }
 
     private mutating func add(_ fact: Cache.FactID) {

@@ -2,8 +2,8 @@
 
 /// One host of a `ClusterWorld`: a proposer, an acceptor or a whole replica, with its disk.
 ///
-/// What it does with an input must depend only on its own value and on the time, because
-/// `TransitionCache` computes that only once. Time is counted in ticks.
+/// Its reaction to an input must depend only on its own value and on the time, because
+/// `TransitionCache` computes each reaction only once. Time is counted in ticks.
 protocol Participant: Hashable, Sendable {
     /// Something that has happened and stays true: that a message was sent, or for example that a vote
     /// has reached a disk. Like the history variables of a TLA+ model, facts only accumulate.
@@ -14,11 +14,13 @@ protocol Participant: Hashable, Sendable {
     /// The local events that can happen in this state.
     func possibleEvents(at tick: Int) -> [LocalEvent]
 
+    /// Takes one step, and returns its consequences for the rest of the world.
     mutating func handle(_ input: ParticipantInput<Self>, at tick: Int) -> Reaction<Fact>
 
     /// Whether the participant's lease page says that it leads.
     func holdsLease(at tick: Int) -> Bool
 
+    /// How much of the world's budget an event uses up.
     static func cost(of event: LocalEvent) -> Budget
 
     /// The index of the participant that may receive this fact; nil if it is not a message.
@@ -32,6 +34,7 @@ protocol Participant: Hashable, Sendable {
     func describe(_ event: LocalEvent) -> String
 }
 
+/// The cause of a participant's step.
 enum ParticipantInput<Host: Participant> {
     case message(Host.Fact)
     case event(Host.LocalEvent)
@@ -39,7 +42,7 @@ enum ParticipantInput<Host: Participant> {
 
 /// What a participant does in one step, beside changing its own state.
 struct Reaction<Fact> {
-    /// The messages that it sends, and other new facts. One that is already known changes nothing.
+    /// The messages that it sends, and other new facts. A fact that is already known changes nothing.
     var facts: [Fact] = []
     /// Lines that describe these consequences in a counterexample.
     var notes: [String] = []

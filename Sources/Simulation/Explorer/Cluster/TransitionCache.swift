@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Numbers each state of a participant and each fact, and computes only once what an input does to a
-/// participant in that state. Three hosts with a thousand states each make a billion worlds, but the real
-/// code has to run for only three thousand states.
+/// Makes a search fast by computing only once what an input does to a participant in a given state. Three
+/// hosts with a thousand states each make a billion worlds, but the real code has to run for only three
+/// thousand states. The cache also gives a number to each state of a participant, and to each fact.
 ///
 /// All worlds of one search share a cache. Numbers are given out in the order of the search, so they are
 /// the same in each run.
@@ -25,24 +25,30 @@ final class TransitionCache<Host: Participant> {
         let transition: TransitionID
     }
 
-    /// No world may have more ticks, so that a state and a tick fit into half of a key together.
+    /// No world may have more ticks, because `leaseTicks` has only one bit for each.
     private static var tickCountMax: Int { 32 }
 
     // Indexed by `StateID`.
     private var participants: [Host] = []
     /// A bit for each tick, which says whether the participant holds a lease then.
     private var leaseTicks: [UInt32] = []
-    private var stateIDs: [Host: StateID] = [:]
 
     // Indexed by `FactID`.
     private var facts: [Host.Fact] = []
     private var recipients: [Int?] = []
-    private var relevance: [Bool] = []
-    private var factIDs: [Host.Fact: FactID] = [:]
+    private var isRelevantToProperties: [Bool] = []
 
+    // Indexed by `TransitionID`.
     private var transitions: [Transition] = []
+
+    private var stateIDs: [Host: StateID] = [:]
+    private var factIDs: [Host.Fact: FactID] = [:]
+    /// The known results of deliveries. A key has the message in its upper half, and the recipient's
+    /// `key(for:at:)` in its lower half.
     private var deliveries: [UInt64: TransitionID] = [:]
+    /// The known local events, by `key(for:at:)`.
     private var eventOptions: [UInt32: [EventOption]] = [:]
+    /// Finds a violation in the facts that affect the properties.
     private let check: ([Host.Fact]) -> Violation?
 
     init(check: @escaping ([Host.Fact]) -> Violation?) { self.check = check }
@@ -70,7 +76,7 @@ final class TransitionCache<Host: Participant> {
         let id = FactID(facts.count)
         facts.append(fact)
         recipients.append(Host.recipient(of: fact))
-        relevance.append(Host.affectsProperties(fact))
+        isRelevantToProperties.append(Host.affectsProperties(fact))
         factIDs[fact] = id
         return id
     }
@@ -79,7 +85,7 @@ final class TransitionCache<Host: Participant> {
 
     func recipient(of id: FactID) -> Int? { recipients[Int(id)] }
 
-    func affectsProperties(_ id: FactID) -> Bool { relevance[Int(id)] }
+    func affectsProperties(_ id: FactID) -> Bool { isRelevantToProperties[Int(id)] }
 
     func checkProperties(of ids: [FactID]) -> Violation? {
         check(ids.filter(affectsProperties).map(fact))
@@ -108,7 +114,8 @@ final class TransitionCache<Host: Participant> {
         return options
     }
 
-    /// One number is much quicker to hash than a pair. The multiplication traps if there are too many states.
+    /// Combines a state and a tick into one number, which is much quicker to hash than a pair. The
+    /// multiplication traps if there are too many states.
     private static func key(for state: StateID, at tick: Int) -> UInt32 {
         precondition(tick < tickCountMax, "a world has reached tick \(tick)")
         return state * UInt32(tickCountMax) + UInt32(tick)

@@ -8,6 +8,7 @@ struct AcceptorHost<Role: AcceptorProtocol>: Hashable, Sendable {
     private let index: Int
     /// Whether each sync is a step of its own, so that a crash can come before it.
     private let syncsSeparately: Bool
+    /// The state of the running acceptor, of which `disk` has the last synced copy.
     private var memory = Role()
     private var disk = Role()
     /// The replies and votes that become facts with the next sync.
@@ -35,7 +36,8 @@ struct AcceptorHost<Role: AcceptorProtocol>: Hashable, Sendable {
             reply(.promise(promise), to: sender, &reaction)
         case .accept(let accept):
             guard case .accepted(let accepted) = memory.receive(accept) else { return }
-            // By the time of the sync, a later vote may have replaced this one, which still counts.
+            // The vote is a fact of its own, because it still counts if a later vote replaces it in
+            // memory before the sync.
             holdUntilSync(
                 .hasAccepted(Proposal(ballot: accept.ballot, value: accept.value), by: index)
             )
@@ -47,6 +49,7 @@ struct AcceptorHost<Role: AcceptorProtocol>: Hashable, Sendable {
         }
     }
 
+    /// Makes the state durable, and releases the replies that have waited for that.
     mutating func sync(_ reaction: inout Reaction<PaxosFact>) {
         if memory.promised < disk.promised {
             reaction.violation = Violation(
@@ -77,7 +80,8 @@ struct AcceptorHost<Role: AcceptorProtocol>: Hashable, Sendable {
         _ reaction: inout Reaction<PaxosFact>
     ) {
         holdUntilSync(.sent(message, from: index, to: sender))
-        if !syncsSeparately || memory == disk { sync(&reaction) }
+        let isAlreadyDurable = memory == disk
+        if !syncsSeparately || isAlreadyDurable { sync(&reaction) }
     }
 
     /// A duplicate of a request waits for the same sync as the original.
@@ -85,7 +89,7 @@ struct AcceptorHost<Role: AcceptorProtocol>: Hashable, Sendable {
         if !unsynced.contains(fact) { unsynced.append(fact) }
     }
 
-    /// The ballot of a reply is on disk, and is not lower than that of an earlier reply.
+    /// Checks that the ballot of a reply is on disk, and is not lower than that of an earlier reply.
     private mutating func checkReply(under ballot: Ballot, _ reaction: inout Reaction<PaxosFact>) {
         if ballot > disk.promised || ballot < highestReply {
             reaction.violation = Violation(

@@ -19,10 +19,12 @@ enum PaxosHost<AcceptorRole: AcceptorProtocol, ProposerRole: ProposerProtocol>: 
     func possibleEvents(at tick: Int) -> [LocalEvent] {
         switch self {
         case .proposer(let host): host.ballotsLeft > 0 ? [.newBallot] : []
+        // An acceptor whose state is all on disk would be the same after a crash.
         case .acceptor(let host): host.isSynced ? [] : [.sync, .crash]
         }
     }
 
+    /// Passes the input on to the role, which never gets the local events of the other role.
     mutating func handle(_ input: ParticipantInput<Self>, at tick: Int) -> Reaction<PaxosFact> {
         var reaction = Reaction<PaxosFact>()
         switch self {

@@ -2,6 +2,8 @@
 
 import Paxos
 
+/// A message of a `PaxosWorld`: the requests and replies of both phases, and the news of a decision.
+/// There are no refusals, because a proposer may take its next ballot at any time without one.
 enum PaxosMessage: Hashable, CustomStringConvertible {
     case prepare(Prepare)
     case promise(Promise<ProposedValue>)

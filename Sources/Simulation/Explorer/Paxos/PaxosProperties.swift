@@ -39,12 +39,14 @@ struct PaxosProperties {
 
     /// Only a single value is chosen in each slot (2.1).
     private func oneValueIsChosen(among chosen: [Proposal<ProposedValue>]) -> Violation? {
-        for one in chosen {
-            for other in chosen where one.value.slot == other.value.slot && one.value != other.value
-            {
+        for first in chosen {
+            for second in chosen {
+                guard first.value.slot == second.value.slot, first.value != second.value else {
+                    continue
+                }
                 return Violation(
                     .oneValueIsChosen,
-                    "\(one.value) under \(one.ballot), and \(other.value) under \(other.ballot)"
+                    "\(first.value) under \(first.ballot), and \(second.value) under \(second.ballot)"
                 )
             }
         }

@@ -2,12 +2,15 @@
 
 import Paxos
 
-/// The world of "Paxos Made Simple": two proposers, three acceptors, and a network that may do anything.
+/// The world of "Paxos Made Simple": two proposers, three acceptors, and a network that may lose,
+/// repeat and reorder messages.
 struct PaxosWorld: Hashable, Sendable {
     /// How many ballots each of the proposers may take.
     var ballotCounts = [1, 1]
+    /// How many slots the proposers try to decide, one after the other.
     var slotCount: Slot = 1
-    /// How many times an acceptor may die. If any may, each sync is a step of its own.
+    /// How many times an acceptor may die. With crashes, each sync is a step of its own, so that a
+    /// crash can come before it.
     var crashes: UInt8 = 0
 
     /// Searches the world. Tests pass broken roles in place of the real ones.

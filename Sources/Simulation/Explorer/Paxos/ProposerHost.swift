@@ -23,6 +23,8 @@ struct ProposerHost<Role: ProposerProtocol>: Hashable, Sendable {
     /// The first slot whose value this proposer does not know.
     private var openSlot: Slot { learner.slot + 1 }
 
+    private var hasProposedInOpenSlot: Bool { proposer?.proposed?.slot == openSlot }
+
     mutating func takeNewBallot(_ reaction: inout Reaction<PaxosFact>) {
         let previous = proposer?.ballot ?? .zero
         ballotsLeft -= 1
@@ -39,27 +41,39 @@ struct ProposerHost<Role: ProposerProtocol>: Hashable, Sendable {
         case .promise(let promise):
             proposer?.receive(promise, from: PaxosNodes.ids[sender])
             proposeIfPrepared(&reaction)
-        case .accepted(let accepted):
-            guard proposer?.proposed?.slot == openSlot else { return }
-            proposer?.receive(accepted, from: PaxosNodes.ids[sender])
-            guard let value = proposer?.chosen(by: PaxosNodes.quorum), learner.learn(value) else {
-                return
-            }
-            announce(value, &reaction)
-            beginNextSlot(&reaction)
-        case .decided(let value):
-            if learner.contradicts(value) {
-                reaction.violation = Violation(
-                    .oneValueIsChosen,
-                    "\(name) has decided otherwise than \(value)"
-                )
-            }
-            if learner.learn(value) { beginNextSlot(&reaction) }
+        case .accepted(let accepted): countVote(accepted, of: sender, &reaction)
+        case .decided(let value): learn(value, &reaction)
         case .prepare, .accept: break
         }
     }
 
-    /// After the last slot nobody needs the decision, and leaving out its messages saves many states.
+    private mutating func countVote(
+        _ accepted: Accepted,
+        of acceptor: Int,
+        _ reaction: inout Reaction<PaxosFact>
+    ) {
+        guard hasProposedInOpenSlot else { return }
+        proposer?.receive(accepted, from: PaxosNodes.ids[acceptor])
+        guard let value = proposer?.chosen(by: PaxosNodes.quorum), learner.learn(value) else {
+            return
+        }
+        announce(value, &reaction)
+        beginNextSlot(&reaction)
+    }
+
+    /// Learns a decision that the other proposer has announced.
+    private mutating func learn(_ value: ProposedValue, _ reaction: inout Reaction<PaxosFact>) {
+        if learner.contradicts(value) {
+            reaction.violation = Violation(
+                .oneValueIsChosen,
+                "\(name) has decided otherwise than \(value)"
+            )
+        }
+        if learner.learn(value) { beginNextSlot(&reaction) }
+    }
+
+    /// Tells all other participants of a decision. Nobody needs that of the last slot, however, and
+    /// leaving out its messages saves many states.
     private func announce(_ value: ProposedValue, _ reaction: inout Reaction<PaxosFact>) {
         let fact = PaxosFact.hasLearned(value, by: index)
         reaction.facts.append(fact)
@@ -85,7 +99,7 @@ struct ProposerHost<Role: ProposerProtocol>: Hashable, Sendable {
     }
 
     private mutating func proposeIfPrepared(_ reaction: inout Reaction<PaxosFact>) {
-        guard var proposer, openSlot <= lastSlot, proposer.proposed?.slot != openSlot,
+        guard var proposer, openSlot <= lastSlot, !hasProposedInOpenSlot,
             proposer.isPrepared(for: openSlot, by: PaxosNodes.quorum)
         else { return }
         let ownValue = ProposedValue(slot: openSlot, proposer: index)

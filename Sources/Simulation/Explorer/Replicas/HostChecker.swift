@@ -8,7 +8,8 @@ struct HostChecker: Hashable {
     /// The highest ballot of all promises, acceptances and grants so far. A crash does not change it.
     private var highestPromise = Ballot.zero
 
-    /// What a message promises is on disk (R4, sync before reply), and contradicts no earlier message.
+    /// Checks that whatever a message promises is on disk (R4, sync before reply), and contradicts no
+    /// earlier message.
     mutating func check(sent message: Message, disk: Record) -> Violation? {
         switch message.body {
         case .promise(let reply): return checkPromise(of: reply.promise.ballot, disk: disk)
@@ -39,7 +40,7 @@ struct HostChecker: Hashable {
         )
     }
 
-    /// A new record forgets no promise.
+    /// Checks that a new record forgets no promise.
     static func check(_ record: Record, replacing disk: Record) -> Violation? {
         guard record.promised < disk.promised else { return nil }
         return Violation(
@@ -48,8 +49,8 @@ struct HostChecker: Hashable {
         )
     }
 
-    /// A page shows only what is on disk (R5b, learned decrees), never goes back, and claims the lease
-    /// only for the decree's leader.
+    /// Checks that a lease page shows only what is on disk (R5b, learned decrees), never returns to an
+    /// older decree, and claims the lease only for the decree's leader.
     static func check(page: Answer, after previous: Answer, disk: Record) -> Violation? {
         guard let decree = page.decree else { return nil }
         let storedSlot = disk.decided?.slot ?? 0

@@ -2,9 +2,12 @@
 
 import Election
 
-/// A weak but fast digest, which is enough because no host forges decrees here.
+/// The digest of decrees in the explorer. It is weak but fast, which is enough because no host forges
+/// decrees here.
 struct MixDigest: DigestFunction {
     static func digest(_ bytes: [UInt8]) -> Digest {
+        // The two halves start from different values and take each byte at different positions, so
+        // that they are not copies of each other.
         var high: UInt64 = 0
         var low: UInt64 = 1
         for byte in bytes {

@@ -16,7 +16,7 @@ enum ReplicaFact: Hashable, CustomStringConvertible {
     case hasLed(epoch: UInt64, by: Int)
 
     /// The fact that a message was sent at this tick, with as little detail as safety allows, so that fewer
-    /// facts differ. Only a Hello depends on the start of its session, and it is sent at that start.
+    /// facts differ. Only a Hello needs the start of its session, which is the tick at which it is sent.
     init(sending message: Message, from sender: Int, to recipient: Int, at tick: Int) {
         let sessionTick = message.isHello ? tick : 0
         self = .sent(
@@ -42,8 +42,9 @@ enum ReplicaFact: Hashable, CustomStringConvertible {
 extension Message {
     var isHello: Bool { if case .hello = body { true } else { false } }
 
-    /// Drops the numbers of writes, which only detect older images (R23), and the table of successors.
-    /// It also drops the abilities, so that decrees are always sent whole, and never as patches.
+    /// The message without the fields that cannot affect safety in these worlds: the table of successors,
+    /// and the numbers of writes, which only detect restored disks (R23, copies and old images). The
+    /// abilities are dropped too, so that decrees are always sent whole, and never as patches.
     fileprivate var withoutIncidentals: Message {
         var message = self
         message.abilities = []

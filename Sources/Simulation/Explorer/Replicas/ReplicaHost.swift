@@ -9,15 +9,17 @@ struct ReplicaHost<Implementation: ReplicaProtocol>: Participant {
     enum LocalEvent: Hashable {
         /// The replica's deadline has come.
         case deadline
+        /// The record that the replica has written reaches the disk.
         case sync
-        /// The process dies, and its page stays.
+        /// The process dies. Its lease page stays, because that is a file.
         case crash
+        /// A new process starts from the record on disk.
         case start
         /// An operator submits the world's command.
         case command
     }
 
-    /// Each host has this many numbers for its runs, so that no two runs of a world share one.
+    /// Each process needs a run number that is unique in the world, so each host has a range of this size.
     private static var runsPerHost: Int { 100 }
 
     private let index: Int
@@ -54,7 +56,7 @@ struct ReplicaHost<Implementation: ReplicaProtocol>: Participant {
         return events + [.crash]
     }
 
-    /// The page counts even while the process is dead.
+    /// Applications believe the lease page even while the process is dead.
     func holdsLease(at tick: Int) -> Bool {
         page.standing == .leader && page.validUntil > time(at: tick)
     }
@@ -63,13 +65,7 @@ struct ReplicaHost<Implementation: ReplicaProtocol>: Participant {
         var reaction = Reaction<ReplicaFact>()
         switch input {
         case .message(.sent(let message, let sender, _, let sessionTick)):
-            // The session begins just after its tick, so that it is newer than a run met at that tick.
-            let sessionStart = time(at: sessionTick) + .microseconds(1)
-            step(
-                .received(message, from: ReplicaNodes.ids[sender], session: sessionStart),
-                at: tick,
-                &reaction
-            )
+            receive(message, from: sender, sessionTick: sessionTick, at: tick, &reaction)
         case .message: break
         case .event(.deadline): step(.deadline, at: tick, &reaction)
         case .event(.sync): sync(at: tick, &reaction)
@@ -82,6 +78,20 @@ struct ReplicaHost<Implementation: ReplicaProtocol>: Participant {
         let now = time(at: tick)
         replica?.forgetIncidentals(at: now)
         return reaction
+    }
+
+    private mutating func receive(
+        _ message: Message,
+        from sender: Int,
+        sessionTick: Int,
+        at tick: Int,
+        _ reaction: inout Reaction<ReplicaFact>
+    ) {
+        // The session begins just after its tick, so that the replica takes it as newer than whatever it
+        // has heard from the sender at that tick.
+        let sessionStart = time(at: sessionTick) + .microseconds(1)
+        let input = Input.received(message, from: ReplicaNodes.ids[sender], session: sessionStart)
+        step(input, at: tick, &reaction)
     }
 
     private mutating func start(at tick: Int, _ reaction: inout Reaction<ReplicaFact>) {
@@ -105,6 +115,7 @@ struct ReplicaHost<Implementation: ReplicaProtocol>: Participant {
         }
     }
 
+    /// Gives the replica one input, and carries out its effects in order.
     private mutating func step(
         _ input: Input,
         at tick: Int,
@@ -128,7 +139,7 @@ struct ReplicaHost<Implementation: ReplicaProtocol>: Participant {
 
     private mutating func publish(at now: Instant, _ reaction: inout Reaction<ReplicaFact>) {
         guard var answer = replica?.answer(at: now) else { return }
-        // Only a leader's time matters to safety, so fewer states differ without the others.
+        // Only the end of a leader's lease matters to safety. Fewer states differ without a follower's.
         if answer.standing != .leader { answer.validUntil = .zero }
         reaction.report(HostChecker.check(page: answer, after: page, disk: disk))
         page = answer

@@ -5,14 +5,16 @@ import Paxos
 
 /// The three hosts of a `ReplicaWorld`, with their settings and their clocks.
 ///
-/// A tick is 10 ms of true time. The first leader's clock is as slow as the protocol allows, and the others
-/// are as fast as it allows. That leader counts 18 ms of a lease of 22 ms (R15, heartbeats and grants), so
-/// both its lease and the grants end after exactly two ticks, and an error of one nanosecond shows.
+/// A tick is 10 ms of true time. The first leader's clock is as slow as the protocol allows, and counts
+/// 9 ms for each tick; the other clocks are as fast as it allows, and count 11 ms. The voters grant a lease
+/// of 22 ms, of which the leader uses 18 ms (R15, heartbeats and grants). So both the leader's lease and the
+/// grants end after exactly two ticks, and an error of one nanosecond would break a property.
 enum ReplicaNodes {
     static let indices = 0..<3
     static let firstLeader = 0
     static let ticksPerLease = 2
     static let clusterName = "small"
+    /// The heartbeat is shorter than a tick on any clock, so one is due at every tick.
     static let settings = Settings(leaseMilliseconds: 22, heartbeatMilliseconds: 7)
 
     private static let slowTick = Span.milliseconds(9)

@@ -6,7 +6,13 @@ import Paxos
 /// The properties that concern several replicas, checked against everything that has happened in a
 /// `ReplicaWorld`. `HostChecker` has those that concern only one.
 struct ReplicaProperties {
-    private var votes: [(ballot: Ballot, decree: DecreeID, voter: NodeID)] = []
+    private struct Vote: Equatable {
+        let ballot: Ballot
+        let decree: DecreeID
+        let voter: NodeID
+    }
+
+    private var votes: [Vote] = []
     private var decrees: [Decree] = []
     private var leaderships: [(epoch: UInt64, host: Int)] = []
     /// Whether the hosts have chosen the first decree in this world, rather than starting with it.
@@ -17,7 +23,7 @@ struct ReplicaProperties {
         for fact in facts {
             switch fact {
             case .hasAccepted(let ballot, let id, let host):
-                votes.append((ballot, id, ReplicaNodes.ids[host]))
+                votes.append(Vote(ballot: ballot, decree: id, voter: ReplicaNodes.ids[host]))
             case .isDecided(let decree): decrees.append(decree)
             case .hasLed(let epoch, let host): leaderships.append((epoch, host))
             case .sent: break
@@ -29,11 +35,13 @@ struct ReplicaProperties {
         oneLeaderPerEpoch ?? chosenNeverChanges ?? decidedIsChosen ?? epochsRiseWithTheLeader
     }
 
+    /// No two hosts have led in the same epoch.
     private var oneLeaderPerEpoch: Violation? {
-        for one in leaderships {
-            for other in leaderships where one.epoch == other.epoch && one.host < other.host {
-                let names = "\(ReplicaNodes.name(one.host)) and \(ReplicaNodes.name(other.host))"
-                return Violation(.oneLeaderPerEpoch, "\(names) have both led epoch \(one.epoch)")
+        for first in leaderships {
+            for second in leaderships where first.epoch == second.epoch && first.host < second.host
+            {
+                let names = "\(ReplicaNodes.name(first.host)) and \(ReplicaNodes.name(second.host))"
+                return Violation(.oneLeaderPerEpoch, "\(names) have both led epoch \(first.epoch)")
             }
         }
         return nil
@@ -41,12 +49,12 @@ struct ReplicaProperties {
 
     /// No two hosts take different decrees as decided in the same slot.
     private var chosenNeverChanges: Violation? {
-        for one in decrees {
-            for other in decrees where one.slot == other.slot && one != other {
+        for first in decrees {
+            for second in decrees where first.slot == second.slot && first != second {
                 return Violation(
                     .chosenNeverChanges,
-                    "slot \(one.slot) is decided twice: \(one.leader) leads epoch \(one.epoch), and "
-                        + "\(other.leader) leads epoch \(other.epoch)"
+                    "slot \(first.slot) is decided twice: \(first.leader) leads epoch \(first.epoch), and "
+                        + "\(second.leader) leads epoch \(second.epoch)"
                 )
             }
         }
@@ -57,13 +65,7 @@ struct ReplicaProperties {
     private var decidedIsChosen: Violation? {
         for decree in decrees {
             guard let quorum = electorate(of: decree) else { continue }
-            let isChosen = votes.contains { vote in
-                vote.decree == decree.id
-                    && quorum.isMet { voter in
-                        votes.contains { $0 == (vote.ballot, decree.id, voter) }
-                    }
-            }
-            if !isChosen {
+            if !isChosen(decree.id, by: quorum) {
                 return Violation(
                     .decidedIsChosen,
                     "slot \(decree.slot) is decided without a majority"
@@ -73,7 +75,15 @@ struct ReplicaProperties {
         return nil
     }
 
-    /// The voters that had to choose a decree; nil if this world has not seen their votes, or their decree.
+    private func isChosen(_ decree: DecreeID, by quorum: Quorum) -> Bool {
+        let ballots = votes.filter { $0.decree == decree }.map(\.ballot)
+        return ballots.contains { ballot in
+            quorum.isMet { votes.contains(Vote(ballot: ballot, decree: decree, voter: $0)) }
+        }
+    }
+
+    /// The voters that had to choose a decree: those of the previous decree, or its own in the first slot.
+    /// Nil if the previous decree is unknown, or if the first one was chosen before this world began.
     private func electorate(of decree: Decree) -> Quorum? {
         if decree.slot == 1 { return includesBootstrap ? decree.quorum : nil }
         return decrees.first { $0.slot + 1 == decree.slot }?.quorum

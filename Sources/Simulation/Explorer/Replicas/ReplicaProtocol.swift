@@ -3,8 +3,8 @@
 import Election
 import Paxos
 
-/// The interface of `Replica`, so that a test can replace the real one with one that breaks a rule, and
-/// show that the search finds the mistake.
+/// The interface of `Replica`, so that a test can substitute a replica that breaks a rule, and show that
+/// the search finds the mistake.
 protocol ReplicaProtocol: Hashable, Sendable {
     init(seed: UInt64)
     mutating func step(_ input: Input, at now: Instant) -> Effects

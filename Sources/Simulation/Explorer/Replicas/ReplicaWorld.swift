@@ -5,6 +5,7 @@ import Paxos
 
 /// Three real replicas, and every sequence of events that can follow from a starting point.
 struct ReplicaWorld: Sendable {
+    /// The situation in which the search begins. `SetupRun` brings it about.
     enum Start: Sendable {
         /// Three blank hosts have greeted each other.
         case blank
@@ -15,7 +16,7 @@ struct ReplicaWorld: Sendable {
         case oneGrantExpired
         /// The first host has led, but no host has done anything for a lease, which is now over.
         case leaseExpired
-        /// The first host has carried out the command, and every message of that may arrive again.
+        /// The first host has carried out the command, and every message that this took may arrive again.
         case commandDone
         /// All hosts have accepted the command's decree, but no host knows that it is chosen, and the
         /// lease is over.
@@ -50,7 +51,7 @@ struct ReplicaWorld: Sendable {
         }
         let isCommandPending = command != nil && start != .commandDone && start != .commandAccepted
         let budget = Budget(ticks: ticks, crashes: crashes, commands: isCommandPending ? 1 : 0)
-        let first = ClusterWorld(
+        let firstState = ClusterWorld(
             setupRun.hosts,
             facts: setupRun.facts,
             tick: setupRun.tick,
@@ -58,6 +59,6 @@ struct ReplicaWorld: Sendable {
         ) {
             ReplicaProperties($0, includesBootstrap: start == .blank).violation
         }
-        return Search(from: first).run(depth: depth, progress: progress)
+        return Search(from: firstState).run(depth: depth, progress: progress)
     }
 }

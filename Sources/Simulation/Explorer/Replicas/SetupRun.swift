@@ -8,7 +8,7 @@ import Paxos
 struct SetupRun<Implementation: ReplicaProtocol> {
     private typealias Host = ReplicaHost<Implementation>
 
-    /// A run with more facts than this would never come to rest.
+    /// A generous limit, beyond which the hosts are taken to exchange messages forever.
     private static var factCountMax: Int { 1000 }
 
     private(set) var hosts: [ReplicaHost<Implementation>]
@@ -22,25 +22,34 @@ struct SetupRun<Implementation: ReplicaProtocol> {
     private let isBlank: Bool
 
     init(to world: ReplicaWorld) {
-        let isBlank = world.start == .blank
-        self.isBlank = isBlank
-        hosts = ReplicaNodes.indices.map { index in
-            let record =
-                isBlank
-                ? ReplicaNodes.blankRecord(of: index) : ReplicaNodes.bootstrappedRecord(of: index)
-            return Host(
-                index: index,
-                disk: record,
-                clockBound: world.clockBound,
-                command: world.command
-            )
-        }
+        isBlank = world.start == .blank
+        hosts = ReplicaNodes.indices.map { Self.makeHost($0, in: world) }
         for host in hosts.indices { handle(.event(.start), on: host) }
         runUntilQuiet(among: hosts.indices)
         if world.start == .oneGrantExpired { letLastGrantExpire() }
         forgetDeliveredMessages()
+        takeLastSteps(to: world.start)
+        for host in hosts.indices { hosts[host].syncsSeparately = world.syncsSeparately }
+    }
 
-        switch world.start {
+    private static func makeHost(_ index: Int, in world: ReplicaWorld) -> Host {
+        let record: Record =
+            if world.start == .blank {
+                ReplicaNodes.blankRecord(of: index)
+            } else {
+                ReplicaNodes.bootstrappedRecord(of: index)
+            }
+        return Host(
+            index: index,
+            disk: record,
+            clockBound: world.clockBound,
+            command: world.command
+        )
+    }
+
+    /// The messages of these steps stay among the facts, so the search may deliver them again.
+    private mutating func takeLastSteps(to start: ReplicaWorld.Start) {
+        switch start {
         case .blank, .leading, .oneGrantExpired: break
         case .leaseExpired: tick += ReplicaNodes.ticksPerLease
         case .commandDone:
@@ -51,7 +60,6 @@ struct SetupRun<Implementation: ReplicaProtocol> {
             deliverRequestsOfLeader()
             tick += ReplicaNodes.ticksPerLease
         }
-        for host in hosts.indices { hosts[host].syncsSeparately = world.syncsSeparately }
     }
 
     /// Lets a lease pass in which the last host receives nothing.
@@ -82,26 +90,38 @@ struct SetupRun<Implementation: ReplicaProtocol> {
 
     /// Handles the deadlines of some hosts and the messages between them, until there are no more.
     private mutating func runUntilQuiet(among active: Range<Int>) {
-        var isBusy = true
-        while isBusy {
-            isBusy = false
-            for host in active
-            where !isBlank && hosts[host].possibleEvents(at: tick).contains(.deadline) {
-                handle(.event(.deadline), on: host)
-                isBusy = true
-            }
-            while deliveredCount < facts.count {
-                let fact = facts[deliveredCount]
-                deliveredCount += 1
-                guard case .sent(_, let sender, let recipient, _) = fact,
-                    isDeliveredDuringSetup(fact),
-                    active.contains(sender), active.contains(recipient)
-                else { continue }
-                handle(.message(fact), on: recipient)
-                isBusy = true
-            }
+        while true {
+            let hadDeadline = handleDeadlines(of: active)
+            let hadMessage = deliverMessages(among: active)
             precondition(facts.count < Self.factCountMax, "the hosts never come to rest: \(facts)")
+            guard hadDeadline || hadMessage else { return }
         }
+    }
+
+    /// Returns whether any deadline was due.
+    private mutating func handleDeadlines(of active: Range<Int>) -> Bool {
+        guard !isBlank else { return false }
+        var hadDeadline = false
+        for host in active where hosts[host].possibleEvents(at: tick).contains(.deadline) {
+            handle(.event(.deadline), on: host)
+            hadDeadline = true
+        }
+        return hadDeadline
+    }
+
+    /// Delivers the new messages between these hosts, and their replies. Returns whether there were any.
+    private mutating func deliverMessages(among active: Range<Int>) -> Bool {
+        var hadMessage = false
+        while deliveredCount < facts.count {
+            let fact = facts[deliveredCount]
+            deliveredCount += 1
+            guard case .sent(_, let sender, let recipient, _) = fact else { continue }
+            let isAmongActive = active.contains(sender) && active.contains(recipient)
+            guard isAmongActive, isDeliveredDuringSetup(fact) else { continue }
+            handle(.message(fact), on: recipient)
+            hadMessage = true
+        }
+        return hadMessage
     }
 
     private mutating func handle(_ input: ParticipantInput<Host>, on host: Int) {

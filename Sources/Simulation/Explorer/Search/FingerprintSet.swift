@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A hash set that needs only eight bytes for each bucket. A fingerprint is a hash already, so its low
-/// bits give its bucket, and collisions go to the next free one.
+/// The fingerprints of the states that a search has visited. There are millions of them, so this is a hash
+/// set with linear probing that needs only eight bytes for each bucket. A fingerprint is a hash already,
+/// so its low bits give its bucket.
 struct FingerprintSet {
-    /// Marks a free bucket. A fingerprint of this value is stored as its successor.
+    /// Marks a free bucket. A fingerprint that happens to have this value is stored as `empty + 1`.
     private static let empty: UInt64 = 0
     /// The number of buckets is always a power of two.
     private static let initialBucketCount = 4096

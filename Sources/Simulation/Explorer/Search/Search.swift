@@ -13,13 +13,16 @@ struct Search<World: SearchState> {
 
     private let start: World
     private var visited = FingerprintSet()
-    /// For each state, the state before it, and the number of the step between the two.
+    /// For each state, the index of the state from which it was first reached.
     private var parents: [UInt32] = []
+    /// For each state, the number of the step that leads to it from its parent.
     private var stepNumbers: [UInt16] = []
     private var transitionCount = 0
 
     init(from start: World) { self.start = start }
 
+    /// Searches until a property is broken, no new state is left, or a limit is reached.
+    ///
     /// - Parameter depthMax: The largest distance from the start; nil for no limit.
     consuming func run(depth depthMax: Int?, progress: (SearchProgress) -> Void = { _ in })
         -> SearchResult
@@ -50,6 +53,7 @@ struct Search<World: SearchState> {
     /// Replaces the frontier with its new successors. It stops at the first one that breaks a property,
     /// which is then the last visited state, and returns that violation.
     private mutating func advance(_ frontier: inout [World]) -> Violation? {
+        // The frontier consists of the states that were visited last.
         let firstIndex = parents.count - frontier.count
         var successors: [World] = []
         var violation: Violation?
@@ -70,7 +74,7 @@ struct Search<World: SearchState> {
         return violation
     }
 
-    /// Returns whether the state is new.
+    /// Remembers a state and how it was reached. Returns whether the state is new.
     private mutating func visit(_ world: World, parent: Int, step: Int) -> Bool {
         guard visited.insert(world.fingerprint) else { return false }
         parents.append(UInt32(parent))
@@ -89,19 +93,32 @@ struct Search<World: SearchState> {
 
     /// Repeats the steps from the start to a state, and describes them in a numbered list.
     private func counterexample(endingIn lastIndex: Int) -> [String] {
-        let indices = sequence(first: lastIndex) { Int(parents[$0]) }.prefix {
-            $0 != Self.startIndex
-        }
         var lines: [String] = []
         var world = start
-        for (position, index) in indices.reversed().enumerated() {
-            let step = Int(stepNumbers[index])
-            let description = world.describeStep(step)
-            let number = "  \(position + 1)".suffix(3)
-            lines += description.prefix(1).map { "\(number)  \($0)" }
-            lines += description.dropFirst().map { "       \($0)" }
+        for (position, step) in steps(to: lastIndex).enumerated() {
+            lines += Self.listItem(number: position + 1, lines: world.describeStep(step))
             world = world.successor(step)
         }
         return lines
+    }
+
+    /// The numbers of the steps that lead from the start to a state.
+    private func steps(to lastIndex: Int) -> [Int] {
+        var steps: [Int] = []
+        var index = lastIndex
+        while index != Self.startIndex {
+            steps.append(Int(stepNumbers[index]))
+            index = Int(parents[index])
+        }
+        return steps.reversed()
+    }
+
+    /// Puts the number before the first line, and indents the consequences below it.
+    private static func listItem(number: Int, lines: [String]) -> [String] {
+        guard let event = lines.first else { return [] }
+        let numberWidth = 3
+        let alignedNumber = "  \(number)".suffix(numberWidth)
+        let consequences = lines.dropFirst().map { "       \($0)" }
+        return ["\(alignedNumber)  \(event)"] + consequences
     }
 }

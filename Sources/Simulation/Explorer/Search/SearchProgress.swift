@@ -2,8 +2,10 @@
 
 /// How far a search has come when it begins with the states of one depth.
 package struct SearchProgress: Sendable {
+    /// The distance from the start, in steps.
     package let depth: Int
-    /// The states of this depth, and those together with all earlier ones.
+    /// The number of states that were first found at this depth.
     package let newStates: Int
+    /// The number of states at this depth and at all smaller ones.
     package let totalStates: Int
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The result of a search.
+/// What a `Search` has found, and how much of the world it has covered.
 package struct SearchResult: Sendable {
     package enum Outcome: Sendable {
         /// Every state was visited, and all properties hold.
@@ -11,7 +11,9 @@ package struct SearchResult: Sendable {
         case broken(Violation, counterexample: [String])
     }
 
+    /// The number of distinct states that were visited.
     package let states: Int
+    /// The number of steps that were tried, including those that led to a known state.
     package let transitions: Int
     /// The largest distance from the start, in steps.
     package let depth: Int

@@ -20,6 +20,7 @@ protocol SearchState {
 }
 
 extension SearchState {
+    /// The state after the step with this number, counted in the order of `forEachSuccessor`.
     func successor(_ number: Int) -> Self {
         var successors: [Self] = []
         forEachSuccessor { successors.append($0) }
