@@ -5,7 +5,7 @@
 package struct Scenario: Sendable {
     /// The name on the command line.
     package let name: String
-    /// A summary, in at most 99 characters.
+    /// A summary for `electsim list`, in at most 99 characters so that it fits on a line.
     package let summary: String
     /// The paper or the incident that the story comes from.
     package let source: String
@@ -45,7 +45,7 @@ package struct Scenario: Sendable {
         minorityProposes,
         twoAndTwo,
         pointOfNoReturn,
-        leaderFailsAfter,
+        leaderFailsAfterDecision,
         lostPromise,
         pausedLeader,
         staleLeader,

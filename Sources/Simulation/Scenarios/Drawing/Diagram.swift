@@ -5,6 +5,7 @@ import Election
 /// A space-time diagram as Lamport drew them: the hosts stand side by side, time runs downward, and each
 /// message is an arrow. Hosts are given by their columns.
 struct Diagram {
+    /// What one row shows.
     enum Entry: Hashable {
         /// A message, in the row of its arrival.
         case arrow(from: Int, label: String, Fate)
@@ -48,6 +49,7 @@ struct Diagram {
         let entry: Entry
         /// The receivers of the message, or the hosts of the event.
         var hosts: [Int]
+        /// The state of each host when the row was added.
         let states: [HostState]
 
         var isNote: Bool { if case .note = entry { true } else { false } }
@@ -68,15 +70,27 @@ struct Diagram {
         initialStates = states
     }
 
-    /// The messages of one broadcast share a row, and so do hosts with the same event at the same time.
+    /// Adds an entry. The messages of one broadcast share a row, and so do hosts with the same event at the
+    /// same time.
     mutating func add(_ entry: Entry, on hosts: Int..., at time: Span) {
-        for (index, row) in rows.enumerated().reversed() {
-            // No entry moves above a sentence, or above the end of a process.
-            let hasHostDiedSince = zip(row.states, states).contains { $0 != .down && $1 == .down }
-            if row.time != time || row.isNote || hasHostDiedSince { break }
-            if row.entry == entry { return rows[index].hosts += hosts }
+        if let index = indexOfRow(toShareWith: entry, at: time) {
+            rows[index].hosts += hosts
+        } else {
+            rows.append(Row(time: time, entry: entry, hosts: hosts, states: states))
         }
-        rows.append(Row(time: time, entry: entry, hosts: hosts, states: states))
+    }
+
+    /// Finds the latest row with the same entry and time. The search ends at a sentence or at the death of
+    /// a host, because an entry must not appear to have come before them.
+    private func indexOfRow(toShareWith entry: Entry, at time: Span) -> Int? {
+        for (index, row) in rows.enumerated().reversed() {
+            let hasHostDiedSince = zip(row.states, states).contains { then, now in
+                then != .down && now == .down
+            }
+            if row.time != time || row.isNote || hasHostDiedSince { return nil }
+            if row.entry == entry { return index }
+        }
+        return nil
     }
 
     var text: String { DiagramRenderer(self).text }

@@ -13,6 +13,8 @@ struct DiagramRenderer {
     private static let plainMargin = 4
     /// The distance between a host's line and whatever is written next to it.
     private static let padding = 2
+    /// The distance between the last host's line and a caption.
+    private static let captionDistance = 6
 
     private let diagram: Diagram
     private let margin: Int
@@ -51,6 +53,7 @@ struct DiagramRenderer {
         lines += [heading, hostLines(diagram.initialStates)]
     }
 
+    /// A line of text that has only the vertical strokes of the hosts.
     private func hostLines(_ states: [Diagram.HostState]) -> TextLine {
         var line = TextLine()
         for (state, position) in zip(states, positions) { line[position] = state.rawValue }
@@ -70,7 +73,8 @@ struct DiagramRenderer {
             // A sentence has an empty line above and below it.
             if previous?.isNote == false { lines.append(emptyLine) }
             line.write("── \(text) ", at: margin)
-            return lines += [line, emptyLine]
+            lines += [line, emptyLine]
+            return
         case .mark(let mark, let text):
             for host in row.hosts { line[positions[host]] = mark.rawValue }
             writeCaption("\(names): \(text)", in: &line)
@@ -86,17 +90,23 @@ struct DiagramRenderer {
                     in: &line
                 )
             }
-            let goesLeft = row.hosts.contains { $0 < sender }
-            let goesRight = row.hosts.contains { $0 > sender }
-            line[positions[sender]] = goesLeft && goesRight ? "┼" : goesRight ? "├" : "┤"
+            line[positions[sender]] = Self.junction(of: sender, to: row.hosts)
             if fate == .underWay { writeCaption("to \(names): under way", in: &line) }
         }
         lines.append(line)
     }
 
+    /// The character with which arrows leave the sender's line, to one side or to both.
+    private static func junction(of sender: Int, to receivers: [Int]) -> Character {
+        let goesLeft = receivers.contains { $0 < sender }
+        let goesRight = receivers.contains { $0 > sender }
+        if goesLeft, goesRight { return "┼" }
+        return goesRight ? "├" : "┤"
+    }
+
     /// Writes a text to the right of all hosts.
     private func writeCaption(_ text: String, in line: inout TextLine) {
-        line.write(text, at: (positions.last ?? margin) + 3 * Self.padding)
+        line.write(text, at: (positions.last ?? margin) + Self.captionDistance)
     }
 
     private func drawArrow(
@@ -115,11 +125,11 @@ struct DiagramRenderer {
             line[position] = crossesHost ? "┼" : fate.stroke
         }
         line[pointsRight ? end - 1 : end + 1] = fate.head(pointingRight: pointsRight)
+        // The label stands next to the sender.
         let paddedLabel = " \(label) "
-        line.write(
-            paddedLabel,
-            at: pointsRight ? start + Self.padding : start - Self.padding - paddedLabel.count + 1
-        )
+        let labelStart =
+            pointsRight ? start + Self.padding : start - Self.padding - paddedLabel.count + 1
+        line.write(paddedLabel, at: labelStart)
     }
 
     /// Writes milliseconds with at most one decimal, as in `12.5 ms`.

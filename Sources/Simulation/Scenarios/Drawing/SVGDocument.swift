@@ -29,10 +29,10 @@ struct SVGDocument {
             """
     }
 
+    /// The `<text>` element of one line, whose attribute `x` lists the position of each character.
     private static func element(row: Int, line: Substring) -> String {
-        let x = (0..<line.count).map { "\(sideMargin + characterWidth * $0)" }.joined(
-            separator: " "
-        )
+        let positions = (0..<line.count).map { sideMargin + characterWidth * $0 }
+        let x = positions.map(String.init).joined(separator: " ")
         let y = firstBaseline + lineHeight * row
         let escaped = line.replacing("&", with: "&amp;").replacing("<", with: "&lt;")
         return "<text x=\"\(x)\" y=\"\(y)\">\(escaped)</text>"

@@ -4,8 +4,10 @@
 struct TextLine {
     private var characters: [Character] = []
 
+    /// The text without trailing spaces.
     var trimmed: String { String(characters.reversed().drop { $0 == " " }.reversed()) }
 
+    /// Writing beyond the end fills the gap with spaces.
     subscript(position: Int) -> Character {
         get { position < characters.count ? characters[position] : " " }
         set {

@@ -15,6 +15,7 @@ struct ScriptWords {
 
     init(_ line: String) { words = line.split(separator: " ").map(String.init)[...] }
 
+    /// The next word, which is left in place.
     var peek: String? { words.first }
 
     mutating func nextIfPresent() -> String? { words.popFirst() }
@@ -24,6 +25,7 @@ struct ScriptWords {
         return word
     }
 
+    /// Reads all remaining words.
     mutating func rest() -> [String] {
         defer { words = [] }
         return Array(words)
@@ -35,7 +37,7 @@ struct ScriptWords {
         return words.contains(flag)
     }
 
-    /// Reads one of the raw values of an enum. `meaning` names it in the error.
+    /// Reads one of the raw values of an enum. `meaning` tells in the error what was expected, as in "a role".
     mutating func next<Value: RawRepresentable<String>>(_ meaning: String) throws(ScriptError)
         -> Value
     {
@@ -53,7 +55,8 @@ struct ScriptWords {
         return ppm
     }
 
-    /// Reads a path with an optional kind, such as `n1>n2` or `*>n2 heartbeat`. Nothing selects all packets.
+    /// Reads a network path with an optional kind of message, such as `n1>n2` or `*>n2 heartbeat`. If the
+    /// line has no more words, the filter selects all packets.
     mutating func nextFilter() throws(ScriptError) -> PacketFilter {
         guard let path = nextIfPresent() else { return PacketFilter() }
         guard let (sender, receiver) = Self.halves(of: path, around: ">") else {
@@ -66,7 +69,7 @@ struct ScriptWords {
         return filter
     }
 
-    // Single words.
+    // The parsers of single words.
 
     static func value<Value: RawRepresentable<String>>(of word: String, _ meaning: String)
         throws(ScriptError) -> Value

@@ -10,10 +10,7 @@ extension Stage {
     func play(_ verb: HostVerb, on host: Host, _ words: inout ScriptWords) throws(ScriptError) {
         switch verb {
         case .ask: try submitRequest(&words, to: host)
-        case .giveUp:
-            for earlierCount in 0..<requestCount {
-                step(host, .asked(.abandon(RequestID(earlierCount + 1))))
-            }
+        case .abandonRequests: abandonRequests(on: host)
         case .restartWithGrace:
             host.isRestarting = true
             step(host, .asked(.restart(grace: try words.nextSpan())))
@@ -21,16 +18,11 @@ extension Stage {
             host.diskState = try words.next("good, slow or failing")
             // A sync that has hung until now takes its usual time from here on.
             if host.diskState != .slow { host.pendingWrite?.syncsAt = now + syncTime }
-        case .install:
-            let names = words.rest()
-            host.hasJob = !names.isEmpty
-            host.units = names.map { Inventory.Item($0) }
-            log("\(host.label) has the units [\(names.joined(separator: " "))]")
-            reportUnits(of: host)
-        case .located:
+        case .installUnits: installUnits(words.rest(), on: host)
+        case .reportPeerAddress:
             let peer = try nextHost(&words)
             step(host, .located(peer.member.id, address: words.nextIfPresent()))
-        case .unreachable: step(host, .unreachable(try nextHost(&words).member.id))
+        case .reportClosedPort: step(host, .unreachable(try nextHost(&words).member.id))
         }
     }
 
@@ -42,21 +34,23 @@ extension Stage {
         case .resume: resume(host)
         case .stop: step(host, .asked(.stop))
         case .reconnect: connectToAll(host)
-        case .outdated: host.isOutdated = true
+        case .runOutdatedRelease: host.isOutdated = true
 
         case .wipe: wipe(host)
-        case .image: host.image = host.record
-        case .rollback: host.record = host.image ?? host.record
+        case .saveImage: host.image = host.record
+        case .restoreImage: host.record = host.image ?? host.record
 
-        case .held, .letGo: setHeld(verb == .held, on: host)
-        case .units, .noUnits: setHasUnits(verb == .units, on: host)
-        case .ready:
+        case .holdLeadership: setHeld(true, on: host)
+        case .releaseLeadership: setHeld(false, on: host)
+        case .addUnits: setHasUnits(true, on: host)
+        case .removeUnits: setHasUnits(false, on: host)
+        case .reportReady:
             log("\(host.label) is ready")
             updateJob(host) { $0.unreadyReason = nil }
-        case .unready:
+        case .reportUnready:
             log("\(host.label) is not ready")
             updateJob(host) { $0.unreadyReason = .other("") }
-        case .idle:
+        case .reportIdle:
             log("\(host.label) runs nothing")
             updateJob(host) { $0.isIdle = true }
         case .abortHandover:
@@ -67,6 +61,20 @@ extension Stage {
         case .status: logStatus(of: host)
         case .record: logRecord(of: host)
         }
+    }
+
+    /// Abandons every request of the story so far, since the stage does not record which host has which.
+    private func abandonRequests(on host: Host) {
+        for number in stride(from: 1, through: requestCount, by: 1) {
+            step(host, .asked(.abandon(RequestID(number))))
+        }
+    }
+
+    private func installUnits(_ names: [String], on host: Host) {
+        host.hasJob = !names.isEmpty
+        host.units = names.map { Inventory.Item($0) }
+        log("\(host.label) has the units [\(names.joined(separator: " "))]")
+        reportUnits(of: host)
     }
 
     private func setHeld(_ isHeld: Bool, on host: Host) {

@@ -11,12 +11,13 @@ extension Stage {
         case .hide: hiddenKinds.formUnion(try words.rest().map(ScriptWords.packetKind))
         case .hold: holds.append(try words.nextFilter())
         case .unhold: holds = []
-        case .deliver: for packet in try takeHeldPackets(words.nextFilter()) { deliver(packet) }
+        case .deliver: try deliverHeldPackets(words.nextFilter())
         case .drop:
             for packet in try takeHeldPackets(words.nextFilter()) { log("\(packet) (dropped)") }
         case .duplicate:
+            // The packets stay held back, so that they can arrive once more.
             let originals = heldBack
-            for packet in try takeHeldPackets(words.nextFilter()) { deliver(packet) }
+            try deliverHeldPackets(words.nextFilter())
             heldBack = originals
         case .cut: cuts.append(try words.nextFilter())
         case .partition: partition(into: words.rest().split(separator: "|").map(Array.init))
@@ -24,7 +25,11 @@ extension Stage {
         }
     }
 
-    /// Returns the packets in the order in which they were sent.
+    private func deliverHeldPackets(_ filter: PacketFilter) throws(ScriptError) {
+        for packet in try takeHeldPackets(filter) { deliver(packet) }
+    }
+
+    /// Removes the matching packets from those that are held back, and returns them oldest first.
     private func takeHeldPackets(_ filter: PacketFilter) throws(ScriptError) -> [Packet] {
         let taken = heldBack.filter(filter.matches)
         guard !taken.isEmpty else { throw ScriptError("nothing of that is held back") }

@@ -18,7 +18,7 @@ extension Stage {
         if let pause = decree.state.pause { log("  paused for \(pause.span)") }
     }
 
-    /// Mentions only what differs from an ordinary member.
+    /// Describes a member by its name and role, and by whatever differs from the defaults.
     private static func describe(_ member: MemberEntry) -> String {
         let defaultPriority = MemberEntry(id: member.id).priority
         var text = "\(member.id):\(member.role)"

@@ -18,7 +18,8 @@ extension Stage {
 
     private enum MemberProperty: String { case role, priority, address, label }
 
-    private static let switchValues: [String: UInt32] = ["no": 0, "off": 0, "yes": 1, "on": 1]
+    /// The words for a Boolean setting, with the numbers that a `SettingsChange` has for them.
+    private static let booleanValues: [String: UInt32] = ["no": 0, "off": 0, "yes": 1, "on": 1]
 
     func submitRequest(_ words: inout ScriptWords, to host: Host) throws(ScriptError) {
         requestCount += 1
@@ -32,7 +33,7 @@ extension Stage {
         let retries = words.takeFlag("--retry")
         let command: Command
         switch try words.next("something that a host can be asked to do") as RequestVerb {
-        case .members: return .members(try words.rest().map(entry).map(\.member), id: id)
+        case .members: return .members(try words.rest().map(parseHost).map(\.member), id: id)
         case .transfer: command = .transfer(to: words.nextIfPresent())
         case .add:
             command = try .admit(
@@ -41,6 +42,7 @@ extension Stage {
             )
         case .remove: command = .remove(name: try words.next())
         case .replace: command = try .replace(name: words.next(), by: words.next())
+        // Without the name of a member, `set` changes the cluster's settings.
         case .set where words.peek?.contains("=") == true:
             command = .settings(try Self.settingsChange(words.rest()))
         case .set: command = try .set(name: words.next(), Self.memberChange(words.rest()))
@@ -80,11 +82,11 @@ extension Stage {
         return change
     }
 
-    /// Reads a switch, a mode of admission, a number, or a length of time.
+    /// Reads a Boolean, a mode of admission, a number, or a length of time.
     private static func settingValue(_ word: String) throws(ScriptError) -> UInt32 {
-        if let number = switchValues[word] ?? Admission(rawValue: word)?.number ?? UInt32(word) {
-            return number
-        }
+        if let number = booleanValues[word] { return number }
+        if let number = Admission(rawValue: word)?.number { return number }
+        if let number = UInt32(word) { return number }
         return UInt32(try ScriptWords.span(word).millisecondsUp)
     }
 

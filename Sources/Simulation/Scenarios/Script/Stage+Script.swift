@@ -4,7 +4,7 @@ import ElectTypes
 import Election
 import Paxos
 
-// The interpreter of scripts, and its commands for time and for the network.
+// The interpreter of scripts. It reads the first word of a line, and passes the rest to that command.
 
 extension Stage {
     private static let notePrefix = "# "
@@ -12,6 +12,7 @@ extension Stage {
     /// Plays these commands as a preparation, and then begins the diagram.
     convenience init(_ commands: String...) {
         self.init()
+        // A diagram is easier to read without these, unless the preparation asks for them with `show`.
         hiddenKinds.formUnion([.canvass, .join])
         for command in commands { run(command) }
         beginDiagram()

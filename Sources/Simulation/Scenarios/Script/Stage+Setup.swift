@@ -7,10 +7,17 @@ import Paxos
 // The commands of a script that create hosts, and choose their releases.
 
 extension Stage {
+    /// A host that a script describes: its name in the story, and its entry in the list of members.
+    struct HostDescription {
+        let label: String
+        let member: MemberEntry
+    }
+
     /// `cluster` lets the story begin at this time, by which the founders have a leader.
     private static let bootstrapEnd = Instant.zero + .milliseconds(200)
     /// The heartbeat is this fraction of the lease, as in electd's default settings.
     private static let heartbeatsPerLease: UInt32 = 5
+    /// Makes a member ephemeral, so that the cluster forgets it when it has been down for this long.
     private static let ephemeralLabel = Label(key: ForgetAfter.label, value: "5s")
 
     func play(_ verb: SetupVerb, _ words: inout ScriptWords) throws(ScriptError) {
@@ -22,20 +29,20 @@ extension Stage {
             advance(by: Self.bootstrapEnd - now)
             clearLog()
         case .spare:
-            for word in words.rest() { addBlankHost(try entry(word), origin: .join) }
+            for word in words.rest() { addBlankHost(try parseHost(word), origin: .join) }
         case .copy:
             let original = try nextHost(&words)
             addHost(try words.next(), member: original.member, record: original.record)
         case .namesake:
             let member = MemberEntry(id: try nextHost(&words).member.id.namesake)
-            addBlankHost((try words.next(), member), origin: .join)
+            addBlankHost(HostDescription(label: try words.next(), member: member), origin: .join)
         case .release: try setProtocolVersions(words.rest())
         }
     }
 
     /// Reads a host with its properties, as in `n1`, `n2:witness`, `n3:0` for a priority, or `n4:ephemeral`.
     /// A host that already exists keeps its identity.
-    func entry(_ word: String) throws(ScriptError) -> (label: String, member: MemberEntry) {
+    func parseHost(_ word: String) throws(ScriptError) -> HostDescription {
         let parts = word.split(separator: ":").map(String.init)
         guard let label = parts.first else { throw ScriptError("'\(word)' names no host") }
         var member = MemberEntry(id: host(label)?.member.id ?? NodeID(storyName: label))
@@ -48,30 +55,33 @@ extension Stage {
                 member.role = try ScriptWords.role(property)
             }
         }
-        return (label, member)
+        return HostDescription(label: label, member: member)
     }
 
     /// Reads the founders, and an optional setting such as `lease=100ms`.
     private func addFounders(_ words: [String]) throws(ScriptError) {
-        var founders: [(label: String, member: MemberEntry)] = []
+        var founders: [HostDescription] = []
         for word in words {
             if case ("lease", let value)? = ScriptWords.halves(of: word, around: "=") {
-                settings.leaseMilliseconds = UInt32(try ScriptWords.span(value).millisecondsUp)
-                settings.heartbeatMilliseconds =
-                    settings.leaseMilliseconds / Self.heartbeatsPerLease
+                setLease(try ScriptWords.span(value))
             } else {
-                founders.append(try entry(word))
+                founders.append(try parseHost(word))
             }
         }
         let list = InitialList(founders.map { InitialList.Entry(name: $0.label, addresses: []) })
         for founder in founders { addBlankHost(founder, origin: .bootstrap(list)) }
     }
 
-    private func addBlankHost(_ entry: (label: String, member: MemberEntry), origin: Origin) {
+    private func setLease(_ lease: Span) {
+        settings.leaseMilliseconds = UInt32(lease.millisecondsUp)
+        settings.heartbeatMilliseconds = settings.leaseMilliseconds / Self.heartbeatsPerLease
+    }
+
+    private func addBlankHost(_ host: HostDescription, origin: Origin) {
         addHost(
-            entry.label,
-            member: entry.member,
-            record: Record(node: entry.member.id, origin: origin)
+            host.label,
+            member: host.member,
+            record: Record(node: host.member.id, origin: origin)
         )
     }
 

@@ -24,20 +24,36 @@ enum NetworkVerb: String {
 
 /// A command for one host, whose name is followed by further words.
 enum HostVerb: String {
-    case ask, install, located, unreachable
-    case giveUp = "giveup"
-    case setDiskState = "disk"
+    case ask
+    case abandonRequests = "giveup"
     case restartWithGrace = "leave"
+    case setDiskState = "disk"
+    case installUnits = "install"
+    case reportPeerAddress = "located"
+    case reportClosedPort = "unreachable"
 }
 
 /// A command without arguments, which applies to each host that is named, or else to all.
 enum EachHostVerb: String {
-    case start, restart, crash, pause, resume, stop
-    case wipe, image, rollback, outdated
-    case reconnect
-    case held, ready, unready, idle, units
-    case letGo = "letgo"
-    case noUnits = "nounits"
+    // The daemon.
+    case start, restart, crash, pause, resume, stop, reconnect
+    case runOutdatedRelease = "outdated"
+
+    // The disk.
+    case wipe
+    case saveImage = "image"
+    case restoreImage = "rollback"
+
+    // The job.
+    case holdLeadership = "held"
+    case releaseLeadership = "letgo"
+    case addUnits = "units"
+    case removeUnits = "nounits"
+    case reportReady = "ready"
+    case reportUnready = "unready"
+    case reportIdle = "idle"
     case abortHandover = "abort"
+
+    // The host's state, written into the story.
     case members, status, record
 }

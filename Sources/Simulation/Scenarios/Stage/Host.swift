@@ -44,9 +44,10 @@ final class Host {
     /// An older image of the record, which a script can restore.
     var image: Record?
     var page = Answer.unsure
-    /// The survivors of recoveries that this cluster has outlived.
+    /// The saved `Replica.outlived`: the voters on which `electctl recover` was run although this cluster
+    /// still had a leader.
     var outlivedFile: (cluster: ClusterID?, survivors: [NodeID]) = (nil, [])
-    /// The identity that has asked to leave the cluster.
+    /// The identity under which this host has asked to leave the cluster; nil if it has not asked.
     var leavingFile: NodeID?
     /// What the job's policy has saved for the next process.
     var jobMemory: JobMemory?
@@ -56,8 +57,9 @@ final class Host {
     var hasJob: Bool?
     /// The names of its units, if the story gives them.
     var units: [Inventory.Item] = []
-    /// Whether programs hold its leadership, and whether the replica has asked them to end.
+    /// Whether programs hold its leadership.
     var isHeld = false
+    /// Whether the replica has asked those programs to end, for a hand-over.
     var isAskedToLetGo = false
     /// The latest end of a lease that those programs have read. They may need until then to end.
     var programsRunUntil = Instant.zero
@@ -82,7 +84,7 @@ final class Host {
     var slot: Slot { record.decided?.slot ?? 0 }
     var epoch: UInt64 { record.decided?.epoch ?? 0 }
 
-    /// A member according to that decree.
+    /// A member according to the newest decree on its disk.
     func member(named name: String) -> MemberEntry? { record.decided?.state.member(named: name) }
 
     /// Ends the daemon, and loses its unfinished write. The lease page stays, because it is a file.

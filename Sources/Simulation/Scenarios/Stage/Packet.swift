@@ -7,12 +7,14 @@ import Paxos
 struct Packet: CustomStringConvertible {
     let from: Host
     let to: Host
-    /// The processes at both ends when the message was sent; nil if the receiver was down.
+    /// The number of the process that has sent the message.
     let senderRun: UInt64
+    /// The number of the process for which the message was sent; nil if the receiver was down.
     let receiverRun: UInt64?
-    /// When their session began, on the receiver's clock.
+    /// When the session of the two processes began, on the receiver's clock.
     let sessionStart: Instant
     let envelope: Envelope
+    /// The true time at which the packet arrives, unless it is held back or lost.
     let arrivesAt: Instant
 
     var kind: PacketKind { PacketKind(envelope.message.body) }

@@ -3,11 +3,11 @@
 import Election
 import Paxos
 
-// The guarantees that every story checks, and the claims that a scenario adds. A violation is logged in
-// capitals, so that it stands out in the recorded lines of a story.
+// The guarantees of safety that every story checks. A violation is logged in capitals, so that it stands
+// out in the recorded lines of a story.
 
 extension Stage {
-    /// Must be called when a host's page says that it leads. No other host may lead or run the job then.
+    /// Checks that no other host leads or runs the job. Call this whenever a host's page says that it leads.
     func checkLease(of leader: Host) {
         let others = hosts.filter { $0 !== leader }
         for other in others where other.leads(now) {
@@ -21,17 +21,17 @@ extension Stage {
         }
     }
 
-    /// Each slot has one decree, and each epoch one leader.
+    /// Checks that each slot has only one decree, and each epoch only one leader.
     func check(_ event: Event, on host: Host) {
         switch event {
         case .decided(let decree):
-            if let earlier = decrees.updateValue(decree, forKey: decree.slot), earlier != decree {
+            let earlier = decrees.updateValue(decree, forKey: decree.slot)
+            if let earlier, earlier != decree {
                 report(.twoDecrees, "TWO DECREES in slot \(decree.slot)")
             }
         case .leads(let epoch):
-            if let earlier = leadersByEpoch.updateValue(host.member.id, forKey: epoch),
-                earlier != host.member.id
-            {
+            let earlier = leadersByEpoch.updateValue(host.member.id, forKey: epoch)
+            if let earlier, earlier != host.member.id {
                 report(.twoLeaders, "TWO LEADERS of epoch \(epoch)")
             }
         default: break

@@ -3,6 +3,7 @@
 // The claims of a scenario: sentences about what has happened, each with the condition that proves it.
 
 extension Stage {
+    /// Records a claim, and whether it holds at this moment.
     func claim(_ summary: String, _ holds: Bool) {
         claims.append(Claim(summary: summary, holds: holds))
     }

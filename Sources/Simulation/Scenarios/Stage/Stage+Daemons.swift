@@ -15,24 +15,24 @@ extension Stage {
         host.run = runCount
         // A starting daemon writes its record again.
         host.record.id = RecordID(host.record.id.number + 1)
-        let inheritsLease =
-            host.leads(now) && host.page.decree != nil && host.page.decree == host.record.decided
-        if !inheritsLease { host.page = .unsure }
+        let inheritedLeaseEnd = inheritableLeaseEnd(on: host)
+        if inheritedLeaseEnd == nil { host.page = .unsure }
         host.replica = Replica(seed: runCount)
         host.job = LocalJob()
-        step(
-            host,
-            .started(
-                recoveredState(
-                    of: host,
-                    inheritedLeaseEnd: inheritsLease ? host.page.validUntil : nil
-                )
-            )
-        )
+        step(host, .started(recoveredState(of: host, inheritedLeaseEnd: inheritedLeaseEnd)))
         if host.hasJob != nil { reportUnits(of: host) }
         connectToAll(host)
     }
 
+    /// A new process inherits the lease on the page if it still runs, and belongs to the decree on disk.
+    private func inheritableLeaseEnd(on host: Host) -> Instant? {
+        guard host.leads(now), let decree = host.page.decree, decree == host.record.decided else {
+            return nil
+        }
+        return host.page.validUntil
+    }
+
+    /// What a new process reads from its configuration and from the files that the last one has left.
     private func recoveredState(of host: Host, inheritedLeaseEnd: Instant?) -> Recovered {
         var recovered = Recovered(
             record: host.record,
@@ -52,6 +52,7 @@ extension Stage {
         return recovered
     }
 
+    /// Gives the replica one input, and carries out its effects. A host that is down ignores the input.
     func step(_ host: Host, _ input: Input) {
         let time = host.clock(now)
         guard let effects = host.replica?.step(input, at: time) else { return }
@@ -59,14 +60,17 @@ extension Stage {
         for effect in effects { perform(effect, on: host) }
         if host.isRestarting, host.replica?.mayRestart(at: time) == true {
             log(host, .crash, "ends for a restart")
-            return host.endProcess()
+            host.endProcess()
+            return
         }
-        followJob(on: host)
+        letJobReact(on: host)
     }
 
+    /// Saves what the real daemon keeps in files beside its record.
     private func saveFiles(of host: Host) {
         guard let replica = host.replica else { return }
-        if replica.policy.memory.epoch > 0 { host.jobMemory = replica.policy.memory }
+        let hasPolicyMemory = replica.policy.memory.epoch > 0
+        if hasPolicyMemory { host.jobMemory = replica.policy.memory }
         host.outlivedFile = (host.record.cluster, replica.outlived)
         host.leavingFile = replica.hasAskedToLeave ? host.member.id : nil
     }

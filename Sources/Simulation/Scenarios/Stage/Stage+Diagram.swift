@@ -30,6 +30,23 @@ extension Stage {
         }
     }
 
+    /// Draws an arrow. However often a message is sent, the diagram shows only its first arrival, and its
+    /// first attempt if that is lost or held back on the way to a running host.
+    func draw(_ packet: Packet, _ fate: Diagram.Fate) {
+        switch fate {
+        case .delivered, .deliveredLate:
+            let number = packet.envelope.number
+            guard drawnMessages[packet.senderRun, default: []].insert(number).inserted else {
+                return
+            }
+        case .lost, .underWay:
+            guard packet.envelope.attempt == 0, packet.receiverRun != nil else { return }
+        }
+        let label = packet.envelope.message.body.arrowLabel
+        draw(.arrow(from: packet.from.index, label: label, fate), on: packet.to)
+    }
+
+    /// The state in which the diagram shows each host now.
     var hostStates: [Diagram.HostState] {
         hosts.map { host in
             if host.replica == nil { return .down }
@@ -45,5 +62,27 @@ extension Stage {
     func draw(_ entry: Diagram.Entry, on host: Host) {
         diagram.states = hostStates
         diagram.add(entry, on: host.index, at: now - diagramStart)
+    }
+}
+
+extension Message.Body {
+    /// The label of the message's arrow. It is shorter than the description, to fit between two hosts.
+    fileprivate var arrowLabel: String {
+        switch self {
+        case .canvassReply(let reply) where reply.serves: reply.blank == nil ? "free" : "blank"
+        case .canvassReply(let reply): reply.freeIn > .zero ? "bound" : "not free"
+        case .prepare(let request): "prepare \(request.prepare.ballot)"
+        case .promise(let reply):
+            "promise \(reply.promise.ballot)"
+                + (reply.promise.accepted.map { ", has \($0.ballot)" } ?? "")
+        case .accept(let request): "accept \(request.accept.slot) by \(request.accept.ballot)"
+        case .accepted(let reply): "accepted \(reply.accepted.slot) by \(reply.accepted.ballot)"
+        case .heartbeat(let heartbeat): "heartbeat \(heartbeat.ballot)"
+        case .ack(let ack): "ack \(ack.ballot)"
+        case .decided(let decree): "decided \(decree.slot)"
+        case .refuse(let refusal) where refusal.reason == .promised: "no: \(refusal.promised)"
+        case .refuse(let refusal): "no: \(refusal.reason)"
+        default: description
+        }
     }
 }

@@ -21,11 +21,16 @@ extension Stage {
         }
     }
 
-    /// Lets the job react to a step of the replica.
-    func followJob(on host: Host) {
+    /// Lets the job react to a step of the replica: its state may change, or a hand-over may concern it.
+    func letJobReact(on host: Host) {
         if let kind = jobState(on: host), kind != host.job.state?.kind {
             updateJob(host) { $0.state = JobState(kind) }
         }
+        noteHandover(on: host)
+    }
+
+    /// Logs when the replica begins or ceases to ask the programs that hold its leadership to end.
+    private func noteHandover(on host: Host) {
         let isAsked = host.isHeld && host.replica?.handsOver == true
         guard isAsked != host.isAskedToLetGo else { return }
         host.isAskedToLetGo = isAsked
@@ -39,6 +44,7 @@ extension Stage {
         guard let hasJob = host.hasJob, let replica = host.replica else { return nil }
         let lacksService = host.job.hasJob == true && replica.placement.lacksServiceHere
         if host.isHeld || (hasJob && !lacksService) { return .running }
+        // The job is absent if only other hosts have it.
         return replica.jobExists ? .absent : JobState.Kind.none
     }
 }

@@ -16,7 +16,8 @@ extension Stage {
         }
     }
 
-    /// If a disk was copied, several hosts have the receiver's identity, and each of them gets the message.
+    /// Puts a message on the network. If a disk was copied, several hosts have the receiver's identity,
+    /// and each of them gets the message.
     func send(_ envelope: Envelope, from sender: Host) {
         for receiver in hosts where receiver.member.id == envelope.to && receiver !== sender {
             let packet = Packet(
@@ -39,7 +40,8 @@ extension Stage {
         }
     }
 
-    /// Only the process for which a message was sent could decrypt it, so no later one receives it.
+    /// Hands a packet to its receiver. The packet is lost if the receiver has restarted meanwhile, because
+    /// only the process for which it was sent could decrypt it.
     func deliver(_ packet: Packet) {
         let receiver = packet.to
         guard receiver.replica != nil, receiver.run == packet.receiverRun else {
@@ -58,7 +60,8 @@ extension Stage {
     /// Cuts all paths between hosts on different sides.
     func partition(into sides: [[String]]) {
         for side in sides {
-            for receiver in sides.filter({ $0 != side }).joined() {
+            let otherHosts = sides.filter { $0 != side }.joined()
+            for receiver in otherHosts {
                 cuts += side.map { PacketFilter(from: $0, to: receiver) }
             }
         }

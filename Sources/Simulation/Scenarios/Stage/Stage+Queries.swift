@@ -33,7 +33,7 @@ extension Stage {
         return allFollow ? leader : nil
     }
 
-    /// Whether every running host says that it is unsure, and no page names its own host as the leader.
+    /// Whether every running host says that it is unsure, and no host has a valid lease on its page.
     var areAllUnsure: Bool { hosts.allSatisfy { !$0.leads(now) && standing($0.label) == .unsure } }
 
     /// The results of the commands that were submitted to this host, in their order.
@@ -43,12 +43,18 @@ extension Stage {
         }
     }
 
-    /// The epochs in which a host has begun to lead since the preparation.
+    /// The epochs in which any host has begun to lead, apart from those in the story's preparation.
     var ledEpochs: [UInt64] {
-        events.compactMap { _, event in if case .leads(let epoch) = event { epoch } else { nil } }
+        events.compactMap { _, event in
+            guard case .leads(let epoch) = event else { return nil }
+            return epoch
+        }
     }
 
     func hasCeasedToLead(_ label: String) -> Bool {
-        events.contains { host, event in if case .ceased = event { host == label } else { false } }
+        events.contains { host, event in
+            guard case .ceased = event else { return false }
+            return host == label
+        }
     }
 }

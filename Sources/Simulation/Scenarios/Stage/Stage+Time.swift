@@ -6,6 +6,7 @@ import Paxos
 // How time passes in a story: from one arrival, sync or deadline to the next.
 
 extension Stage {
+    /// Something that happens by itself when its time has come.
     private enum Occurrence {
         /// The position of the packet in `inFlight`.
         case arrival(Int)
@@ -32,14 +33,17 @@ extension Stage {
         return true
     }
 
-    /// Lets time pass until no message is under way, and no sync except those that hang.
+    /// Lets time pass until no message and no sync is under way, apart from syncs that hang.
     func settle() {
-        if !run(until: inFlight.isEmpty && hosts.allSatisfy { syncEnd(on: $0) == .never }) {
-            log("DOES NOT SETTLE")
-        }
+        let hasSettled = run(until: isSettled)
+        if !hasSettled { log("DOES NOT SETTLE") }
     }
 
-    /// Returns false if nothing more happens until the given time.
+    private var isSettled: Bool {
+        inFlight.isEmpty && hosts.allSatisfy { syncEnd(on: $0) == .never }
+    }
+
+    /// Moves the time to the next occurrence, and handles it. Returns false if there is none until `end`.
     private func handleNextOccurrence(until end: Instant) -> Bool {
         // Of several occurrences at the same time, the first in the list wins.
         guard let next = upcomingOccurrences.min(by: { $0.time < $1.time }), next.time <= end else {

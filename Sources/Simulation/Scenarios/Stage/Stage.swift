@@ -17,18 +17,22 @@ final class Stage {
     var now = Instant.zero
     var settings = Settings()
     var limits = Limits()
-    /// How long a message and a sync take.
+    /// How long a message takes, unless the script says otherwise.
     var packetDelay = Span.milliseconds(1)
+    /// How long a sync to disk takes, unless the script says otherwise.
     var syncTime = Span.microseconds(500)
-    /// How many processes have started, and how many commands operators have submitted.
+    /// How many processes have started. A *run* is one process, and has its place in this count as its number.
     var runCount: UInt64 = 0
+    /// How many commands operators have submitted.
     var requestCount: UInt64 = 0
 
     // The network.
     var inFlight: [Packet] = []
+    /// The packets that wait until the script delivers or drops them.
     var heldBack: [Packet] = []
-    /// Which packets are held back, and which are lost.
+    /// Select the packets that are held back from now on.
     var holds: [PacketFilter] = []
+    /// Select the packets that are lost from now on.
     var cuts: [PacketFilter] = []
     /// When the newest session between each pair of runs began.
     var sessionStarts: [Set<UInt64>: Instant] = [:]

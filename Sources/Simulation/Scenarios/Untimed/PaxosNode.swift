@@ -71,22 +71,26 @@ struct PaxosNode: UntimedNode {
                 return deny(sender)
             }
             return [.send(.accepted(accepted), to: sender)]
-        case .promise(let promise):
-            guard var proposer = candidacy?.proposer, let ownValue = candidacy?.ownValue else {
-                return []
-            }
-            defer { candidacy?.proposer = proposer }
-            proposer.receive(promise, from: NodeID(storyName: sender))
-            guard promise.ballot == proposer.ballot, proposer.proposed == nil,
-                proposer.isPrepared(for: Self.slot, by: quorum)
-            else { return [] }
-            return [.broadcast(.accept(proposer.propose(ownValue, for: Self.slot, quorum: quorum)))]
+        case .promise(let promise): return countPromise(promise, from: sender)
         case .accepted(let accepted):
             candidacy?.proposer.receive(accepted, from: NodeID(storyName: sender))
             chosen = candidacy?.proposer.chosen(by: quorum) ?? chosen
             return []
         case .denied: return []
         }
+    }
+
+    /// Broadcasts the proposal when this promise completes a majority for the node's ballot.
+    private mutating func countPromise(_ promise: Promise<String>, from sender: String)
+        -> [Outgoing<Message>]
+    {
+        guard case (var proposer, let ownValue)? = candidacy else { return [] }
+        defer { candidacy?.proposer = proposer }
+        proposer.receive(promise, from: NodeID(storyName: sender))
+        let isAwaited = promise.ballot == proposer.ballot && proposer.proposed == nil
+        guard isAwaited, proposer.isPrepared(for: Self.slot, by: quorum) else { return [] }
+        let accept = proposer.propose(ownValue, for: Self.slot, quorum: quorum)
+        return [.broadcast(.accept(accept))]
     }
 
     private func deny(_ sender: String) -> [Outgoing<Message>] {

@@ -109,7 +109,7 @@ struct UntimedStage<Node: UntimedNode> {
             switch outgoing {
             case .broadcast(let message):
                 dispatch(names.map { .send(message, to: $0) }, from: sender)
-            case .send(let message, to: sender):
+            case .send(let message, let receiver) where receiver == sender:
                 // A message to the sender itself arrives at once.
                 run(on: sender) { $0.receive(message, from: sender) }
             case .send(let message, let receiver):
@@ -123,11 +123,12 @@ struct UntimedStage<Node: UntimedNode> {
         to receiver: String,
         where matches: (Node.Message) -> Bool = { _ in true }
     ) -> Packet {
-        guard
-            let index = inFlight.firstIndex(where: {
-                $0.from == sender && $0.to == receiver && matches($0.message)
-            })
-        else { preconditionFailure("no such message is under way from \(sender) to \(receiver)") }
+        let index = inFlight.firstIndex {
+            $0.from == sender && $0.to == receiver && matches($0.message)
+        }
+        guard let index else {
+            preconditionFailure("no such message is under way from \(sender) to \(receiver)")
+        }
         return inFlight.remove(at: index)
     }
 
@@ -139,6 +140,7 @@ struct UntimedStage<Node: UntimedNode> {
 
     // The diagram.
 
+    /// The diagram shows no times here, so the length of a step is arbitrary.
     private mutating func beginStep() { time = time + .milliseconds(1) }
 
     private mutating func draw(_ packet: Packet, _ fate: Diagram.Fate) {

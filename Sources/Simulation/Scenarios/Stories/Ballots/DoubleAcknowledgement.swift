@@ -3,8 +3,9 @@
 import Election
 import Paxos
 
-// Two majorities always share a voter, but this helps only if that voter remembers its promises.
-// Here two candidates ask it: in a naive protocol, in Paxos, and as a real host (R8, R9).
+// Two majorities always share a voter, but this helps only if that voter remembers its promises. Here two
+// candidates ask the same voter, n3: first in a naive protocol, then in Paxos, and last in a cluster of
+// real hosts (R8, voter guard).
 
 private let hostNames = ["n1", "n2", "n3", "n4", "n5"]
 
@@ -83,6 +84,7 @@ extension Scenario {
     }
 
     private static func electionOfHosts() -> Act {
+        // n3 becomes the leader, and the priority of n4 makes it the next candidate if a hand-over fails.
         let stage = Stage(
             "cluster n1 n2 n3 n4 n5",
             "ask n1 set n4 priority=150",
@@ -96,6 +98,7 @@ extension Scenario {
             "hold n1>n3 prepare",
             "ask n3 transfer n1"
         )
+        // The Prepare of n1 reaches n3 only after n3 has promised the ballot of n4.
         stage.run(until: stage["n3"].record.promised.owner.name == "n4")
         stage.run("unhold", "deliver")
         stage.claim("n4 leads with n3 and n5", soon: stage.leader == "n4")

@@ -3,10 +3,10 @@
 import Election
 import Paxos
 
-// Paxos needs one distinguished proposer, and the paper does not say how to get it. In the second
-// act all hosts know the order of succession from the decree. The next host in it waits until it
-// would have heard of the one before, and a voter that has just promised rejects other candidates
-// for a moment (R19).
+// Paxos makes progress only with one distinguished proposer, and the paper does not say how to choose it.
+// In the first act, two proposers keep overtaking each other. In the second, all hosts know the order of
+// succession from the decree. Each host waits long enough to hear from the candidates before it, and a
+// voter that has just promised rejects other candidates for a moment (R19, canvass).
 
 extension Scenario {
     static let duel = Scenario(
@@ -19,11 +19,12 @@ extension Scenario {
         var stage = PaxosNode.stage(["n1", "n2", "n3"])
         var proposer = (name: "n1", value: "A")
         var rival = (name: "n3", value: "B")
+        // The duel could go on forever; a few rounds show the pattern.
         let rounds = 4
         stage.run(on: proposer.name) { $0.propose(proposer.value) }
         stage.deliver(from: proposer.name, to: "n2", rival.name, where: \.isPrepare)
         for _ in 0..<rounds {
-            // The rival takes a higher ballot in the meantime.
+            // The proposer gets its majority, but the rival's higher ballot reaches n2 before the Accept.
             stage.deliver(from: "n2", to: proposer.name, where: \.isPromise)
             stage.run(on: rival.name) { $0.propose(rival.value) }
             stage.deliver(from: rival.name, to: "n2", proposer.name, where: \.isPrepare)

@@ -4,8 +4,8 @@ import Election
 import Paxos
 
 // This is the only story in which nothing goes wrong, so it is the one to read first. Note that the
-// lease does not begin with the decree, but with the first heartbeat that a majority answers (R3, R10
-// to R15).
+// lease does not begin with the decree, but with the first heartbeat that a majority answers
+// (R15, heartbeats and grants).
 
 extension Scenario {
     static let everythingWorks = Scenario(

@@ -4,7 +4,7 @@ import Election
 import Paxos
 
 // If one host may fail and messages may take any time, no protocol that is always safe can
-// guarantee to decide. The adversary delays every Accept until a higher ballot has been promised.
+// guarantee to decide. Here an adversary delays every Accept until a higher ballot has been promised.
 // This costs time and nothing else: no two values are chosen, and no host believes that it leads.
 
 extension Scenario {
@@ -18,6 +18,7 @@ extension Scenario {
         let stage = Stage("cluster n1 n2 n3")
         stage.run("crash n1", "hold *>* accept")
         var ballots: [Ballot] = []
+        // The adversary could go on forever; a few rounds show the pattern.
         let rounds = 4
         for _ in 0..<rounds {
             // The adversary holds the proposal until both hosts have promised a higher ballot.

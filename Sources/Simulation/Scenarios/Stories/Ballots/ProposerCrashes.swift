@@ -3,9 +3,10 @@
 import Election
 import Paxos
 
-// Only n3 has received the proposal of n2. One acceptance chooses nothing, but the next proposer
-// cannot know how many there were. If n3 is among the voters that promise, the next proposer must
-// propose this decree. So the dead n2 is the leader for one slot and one epoch (R13, R21).
+// The leader n1 dies, and so does the candidate n2 when only n3 has received its proposal. The next
+// proposer cannot know whether a majority has accepted that proposal. So if n3 is among the voters that
+// promise, it must propose the same decree (R13, proposing). The dead n2 is thus named as the leader for
+// one slot and one epoch, although it never leads.
 
 extension Scenario {
     static let proposerCrashes = Scenario(

@@ -3,11 +3,13 @@
 import Election
 import Paxos
 
-// The sender of the last message cannot know whether it arrived, so nothing may depend on that
-// message. Then the message before it is the last one, and so on: no number of messages makes both
-// hosts sure. (E. Akkoyunlu, K. Ekanadham and R. Huber described this first, in 1975.) A replica is
-// a value, so the argument can be executed. The story stops after each message, once when it has
-// arrived and once when it is lost. The sender has the same state in both.
+// The sender of the last message cannot know whether it arrived, so nothing may depend on that message.
+// Then the message before it is the last one, and so on: no number of messages makes both hosts sure.
+// E. Akkoyunlu, K. Ekanadham and R. Huber described this first, in 1975.
+//
+// Replicas are values that can be compared, so the story can test the argument. It plays a command up to
+// each of its first messages twice, delivering that message once and losing it once, and finds that the
+// sender has the same state in both cases.
 
 extension Scenario {
     static let twoGenerals = Scenario(
@@ -15,11 +17,14 @@ extension Scenario {
         "The last message is always in doubt: its sender cannot know whether it arrived.",
         source: "J. Gray, Notes on Data Base Operating Systems, 1978"
     ) {
+        // The argument holds for any number of messages, so the story tries only a few.
         let messageCount = 6
         let canSenderTell = (1...messageCount).contains { number in
             let afterArrival = sender(ofMessage: number, isLost: false)
             let afterLoss = sender(ofMessage: number, isLost: true)
-            return afterArrival == nil || afterArrival?.replica != afterLoss?.replica
+            // If the message was never sent, the claim must fail too.
+            guard let afterArrival else { return true }
+            return afterArrival.replica != afterLoss?.replica
         }
         let stage = Stage("cluster n1 n2", "show heartbeat ack")
         stage.run("ask n1 set n2 address=n2:9999", "advance 100ms")
@@ -36,7 +41,7 @@ extension Scenario {
         return [stage.finishAct()]
     }
 
-    /// Plays a change up to the message with this number, and returns its sender just after that.
+    /// Plays a command up to the message with this number, delivers or loses it, and returns its sender.
     private static func sender(ofMessage number: Int, isLost: Bool) -> Host? {
         let stage = Stage("cluster n1 n2", "hold *>*", "ask n1 set n2 address=n2:9999")
         for _ in 1..<number {

@@ -5,15 +5,16 @@ import Paxos
 
 // A command is done as soon as a majority has accepted its decree. Here the leader then dies before
 // any other host has learned of the decision, so the next leader must find the same decree in the
-// votes of the others (R5, R12, R13).
+// votes of the others (R12, chosen; R13, proposing).
 
 extension Scenario {
-    static let leaderFailsAfter = Scenario(
+    static let leaderFailsAfterDecision = Scenario(
         "leader-fails-right-after",
         "The leader confirms a command, and dies before another host knows of it.",
         source: "L. Lamport, Paxos Made Simple, 2001, section 2.3"
     ) {
         let stage = Stage("cluster n1 n2 n3")
+        // Any command would do; this one gives n3 another address. The cuts keep the decision secret.
         stage.run("cut n1>* decided", "cut n1>* heartbeat", "ask n1 set n3 address=n3:9999")
         stage.claim(
             "n1 has reported the change as done",

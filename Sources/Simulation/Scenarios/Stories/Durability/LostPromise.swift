@@ -5,7 +5,7 @@ import Paxos
 
 // Paxos is safe only if acceptors remember their promises. So a real host that loses its disk returns
 // as a new node, and its old identity counts as a voter that never replies. A cluster that has lost too
-// many disks therefore stops, but never decides two values (R2, R4, R20).
+// many disks therefore stops, but never decides two values (R2, identity; R4, sync before reply).
 
 extension Scenario {
     static let lostPromise = Scenario(
@@ -16,15 +16,18 @@ extension Scenario {
 
     private static func withForgetfulAcceptor() -> Act {
         var stage = PaxosNode.stage(["n1", "n2", "n3"])
+        // n2 promises the ballot of n1, whose Accept is then delayed.
         stage.run(on: "n1") { $0.propose("A") }
         stage.deliver(from: "n1", to: "n2")
         stage.deliver(from: "n2", to: "n1")
+        // n2 promises the higher ballot of n3, and accepts B.
         stage.run(on: "n3") { $0.propose("B") }
         stage.deliver(from: "n3", to: "n2")
         stage.deliver(from: "n2", to: "n3")
         stage.deliver(from: "n3", to: "n2")
         stage.deliver(from: "n2", to: "n3")
         stage.annotate("n3", .decision, "B is chosen")
+        // Without its promise to n3, n2 accepts the delayed A as well.
         stage.annotate("n2", .trouble, "forgets")
         stage.run(on: "n2") { node in
             node.acceptor = Acceptor()

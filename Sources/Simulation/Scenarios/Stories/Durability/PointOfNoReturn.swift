@@ -5,7 +5,7 @@ import Paxos
 
 // A value is chosen as soon as a majority has it on disk, whether or not any host knows that. Here all
 // replies of the acceptors are lost, and then all hosts crash. Two of them return, find the value in
-// their records, and must choose it again (R4, R12, R13).
+// their records, and must choose it again (R4, sync before reply; R13, proposing).
 
 extension Scenario {
     static let pointOfNoReturn = Scenario(
@@ -14,6 +14,7 @@ extension Scenario {
         source: "L. Lamport, Paxos Made Simple, 2001, sections 2.2 and 2.3"
     ) {
         let stage = Stage("cluster n1 n2 n3")
+        // Any command would do; this one gives n3 another address.
         stage.run("cut *>* accepted", "ask n1 set n3 address=n3:9999")
         stage.run(until: stage["n2"].record.accepted != nil && stage["n3"].record.accepted != nil)
         let chosen = stage["n2"].record.accepted?.value

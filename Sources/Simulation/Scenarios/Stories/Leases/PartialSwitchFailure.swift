@@ -3,9 +3,10 @@
 import Election
 import Paxos
 
-// On 2 November 2020 one of three etcd hosts at Cloudflare could not reach the leader. It started
-// one election after another, and the cluster was useless for hours. Here such a host sends a
-// canvass first, and a voter that has granted a lease does not serve it (R8, R19).
+// On 2 November 2020 one of three etcd hosts at Cloudflare could not reach the leader. It started one
+// election after another, and the cluster's failure disrupted service for hours. In electd, such a host
+// first asks the voters whether they would support it (R19, canvass), and a voter that has granted a
+// lease to the leader says no (R8, voter guard).
 
 extension Scenario {
     static let partialSwitchFailure = Scenario(

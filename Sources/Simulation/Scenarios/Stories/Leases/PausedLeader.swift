@@ -3,8 +3,9 @@
 import Election
 import Paxos
 
-// SIGSTOP, a stalled hypervisor or a long garbage collection pauses the leader. No message has told
-// it that its lease is over. But its answer is computed from the clock (R14, R16).
+// SIGSTOP, a stalled hypervisor or a long garbage collection pauses the leader. When it continues, no
+// message has told it yet that it was replaced. It still does not claim to lead, because it compares the
+// end of its lease with the clock for every answer (R16, no cached answer).
 
 extension Scenario {
     static let pausedLeader = Scenario(

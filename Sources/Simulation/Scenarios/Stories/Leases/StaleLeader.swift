@@ -5,7 +5,7 @@ import Paxos
 
 // In 2013 an etcd leader that had been cut off continued to answer reads, because it had not heard
 // of another leader. With a lease, there is always a gap between the last moment of the old leader
-// and the first one of the new leader (R8, R14 to R16).
+// and the first one of the new leader (R8, voter guard; R15, heartbeats and grants).
 
 /// A node that leads from its election until it hears of a later one, and answers reads meanwhile.
 private struct LeaselessNode: UntimedNode {
@@ -39,7 +39,7 @@ private struct LeaselessNode: UntimedNode {
             leads = false
             return [.send(.vote, to: sender)]
         case .vote:
-            // Its own vote and this one are two of three.
+            // With the node's own vote, one more is a majority of three.
             leads = true
             x += 1
             return [.send(.write(x), to: sender)]
@@ -91,7 +91,9 @@ extension Scenario {
         let cutTime = stage.now
         var oldLeaseEnd = Span.zero
         var newLeaseStart = Span.zero
-        while newLeaseStart == .zero, stage.now - cutTime < stage.settings.lease * 4 {
+        // A failover takes far less, so this limit only ends a story that has gone wrong.
+        let timeout = stage.settings.lease * 4
+        while newLeaseStart == .zero, stage.now - cutTime < timeout {
             stage.run("advance 1ms")
             if stage.standing("n1") == .leader { oldLeaseEnd = stage.now - cutTime }
             if stage.standing("n2") == .leader { newLeaseStart = stage.now - cutTime }

@@ -3,9 +3,9 @@
 import Election
 import Paxos
 
-// A majority of four voters is three. So four voters survive one failure, like three. While neither
-// side has a majority, the hosts repeat their canvass, which writes nothing, and take no ballot
-// (R12, R14, R19).
+// A majority of four voters is three, so four voters survive only one failure, just as three do. While
+// neither side has a majority, the hosts keep asking each other for support (R19, canvass). They take no
+// ballot, and therefore write nothing to disk.
 
 extension Scenario {
     static let twoAndTwo = Scenario(

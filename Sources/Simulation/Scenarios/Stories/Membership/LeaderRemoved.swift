@@ -3,8 +3,9 @@
 import Election
 import Paxos
 
-// The old voters, with the old leader, choose the decree that names the successor. The old leader
-// sends this decree until a majority of the new voters has it on disk (R21, R22).
+// A leader can remove itself from the cluster, but must not take the news with it. The old voters choose
+// a decree that names its successor (R21, successor). The old leader then stays, and keeps sending this
+// decree, until a majority of the new voters has it on disk (R22, leaving).
 
 extension Scenario {
     static let leaderRemoved = Scenario(

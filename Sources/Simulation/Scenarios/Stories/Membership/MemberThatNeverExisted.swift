@@ -3,9 +3,9 @@
 import Election
 import Paxos
 
-// An operator adds a fourth member and mistypes its address. In some systems it counts at once.
-// Then the quorum is three of four, only two hosts are up, and not even the removal of the fourth
-// one can be decided. In electd a host that has never joined is not a member.
+// While one of three hosts is down, an operator adds a fourth and mistypes its address. In some systems
+// the new member votes at once. The quorum is then three of four, but only two hosts are up, so not even
+// the removal of the fourth can be decided. In electd, a host becomes a member only when it joins.
 
 extension Scenario {
     static let memberThatNeverExisted = Scenario(

@@ -25,7 +25,10 @@ private struct FirstComeVoter: UntimedNode {
     var votes: [String: String] = [:]
 
     var knowsMajority: Bool {
-        votes.values.contains { value in votes.values.count { $0 == value } > Self.names.count / 2 }
+        votes.values.contains { value in
+            let voteCount = votes.values.count { $0 == value }
+            return voteCount > Self.names.count / 2
+        }
     }
 
     mutating func receive(_ message: Message, from sender: String) -> [Outgoing<Message>] {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This is Paxos without promises. Between the query and the proposal of one proposer, another
-// one may ask and propose as well. With ballots the acceptors would reject the older proposal.
+// This is Paxos without promises. Between the query and the proposal of one proposer, a second proposer
+// may ask and propose as well. With ballots, the acceptors would reject the older proposal.
 
 /// A node that asks a majority for a value before it proposes, and accepts every proposal.
 private struct BallotlessNode: UntimedNode {
@@ -59,16 +59,19 @@ extension Scenario {
         var stage = UntimedStage(BallotlessNode.names) {
             BallotlessNode(ownValue: $0 == "n1" ? "A" : "B")
         }
+        // Both proposers ask n2, hear that it has no value, and propose their own.
         stage.send(.query, from: "n1")
         stage.send(.query, from: "n3")
         stage.deliver(from: "n1", to: "n2")
         stage.deliver(from: "n3", to: "n2")
         stage.deliver(from: "n2", to: "n1", "n3")
+        // n3 receives the query of n1, but not its proposal. n2 accepts A.
         stage.deliver(from: "n1", to: "n3")
         stage.lose(from: "n1", to: "n3")
         stage.deliver(from: "n1", to: "n2")
         stage.deliver(from: "n2", to: "n1")
         stage.annotate("n1", .trouble, "A is chosen")
+        // Likewise n1 receives only the query of n3. n2 now accepts B as well.
         stage.deliver(from: "n3", to: "n1")
         stage.lose(from: "n3", to: "n1")
         stage.deliver(from: "n3", to: "n2", late: true)

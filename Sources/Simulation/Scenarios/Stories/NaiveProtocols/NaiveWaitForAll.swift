@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Waiting until all hosts agree is safe, but stops forever when one host dies, because the others
-// cannot tell a dead host from a slow one. With more hosts it stops more often.
+// cannot tell a dead host from a slow one. The more hosts there are, the more often one is down.
 
 /// A node that decides only when every node has agreed.
-private struct Unanimous: UntimedNode {
+private struct UnanimousNode: UntimedNode {
     enum Message: String, CustomStringConvertible {
         case propose = "propose A"
         case agree = "yes to A"
@@ -37,7 +37,7 @@ extension Scenario {
         "A naive protocol: wait until all have agreed. One host dies, and all wait forever.",
         source: "J. Gray, Notes on Data Base Operating Systems, 1978"
     ) {
-        var stage = UntimedStage(Unanimous.names) { _ in Unanimous() }
+        var stage = UntimedStage(UnanimousNode.names) { _ in UnanimousNode() }
         stage.send(.propose, from: "n1")
         stage.deliver(from: "n1", to: "n2")
         stage.crash("n3")
