@@ -39,13 +39,15 @@ struct Electsim: ParsableCommand {
         }
     }
 
-    /// The kernel drops the signals that the first process of a container does not handle.
+    /// Lets Ctrl-C and `docker stop` end the program when it is the first process of a container. The kernel
+    /// drops the signals that such a process does not handle.
     private static func exitOnSignalsInContainer() {
         guard getpid() == 1 else { return }
         for number in [SIGTERM, SIGINT] {
             signal(number) { received in
-                let statusOfSignalZero: Int32 = 128
-                Glibc._exit(statusOfSignalZero + received)
+                // By the convention of shells, the status is 128 plus the number of the signal.
+                let signalStatusBase: Int32 = 128
+                Glibc._exit(signalStatusBase + received)
             }
         }
     }

@@ -46,7 +46,11 @@ struct ExploreCommand: ParsableCommand {
     func run() throws {
         TrapReporter.install()
         printLine(row("world", Self.columns.map(\.title)))
-        let failureCount = explorations.count { !explore($0) }
+        var failureCount = 0
+        for exploration in explorations {
+            let holds = explore(exploration)
+            if !holds { failureCount += 1 }
+        }
         printLine(failureCount == 0 ? "PASSED" : "FAILED")
         if failureCount > 0 { throw ExitCode.failure }
     }
@@ -62,9 +66,10 @@ struct ExploreCommand: ParsableCommand {
                 "  depth \(level.depth): \(level.totalStates) states, \(level.newStates) of this depth"
             )
         }
-        let seconds = (stopwatch.seconds * 10).rounded() / 10
+        let secondsToOneDecimal = (stopwatch.seconds * 10).rounded() / 10
         let cells = [
-            "\(result.states)", "\(result.transitions)", "\(result.depth)", "\(seconds)",
+            "\(result.states)", "\(result.transitions)", "\(result.depth)",
+            "\(secondsToOneDecimal)",
             "\(stopwatch.ratePerSecond(of: result.states))",
         ]
         printLine(row(exploration.name, cells) + "  " + Self.verdict(on: result))
@@ -91,7 +96,7 @@ struct ExploreCommand: ParsableCommand {
         }
     }
 
-    /// Writes a small probability with one digit, such as `3e-9`.
+    /// Writes a small probability with one digit, such as `3e-9`, or `never` if it is negligible.
     private static func text(ofChance chance: Double) -> String {
         let negligibleExponent = 20
         var mantissa = chance

@@ -3,7 +3,7 @@
 import ArgumentParser
 import Simulator
 
-/// `electsim replay`: runs one seed, and can show its trace, translate it for TLC, and save its plan.
+/// `electsim replay`: runs one seed. It can also show the trace, translate it into TLA+, and save the plan.
 struct ReplayCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "replay",
@@ -56,8 +56,13 @@ struct ReplayCommand: ParsableCommand {
             trace: trace ? { printLine($0.description) } : nil
         )
         if let tla, let tlaWriter { try Self.writeModule(of: tlaWriter, to: tla) }
+        try printOutcome(of: run)
+    }
+
+    /// Throws if the run has broken a property, so that the exit status says so.
+    private func printOutcome(of run: Run) throws {
         if let violation = run.violation {
-            if !trace { printLine(plan.traceTail().joined(separator: "\n")) }
+            if !trace { printLine(run.plan.traceTail().joined(separator: "\n")) }
             printLine("\nhash \(run.hashText)")
             printLine("FAILED \(violation)")
             throw ExitCode.failure
@@ -66,7 +71,7 @@ struct ReplayCommand: ParsableCommand {
         printLine("PASSED")
     }
 
-    /// TLC demands that a module has the name of its file.
+    /// Writes the trace as a TLA+ module. The model checker TLC requires a module to be named like its file.
     private static func writeModule(of writer: TLATraceWriter, to path: String) throws {
         let name = path.split(separator: "/").last?.dropLast(tlaSuffix.count) ?? ""
         guard let module = writer.module(named: String(name)) else {

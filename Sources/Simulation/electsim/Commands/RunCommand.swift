@@ -32,7 +32,8 @@ struct RunCommand: ParsableCommand {
     @Flag(help: "Count the seeds that reach each rare situation; fail if one is never reached.")
     var situations = false
 
-    /// With `-j`, each worker gets these two, and runs the seeds that leave its index as the remainder.
+    /// With `-j`, the command starts a copy of itself for each core, and passes these hidden options. A
+    /// worker runs each seed whose remainder after division by `workerCount` is its `workerIndex`.
     @Option(help: .hidden)
     var workerIndex: UInt64?
 
@@ -83,17 +84,24 @@ struct RunCommand: ParsableCommand {
             try runSeeds(reportingTo: handle)
             return (tally, trapCount: 0)
         }
+        let expectedCount = runWorkers(reportingTo: handle)
+        return (tally, trapCount: expectedCount - finishedCount)
+    }
+
+    /// Starts a worker for each core, and waits for them. Returns how many should have finished.
+    private func runWorkers(reportingTo report: (WorkerMessage) -> Void) -> Int {
         let coreCount = max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN)))
         let arguments = CommandLine.arguments.dropFirst() + ["--worker-count", "\(coreCount)"]
         let workers = (0..<coreCount).compactMap {
             Worker(arguments: arguments + ["--worker-index", "\($0)"])
         }
-        Worker.receiveAll(from: workers, handle)
-        return (tally, trapCount: coreCount - finishedCount)
+        Worker.receiveAll(from: workers, report)
+        return coreCount
     }
 
     private func runSeeds(reportingTo report: (WorkerMessage) -> Void) throws {
-        for seed in range.seeds where seed % workerCount == workerIndex ?? 0 {
+        let ownRemainder = workerIndex ?? 0
+        for seed in range.seeds where seed % workerCount == ownRemainder {
             let plan = try world.plan(seed: seed)
             TrapReporter.setCommand(plan.command())
             let run = Run(plan)
@@ -108,7 +116,7 @@ struct RunCommand: ParsableCommand {
     }
 
     private static func listLine(for run: Run) -> String {
-        // The guide documents -1 for a world that did not have to agree.
+        // The time is -1 if the hosts did not have to agree, as docs/simulator.adoc says.
         let electionTime = run.electionTime?.nanoseconds ?? -1
         return
             "\(run.plan.seed) \(run.hashText) \(run.eventCount) \(run.decreeCount) \(electionTime)"

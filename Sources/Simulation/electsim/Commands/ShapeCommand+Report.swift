@@ -9,6 +9,7 @@ import Simulator
 extension ShapeCommand {
     private static let headingWidth = 17
 
+    /// Prints how long a failover takes, and how much of the time the cluster has no leader.
     func report(_ failovers: ClusterShape.FailoverOutcome) {
         if spareVoters > 0 {
             printRow(
@@ -20,10 +21,11 @@ extension ShapeCommand {
             printRow("failover", "none: \(members) voters have none to spare")
         }
         let percent = Double(failovers.leaderlessPPM) / Self.ppmPerPercent
-        let rounded = (percent * 100).rounded() / 100
-        printRow("without a leader", "\(rounded) % of the time in which all hosts run")
+        let percentToTwoDecimals = (percent * 100).rounded() / 100
+        printRow("without a leader", "\(percentToTwoDecimals) % of the time in which all hosts run")
     }
 
+    /// Prints how often the job was ended while it was watched.
     func report(_ job: ClusterShape.JobOutcome) {
         let outages = job.outageCount > 0 ? " with \(job.outageCount) silences" : ""
         printRow(
@@ -33,6 +35,7 @@ extension ShapeCommand {
         )
     }
 
+    /// Prints how long a network outage may last before it ends the job.
     func reportMargin(of shape: ClusterShape) {
         let margin = shape.margin
         printRow(
@@ -57,7 +60,7 @@ extension ShapeCommand {
         printLine(heading.leftAligned(width: Self.headingWidth) + value)
     }
 
-    /// Rounds down to whole milliseconds, or to two decimals for a short time.
+    /// Writes a time in whole milliseconds, or with two decimals if it is short. It rounds down.
     private func text(_ span: Span?) -> String {
         guard let span else { return "never" }
         let precision: Span = span < .milliseconds(10) ? .microseconds(10) : .milliseconds(1)

@@ -18,6 +18,7 @@ struct ShapeCommand: ParsableCommand {
     )
 
     static let ppmPerPercent = 10_000.0
+    private static let lossPercents = 0.0...90.0
 
     @Option(help: "How many voters there are, 1 to 15.")
     var members = 3
@@ -55,14 +56,9 @@ struct ShapeCommand: ParsableCommand {
     /// How many voters can fail while a majority is left.
     var spareVoters: Int { (members - 1) / 2 }
 
+    /// The limits of the lease and the heartbeat are those of electd's own settings. The other upper limits
+    /// are merely generous.
     func validate() throws {
-        func require<Value: Comparable>(
-            _ value: Value,
-            in range: ClosedRange<Value>,
-            _ message: String
-        ) throws {
-            if !range.contains(value) { throw ValidationError(message) }
-        }
         try require(
             members,
             in: 1...Plan.founderCountMax,
@@ -100,6 +96,14 @@ struct ShapeCommand: ParsableCommand {
         try require(failures, in: 1...10_000, "--failures must be from 1 to 10000")
     }
 
+    private func require<Value: Comparable>(
+        _ value: Value,
+        in range: ClosedRange<Value>,
+        _ message: String
+    ) throws {
+        if !range.contains(value) { throw ValidationError(message) }
+    }
+
     func run() throws {
         TrapReporter.install()
         var shape = ClusterShape(
@@ -130,7 +134,7 @@ struct ShapeCommand: ParsableCommand {
     /// Reads a share such as `2%` or `0.5%`, and returns it in parts per million.
     @Sendable private static func parsePPM(_ text: String) throws -> Int {
         let number = text.hasSuffix("%") ? String(text.dropLast()) : text
-        guard let percent = Double(number), (0...90).contains(percent) else {
+        guard let percent = Double(number), lossPercents.contains(percent) else {
             throw ValidationError(
                 "cannot read '\(text)' as a share of packets: write 0% to 90%, as in 0.5%"
             )

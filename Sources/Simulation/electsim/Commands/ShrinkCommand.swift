@@ -39,7 +39,7 @@ struct ShrinkCommand: ParsableCommand {
         printLine("  repeat with: \(plan.command()) --trace")
     }
 
-    /// Returns nil if the world passes.
+    /// Returns the shrinker once it has done its work, or nil if the original world breaks no property.
     private func shrink(_ original: Plan) -> Shrinker? {
         // A trap would end this process, so a world that traps needs a process for each attempt.
         let needsIsolation = IsolatedRun(original).hasTrapped

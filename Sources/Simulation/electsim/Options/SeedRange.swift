@@ -8,9 +8,12 @@ struct SeedRange: ExpressibleByArgument {
 
     init?(argument: String) {
         let ends = argument.split(separator: ".")
-        guard ends.count <= 2, let first = ends.first.flatMap({ UInt64($0) }),
-            let last = ends.last.flatMap({ UInt64($0) }), first <= last
-        else { return nil }
+        guard ends.count <= 2, let firstText = ends.first, let lastText = ends.last else {
+            return nil
+        }
+        guard let first = UInt64(firstText), let last = UInt64(lastText), first <= last else {
+            return nil
+        }
         seeds = first...last
     }
 }

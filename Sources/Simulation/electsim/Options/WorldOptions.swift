@@ -7,6 +7,7 @@ package import Simulator
 
 /// The options that turn a seed into a plan, which `run`, `replay` and `shrink` share.
 struct WorldOptions: ParsableArguments {
+    /// Far more than any saved plan needs, so that a wrong path does not fill the memory.
     private static let planFileLengthMax = 64 * 1024
 
     @Option(help: "Hosts that found the cluster; each seed chooses by default.")
@@ -61,6 +62,7 @@ struct WorldOptions: ParsableArguments {
         }
     }
 
+    /// Draws the plan from the seed, or reads a saved plan and applies the other options to it.
     func plan(seed: UInt64) throws -> Plan {
         guard let planPath else {
             return Plan(

@@ -5,10 +5,11 @@ import Simulator
 // How a failing world is shown to the user.
 
 extension Plan {
+    /// How many lines of the trace a report shows; about a screenful.
     private static let tailLength = 50
 
-    /// Runs the world again, and returns the last lines of its trace. The first run makes no text,
-    /// because most worlds pass.
+    /// Runs the world again, and returns the last lines of its trace. The first run has recorded no
+    /// trace, because most worlds pass and would not need one.
     func traceTail() -> [String] {
         var tail: [String] = []
         _ = Run(self) { line in

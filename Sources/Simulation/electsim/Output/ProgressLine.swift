@@ -21,7 +21,7 @@ struct ProgressLine {
         printError(Self.eraseLine + text())
     }
 
-    /// Must be called before any other output.
+    /// Erases the line. Call this before printing anything else, which would otherwise continue the line.
     func clear() {
         if isTerminal { printError(Self.eraseLine) }
     }

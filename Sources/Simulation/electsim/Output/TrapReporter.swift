@@ -2,11 +2,12 @@
 
 import Glibc
 
-/// Prints the command that repeats a run if that run traps, which a failed assertion does.
+/// Tells the user how to repeat a run that has crashed the program, for example with a failed assertion.
 enum TrapReporter {
     /// Prepared in advance, because a signal handler must not allocate.
     nonisolated(unsafe) private static var report: [UInt8] = []
 
+    /// Handles the signals that a trap or a crash raises, by printing the report and exiting.
     static func install() {
         for number in [SIGILL, SIGTRAP, SIGSEGV, SIGABRT, SIGFPE] {
             signal(number) { _ in
@@ -18,7 +19,7 @@ enum TrapReporter {
         unsafe report = []
     }
 
-    /// Must be called before each run.
+    /// Sets the command that repeats the next run. Call this before each run.
     static func setCommand(_ command: String) {
         unsafe report = Array("TRAPPED; repeat with: \(command)\n".utf8)
     }

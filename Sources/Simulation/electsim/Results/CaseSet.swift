@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A set of the cases of an enum, with one bit for each case.
+/// A set of the cases of an enum, with one bit for each case. Unlike `Set`, it contains no reference, so it
+/// can be a part of a `RunSummary`.
 struct CaseSet<Case: CaseIterable & Hashable>: BitwiseCopyable {
     private var bits: UInt64 = 0
 
@@ -12,6 +13,8 @@ struct CaseSet<Case: CaseIterable & Hashable>: BitwiseCopyable {
     }
 
     var cases: [Case] {
-        Case.allCases.enumerated().filter { bits & (1 << $0.offset) != 0 }.map(\.element)
+        Case.allCases.enumerated().compactMap { position, candidate in
+            bits & (1 << position) != 0 ? candidate : nil
+        }
     }
 }

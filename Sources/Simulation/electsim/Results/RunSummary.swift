@@ -9,13 +9,16 @@ struct RunSummary: BitwiseCopyable {
     let seed: UInt64
     let hash: UInt64
     let hasFailed: Bool
+    /// Whether the faults left the cluster in a state in which it did not have to make progress.
     let isExcused: Bool
     let eventCount: Int
     let stepCount: Int
     let decreeCount: Int
     let jobRestartCount: Int
     let longestOutageMilliseconds: Int
+    /// How much of the permitted time the election after the faults took; nil if `Run` has no such time.
     let electionPercentOfBound: Int?
+    /// How long a failover took, in relation to the lease; nil if `Run` has no such time.
     let failoverPercentOfLease: Int?
     let situations: CaseSet<Situation>
     let excuses: CaseSet<Excuse>

@@ -76,6 +76,7 @@ struct Tally {
     }
 
     private var outageLines: [String] {
+        // Of equally long outages the one with the highest seed is named, whatever the order of the runs.
         guard let longest = outages.max(by: { $0 < $1 }) else { return [] }
         let times = outages.map(\.milliseconds)
         return [
@@ -87,8 +88,8 @@ struct Tally {
 
     private var failoverLines: [String] {
         guard !failoverPercentsOfLease.isEmpty else { return [] }
-        func leases(atPercentile rank: Int) -> String {
-            let percent = failoverPercentsOfLease.percentile(rank)
+        func leases(atPercentile percentile: Int) -> String {
+            let percent = failoverPercentsOfLease.percentile(percentile)
             let decimals = "\(percent % 100)".rightAligned(width: 2, filler: "0")
             return "\(percent / 100).\(decimals) leases"
         }
@@ -113,7 +114,7 @@ struct Tally {
 extension [Int] {
     /// The percentile by the nearest rank. The array must not be empty.
     fileprivate func percentile(_ percent: Int) -> Int {
-        let rank = (count * percent + 99) / 100
+        let rank = (count * percent + 99) / 100  // Rounds up.
         return sorted()[rank - 1]
     }
 }

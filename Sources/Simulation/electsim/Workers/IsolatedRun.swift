@@ -5,6 +5,7 @@ import Simulator
 /// A run in a process of its own, so that its trace survives even if a failed assertion ends that process.
 struct IsolatedRun {
     private(set) var trace: [TraceLine] = []
+    /// True unless the worker reports that it has finished.
     private(set) var hasTrapped = true
 
     /// Starts `electsim replay` as a worker, and waits for it.

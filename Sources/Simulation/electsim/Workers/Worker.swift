@@ -4,7 +4,7 @@ import Glibc
 import Linux
 
 /// This program in a child process, which sends `WorkerMessage`s through a pipe. Workers let a command
-/// use all cores, and survive a trap.
+/// use all cores, and let it continue when a run traps.
 final class Worker {
     private static let readLength = 64 * 1024
 
@@ -29,10 +29,8 @@ final class Worker {
         while !running.isEmpty {
             var requests = running.map { pollfd(fd: $0.pipe, events: Int16(POLLIN), revents: 0) }
             let noTimeout: Int32 = -1
-            guard unsafe poll(&requests, nfds_t(requests.count), noTimeout) >= 0 || errno == EINTR
-            else {
-                break
-            }
+            let readyCount = unsafe poll(&requests, nfds_t(requests.count), noTimeout)
+            if readyCount < 0, errno != EINTR { break }
             for (worker, request) in zip(running, requests) where request.revents != 0 {
                 worker.receive(handle)
             }
@@ -41,11 +39,13 @@ final class Worker {
         for worker in workers { worker.waitForExit() }
     }
 
+    /// Reads once from the pipe, and hands over the messages that are now complete.
     private func receive(_ handle: (WorkerMessage) -> Void) {
         var buffer = [UInt8](repeating: 0, count: Self.readLength)
         let count = unsafe read(pipe, &buffer, buffer.count)
         guard count > 0 else {
-            isRunning = count < 0 && errno == EINTR
+            let wasInterrupted = count < 0 && errno == EINTR
+            if !wasInterrupted { isRunning = false }
             return
         }
         var bytes = (unreadBytes + buffer[..<count])[...]

@@ -6,7 +6,7 @@ import Simulator
 /// What a `Worker` tells its parent.
 ///
 /// Both ends of the pipe are the same executable, so a value without references can travel as the bytes
-/// that it has in memory. A message is such a header, followed by its text in UTF-8.
+/// that it has in memory. A message is a `Header` in that form, followed by its text in UTF-8.
 enum WorkerMessage {
     /// Text that the parent is to print.
     case output(String)
@@ -27,7 +27,7 @@ enum WorkerMessage {
         let textLength: Int
     }
 
-    /// Writes the message to standard output, and flushes it at once, because a trap may follow.
+    /// Writes the message to standard output without buffering, because a trap may follow.
     func sendToParent() {
         let (kind, text): (Header.Kind, String) =
             switch self {
@@ -37,7 +37,8 @@ enum WorkerMessage {
             case .finished: (.finished, "")
             }
         let header = Header(kind: kind, textLength: text.utf8.count)
-        var bytes = unsafe withUnsafeBytes(of: header) { unsafe Array($0) } + text.utf8
+        var bytes = unsafe withUnsafeBytes(of: header) { unsafe Array($0) }
+        bytes += text.utf8
         while !bytes.isEmpty {
             let count = unsafe write(STDOUT_FILENO, bytes, bytes.count)
             guard count >= 0 || errno == EINTR else { exit(EXIT_FAILURE) }
