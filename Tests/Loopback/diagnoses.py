@@ -246,8 +246,17 @@ def dying_hosts():
         eventually("the journal", lambda: "failover is paused" in db3.journal)
         command(db3, "resume")
         assert db3.journal.count("failover is paused") == 1
+        epoch = db3.page().epoch
         db2.kill()
         check(cluster, "two of three hosts are lost")
+        status = db3.status()
+        assert (status["role"], status["cause"]) == ("unsure", "no_quorum") and status["epoch"] >= epoch, status
+        reason = "no quorum on this host: db1, db2 do not answer; the others may still have"
+        assert status["text"].startswith(reason), status
+        assert reason.replace("; ", "\nNote     ") in does(db3, "status", status=4)
+        does(db3, "members")
+        does(db3, "history")
+        does(db3, "remove", "db2", status=4)
 
 
 @pytest.mark.case

@@ -32,24 +32,6 @@ extension ProcessTests {
             return (ended.status, ended.text)
         }
 
-        @Test("without a majority the state can be read, and the status says what is missing")
-        func quorumLost() throws {
-            let cluster = try Cluster(lease: .short)
-            let (survivor, _, old) = try loseMajority(cluster)
-            let status = try survivor.wait("no quorum") { $0.cause == "no_quorum" }
-            #expect(status.answer.role == .unsure)
-            #expect(status.answer.epoch >= old.epoch)
-            let start = "no quorum on this host: n2, n3 do not answer; the others may still have"
-            #expect(status.text.hasPrefix(start), "\(status.text)")
-            let page = try survivor.run("electctl", ["status"])
-            let lines = start.replacing("; ", with: "\nNote     ")
-            #expect(page.status == 4 && page.text.contains(lines), "\(page.text)")
-            #expect(try survivor.run("electctl", ["members"]).status == 0)
-            #expect(try survivor.run("electctl", ["history"]).status == 0)
-            let refused = try survivor.run("electctl", ["remove", "n2"])
-            #expect(refused.status == 4, "\(refused.text)")
-        }
-
         @Test("one survivor starts a new cluster, the others follow, and all settings are kept")
         func othersFollowSurvivor() throws {
             let cluster = try Cluster(lease: .expiring)
