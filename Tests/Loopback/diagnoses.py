@@ -109,11 +109,16 @@ def a_new_cluster_with_a_cron_job():
         db1, db2, db3 = cluster.hosts
         cluster.prepare()
         db1.start()
+        await_line(db1, "waiting for db2, db3, to create the cluster together")
         db2.start()
         check(cluster, "a host has not started since init")
+        assert db1.status()["cause"] == "genesis"
+        said = does(db1, "doctor", "--json", status=1)
+        assert '"word":"no-leader","fault":true,' in said, said
+        assert 'waiting for db3, to create the cluster together",' in said, said
         db3.start()
         lead_on_db1(cluster)
-        check(cluster, "healthy, without a job")
+        assert "\nleader         db1" in check(cluster, "healthy, without a job")
         for _ in range(2):
             with started(db1, "run", "--no-wait", "cat") as run:
                 await_line(db2, "the job runs on db1 (a one-off run)")

@@ -55,27 +55,6 @@ extension ProcessTests {
         }
 
         @Test(
-            "for a founder that waits for another one, the doctor says that there is no leader, and why"
-        )
-        func waiting() throws {
-            let cluster = try Cluster()
-            try cluster.prepare()
-            let host = cluster.hosts[0]
-            try host.start()
-            _ = try host.wait("the cause genesis") { $0.cause == "genesis" }
-            let (status, text) = try doctor(host, ["--json"])
-            #expect(status == 1, "\(text)")
-            #expect(text.contains(#""word":"no-leader","fault":true,"#), "\(text)")
-            #expect(
-                text.contains("waiting for n2, n3, to create the cluster together\","),
-                "\(text)"
-            )
-            for host in cluster.hosts.dropFirst() { try host.start() }
-            _ = try cluster.agreed()
-            #expect(try doctor(host).1.contains("\nleader         n"))
-        }
-
-        @Test(
             "without a daemon the doctor checks state, socket and disk, and exits with 69"
         )
         func down() throws {
