@@ -390,6 +390,9 @@ def members_and_status():
     db1.does("electctl set down-after=7s")
     db1.does("electctl drain db2 && electctl add db4 --role observer")
     db3.stop()
+    status, said = db1.run("electctl doctor --json")
+    assert status == 1 and '"word":"way-silent","fault":true,' in said, said
+    assert '"sentence":"db3 does not answer this host"' in said, said
     eventually("db3 is down", lambda: "down" in db1.run("electctl members")[1])
     expect_fit(text("electctl.1", "  MEMBER "), db1.does("electctl members"))
     db1.does("electctl undrain db2 && electctl remove db4")

@@ -11,8 +11,8 @@ extension ProcessTests {
     /// `electctl doctor` in a real cluster, with and without faults.
     @Suite("the doctor", .serialized)
     struct Doctor {
-        private func doctor(_ host: Host, _ more: [String] = []) throws -> (Int32, String) {
-            let done = try host.run("electctl", ["doctor", "--config", host.configuration] + more)
+        private func doctor(_ host: Host) throws -> (Int32, String) {
+            let done = try host.run("electctl", ["doctor", "--config", host.configuration])
             return (done.status, done.text)
         }
 
@@ -40,18 +40,6 @@ extension ProcessTests {
                     ["n2", "n3"], ["n1", "n3"], ["n1", "n2"],
                 ]
             )
-        }
-
-        @Test("a missing member is named, also in the JSON output")
-        func silent() throws {
-            let cluster = try Cluster()
-            let leader = try cluster.startAll().leader
-            let follower = try #require(cluster.hosts.first { $0.name != leader })
-            try follower.crash()
-            let (status, text) = try doctor(try cluster[leader ?? ""], ["--json"])
-            #expect(status == 1, "\(text)")
-            #expect(text.contains(#""word":"way-silent","fault":true,"#), "\(text)")
-            #expect(text.contains(#""sentence":"\#(follower.name) does not answer this host""#))
         }
 
         @Test(
