@@ -207,15 +207,25 @@ def a_lost_disk():
         cluster.start()
         db1, db2, db3 = lead_on_db1(cluster)
         program(stack, db1)
+        epoch = db1.page().epoch
         db3.send(signal.SIGTERM)
-        db3.ended()
+        assert db3.ended() == 0
         check(cluster, "a standby was stopped")
+        assert db1.page().epoch == epoch
         shutil.rmtree(db3.state)
         db3.configuration.write_text(f"{db3.configuration.read_text()}[Cluster]\nJoin={db1.endpoint}\n")
         db3.start()
         assert "firewall" not in check(cluster, "a standby has lost its disk")
+        assert "db3 asks to join" in db1.status()["text"]
         command(db2, "replace db3 --by db3")
         await_line(db3, "the job runs on db1")
+
+        def replacements():
+            entries = map(json.loads, does(db1, "history", "--json").splitlines())
+            return [entry["change"] for entry in entries if entry["cause"] == "replaced"]
+
+        assert "db3 has a new identity" in eventually("the history has the replacement", replacements)[0]
+        assert db1.page().epoch == epoch
 
 
 @pytest.mark.case

@@ -137,18 +137,6 @@ extension ProcessTests {
             #expect(fields.validUntil == 0)
         }
 
-        @Test("a follower that gets SIGTERM exits with 0 and changes nothing")
-        func followerStops() throws {
-            let cluster = try Cluster()
-            let old = try cluster.startAll()
-            let follower = try #require(cluster.hosts.first { $0.name != old.leader })
-            follower.program?.send(SIGTERM)
-            #expect(try follower.program?.waitForEnd() == 0)
-            let leader = try cluster[old.leader ?? ""].leader()
-            #expect(leader.role == .leader)
-            #expect(leader.epoch == old.epoch)
-        }
-
         @Test("leadership is transferred to the requested host")
         func transfer() throws {
             let cluster = try Cluster()

@@ -156,29 +156,5 @@ extension ProcessTests {
             )
             #expect(try n1.leader().epoch == first.epoch)
         }
-
-        @Test("a host that lost its disk comes back with its name and a new identity")
-        func lostDisk() throws {
-            let cluster = try Cluster(lease: .expiring)
-            let first = try cluster.startAll()
-            let leader = try cluster[first.leader ?? ""]
-            let lost = try #require(cluster.hosts.first { $0.name != first.leader })
-            #expect(try leader.run("electctl", ["set", "down-after=2s"]).status == 0)
-            try lost.crash()
-            try FileManager.default.removeItem(atPath: lost.state)
-            try lost.join(leader)
-            var electd = try Electd(socket: leader.socket)
-            try leader.wait("the host without its disk") { status in
-                status.text.contains("\(lost.name) asks to join")
-            }
-            let replace = ["replace", lost.name, "--by", lost.name]
-            #expect(try leader.run("electctl", replace).status == 0)
-            let replaced = try eventually("the history has the replacement") {
-                try electd.history().first { $0.cause == "replaced" }
-            }
-            #expect(replaced.change.contains("\(lost.name) has a new identity"))
-            #expect(try lost.waitForLeader().leader == leader.name)
-            #expect(try leader.leader().epoch == first.epoch)
-        }
     }
 }
