@@ -236,12 +236,20 @@ def silence_is_explained():
         old = run(first, "create prod").stdout
         reinstall(first)
         new = set_up(first, "create prod").stdout
+        epoch = first.status()["epoch"]
         run(second, "join", old)
         start(second)
         said = run(second, "join --timeout 6s", old, 124).stderr
         notice = f"electctl: waiting for the cluster: no member answers at {first.endpoint}: a firewall"
         assert said.startswith(notice), said
         assert "the token is out of date" in said and not second.status()["cluster_id"]
+        eventually("n1 logs it", lambda: "its sender has another cluster key than this host" in first.journal)
+        advice = (
+            f"no host answers at {first.endpoint} (Join=): start electd there, check the address, let UDP through to "
+            "that port and back, or run 'electctl join' with the current token of that cluster"
+        )
+        eventually("n2 logs it", lambda: advice in second.journal)
+        assert first.status()["epoch"] == epoch
         refused(second, "join", new, "stop it, and repeat this command")
         second.kill()
         set_up(second, "join", new)

@@ -134,27 +134,5 @@ extension ProcessTests {
                 status.members.contains { $0.addresses.contains(where: places.contains) }
             }
         }
-
-        @Test("a host with another key gets no reply, and reports the likely reason itself")
-        func wrongKey() throws {
-            let cluster = try Cluster(["n1", "n2"], founders: 1)
-            let first = try cluster.startAll()
-            let n1 = try cluster["n1"]
-            let other = try cluster["n2"]
-            let key = "\(cluster.directory)/other.key"
-            #expect(try other.run("electctl", ["key", "generate", key]).status == 0)
-            try other.join(n1, key: key)
-            #expect(
-                try n1.program?.says("its sender has another cluster key than this host") == true
-            )
-            #expect(
-                try other.program?.says(
-                    "no host answers at \(n1.listen) (Join=): start electd there, check the address, "
-                        + "let UDP through to that port and back, or run 'electctl join' with the "
-                        + "current token of that cluster"
-                ) == true
-            )
-            #expect(try n1.leader().epoch == first.epoch)
-        }
     }
 }
