@@ -117,7 +117,8 @@ def sets_and_transfers():
     db2.does("electctl is-leader")
     last = db2.does(example("electctl history ")).splitlines()[-1]
     assert "db2" in last and "transfer" in last, last
-    db1.leads()
+    assert db1.does("electctl transfer --wait --to db1").startswith("db1 leads now, under epoch ")
+    db1.does("electctl is-leader")
 
 
 @pytest.mark.case

@@ -44,17 +44,6 @@ extension ProcessTests {
             #expect(try causes(host) == ["elected", "settings", "settings"])
         }
 
-        @Test("transfer --wait returns when the next leader has its lease")
-        func transferAndWait() throws {
-            let cluster = try Cluster()
-            let old = try cluster.startAll()
-            let next = try #require(cluster.hosts.last { $0.name != old.leader })
-            let done = try next.run("electctl", ["transfer", "--wait", "--to", next.name])
-            #expect(done.status == 0, "\(done.text)")
-            #expect(done.text.hasPrefix("\(next.name) leads now, under epoch "), "\(done.text)")
-            #expect(try next.leader().role == .leader)
-        }
-
         @Test("a drained leader hands over and does not lead until it is undrained")
         func drain() throws {
             let cluster = try Cluster()
