@@ -57,9 +57,9 @@ final class Host {
     }
 
     /// Writes an electd.conf with these hosts in Join=, and starts the daemon.
-    func join(_ others: Host..., name: String? = nil, key: String? = nil) throws {
+    func join(_ others: Host..., name: String? = nil) throws {
         let addresses = others.map(\.listen).joined(separator: " ")
-        try writeConfiguration(name: name, key: key, more: "[Cluster]\nJoin=\(addresses)")
+        try writeConfiguration(name: name, more: "[Cluster]\nJoin=\(addresses)")
         try start()
     }
 
