@@ -131,6 +131,26 @@ import Testing
         #expect(stage.leader == "n1" && releases == 1)
     }
 
+    @Test("an offer expires if the standby is still heard, but no longer canvasses")
+    func expiredOffer() throws {
+        stage.run("cluster n1 n2 n3:witness lease=2s", "cut *>n2", "advance 14s")
+        // After the restart, n2 only repeats its Hello, because it may not vote without an answer.
+        stage.run("restart n2", "advance 10s")
+        try #require(members(on: "n1")[1].isCutOff)
+        stopProgram(on: "n1", for: "10s")
+        #expect(stage.leader == "n1" && releases == 0)
+    }
+
+    @Test("a leader stays if only an observer has the standby's offer")
+    func offerToObserver() throws {
+        stage.run("cluster n1 n2 n3:witness n4:observer lease=2s", "unready n2", "cut *>n2")
+        // n2 keeps repeating its unanswered canvass to the voters, so only n4 learns of the change.
+        stage.run("advance 14s", "ready n2", "advance 4s")
+        try #require(members(on: "n1")[1].isCutOff)
+        stopProgram(on: "n1", for: "10s")
+        #expect(stage.leader == "n1" && releases == 0)
+    }
+
     @Test("the back-off doubles from 30 s to five minutes, and is forgotten after half an hour")
     func delays() {
         var moves = IndirectMoves()
