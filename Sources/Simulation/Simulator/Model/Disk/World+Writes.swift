@@ -8,23 +8,6 @@ import RecordFormat
 //
 //     record #7 ── copy A, sync ── stored #7 ── 15 ms without a write ── copy B, sync
 
-/// A write and its sync. A daemon has only one of these under way at a time.
-struct DiskOperation {
-    enum Kind {
-        /// A starting daemon syncs what it has found, and then writes both copies again.
-        case start(remainingWrites: [RecordWrite])
-        /// The replica waits for this write.
-        case firstCopy
-        case secondCopy
-    }
-
-    let kind: Kind
-    /// Nil for a sync without a write.
-    let write: RecordWrite?
-    /// Unique in the world, so that the end of an earlier operation is not taken for this one's.
-    let number: UInt64
-}
-
 extension World {
     /// How long the daemon waits for a newer record before it writes the second copy.
     private static let secondCopyDelay = Span.milliseconds(15)

@@ -120,10 +120,3 @@ struct Host {
 
     mutating func clearPage() { page = Page(bootCount: bootCount) }
 }
-
-/// Holds a record in an object, so that the checks of each message can read it without a copy.
-final class RecordBox {
-    let record: Record
-
-    init(_ record: Record) { self.record = record }
-}

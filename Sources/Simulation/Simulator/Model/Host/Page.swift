@@ -26,15 +26,3 @@ struct Page: Hashable {
         var description: String { "\(standing) in slot \(slot)" }
     }
 }
-
-extension World {
-    /// Whether an application that reads the host's page now concludes that the host leads.
-    func leads(_ host: Int) -> Bool {
-        let page = hosts[host].page
-        return page.standing == .leader && page.bootCount == hosts[host].bootCount
-            && localTime(on: host) < page.validUntil
-    }
-
-    /// The first host that leads according to its page.
-    var leader: Int? { hosts.indices.first { leads($0) } }
-}

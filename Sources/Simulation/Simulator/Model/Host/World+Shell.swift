@@ -74,28 +74,6 @@ extension World {
         }
     }
 
-    /// Writes the replica's answer of this very moment to the lease page (R16, no cached answer).
-    private mutating func publishPage(on host: Int) {
-        guard let answer = hosts[host].process?.answer(at: localTime(on: host)) else { return }
-        let page = Page(
-            standing: answer.standing,
-            decree: answer.decree,
-            validUntil: answer.validUntil,
-            bootCount: hosts[host].bootCount
-        )
-        prepareJob(for: page, on: host)
-        guard page != hosts[host].page else { return }
-        let previousDecree = hosts[host].page.decree
-        hosts[host].page = page
-        logPage(of: host)
-        tlaWriter?.recordPage(page, of: host, in: self)
-        recordPublication(of: page.slot)
-        checkPage(of: host)
-        detectAgreement()
-        if plan.has(.move) { adoptNewAddresses(on: host, since: previousDecree) }
-        if plan.usesRealSessions { updateContacts(of: host) }
-    }
-
     private func notifyWatchers(on host: Int) {
         hosts[host].process?.lastSummaryForWatchers = hosts[host].page.summary
     }

@@ -1,9 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Election
-import JobRules
-import Paxos
-
 /// A process on a host that takes part in running the job. Traces show the names of the cases.
 enum JobProcess: Int, CaseIterable {
     /// The job's rules inside electd.
@@ -25,74 +21,5 @@ enum JobProcess: Int, CaseIterable {
         /// The process is dead or stalled until this moment.
         var absentUntil = Moment.zero
         var isDead = false
-    }
-}
-
-// The scheduler of these processes. Each one sleeps until its next deadline, or until another process
-// changes something that it watches.
-extension World {
-    /// The time that a process needs to react to a change.
-    static let reactionTime = Span.microseconds(50)
-    /// How long systemd waits before it restarts one of these processes.
-    static let processRestartDelay = Span.milliseconds(200)
-
-    /// Lets the process run at the given moment, or else as soon as it can react. An earlier wake-up
-    /// stays, and a process that is absent runs when it is back.
-    mutating func wake(_ process: JobProcess, on host: Int, at requested: Moment? = nil) {
-        guard plan.hasJobs, jobSetup.processes.contains(process) else { return }
-        let runtime = hosts[host].jobRuntime
-        let moment = max(requested ?? now + Self.reactionTime, now, runtime[process].absentUntil)
-        if let earlier = runtime[process].wakesAt, earlier <= moment { return }
-        runtime[process].wakesAt = moment
-        queue.schedule(.runJobProcess(process, host: host), at: moment)
-    }
-
-    mutating func wakeAllProcesses(on host: Int) {
-        for process in jobSetup.processes { wake(process, on: host, at: now) }
-    }
-
-    /// Lets the process sleep until a time on its host's clock. A deadline in the past is a violation,
-    /// because the real process would spin.
-    mutating func sleep(_ process: JobProcess, on host: Int, until deadline: Instant) {
-        if deadline <= localTime(on: host) {
-            let node = hosts[host].node
-            violate(.hostsComeToRest, "the \(process) of \(node) has a deadline in the past")
-        } else if deadline != .never {
-            wake(process, on: host, at: hosts[host].clock.moment(of: deadline))
-        }
-    }
-
-    /// Runs the process if this is still the moment of its wake-up, and restarts it if it was dead.
-    mutating func run(_ process: JobProcess, on host: Int) {
-        let runtime = hosts[host].jobRuntime
-        guard runtime[process].wakesAt == now else { return }
-        runtime[process].wakesAt = nil
-        guard runtime[process].absentUntil <= now else { return wake(process, on: host) }
-        if runtime[process].isDead {
-            guard canStart(process, on: host) else {
-                return wake(process, on: host, at: now + Self.processRestartDelay)
-            }
-            runtime[process].isDead = false
-            log(.processStarts, on: host, detail: process.rawValue, "the \(process) starts")
-        }
-        switch process {
-        case .daemon: stepJobControl(on: host)
-        case .program: runProgram(on: host)
-        case .electdSwitch: runSwitch(on: host)
-        case .guardian: runGuard(on: host)
-        case .checker: runChecker(on: host)
-        case .systemd: runSystemd(on: host)
-        case .sidecar: reportReady(JobSetup.sidecar, on: host, over: JobConnection.sidecar)
-        }
-    }
-
-    private func canStart(_ process: JobProcess, on host: Int) -> Bool {
-        guard isSystemdResponsive(on: host) else { return false }
-        guard process == .electdSwitch else { return true }
-        // electd-switch begins by writing a file, and `After=electd.service` makes its start wait for
-        // a stop of electd.
-        let runtime = hosts[host].jobRuntime
-        return runtime.defect != .noSwitch && runtime.files.fullUntil <= now
-            && hosts[host].process?.isStopping != true
     }
 }

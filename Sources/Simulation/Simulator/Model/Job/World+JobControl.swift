@@ -49,23 +49,6 @@ extension World {
         wakeAllProcesses(on: host)
     }
 
-    /// Must be called before a page is published. As in the daemon, a renewal counts as a write even
-    /// if the contents of the page stay the same.
-    mutating func prepareJob(for page: Page, on host: Int) {
-        guard plan.hasJobs, let process = hosts[host].process else { return }
-        let files = hosts[host].jobRuntime.files
-        let previous = hosts[host].page
-        if page.standing != .leader {
-            process.job.control.withdraw()
-        } else if page != previous || process.renewedAt > files.leaseRenewedAt {
-            files.pageWrittenAt = localTime(on: host)
-            files.leaseRenewedAt = process.renewedAt
-        }
-        if page.standing != previous.standing || page.validUntil < previous.validUntil {
-            for reader in [jobSetup.holder, .guardian] { wake(reader, on: host) }
-        }
-    }
-
     /// Steps the rules and carries out their effects, until they have no more.
     mutating func stepJobControl(on host: Int) {
         guard plan.hasJobs, let process = hosts[host].process, process.isStarted,
@@ -113,42 +96,5 @@ extension World {
         surroundings.switchConnection = jobSetup.usesUnits ? JobConnection.hold : nil
         surroundings.wallClock = now.unixMicroseconds
         return surroundings
-    }
-
-    private mutating func perform(_ effect: JobControl.Effect, on host: Int) {
-        let runtime = hosts[host].jobRuntime
-        let files = runtime.files
-        log(.jobEffect, on: host, "job rules: \(effect)")
-        switch effect {
-        case .write(let block, let stopRequest):
-            if stopRequest != files.stopRequest { jobHistory.stopRequestChangedAt = now }
-            // A full /run can take the empty file, but not its text.
-            files.block = now < files.fullUntil && block != nil ? .stopped : block
-            files.stopRequest = stopRequest
-            wake(.guardian, on: host)
-        case .noteAddresses(let note): files.addressNote = note
-        case .promise(let end): files.promisedUntil = max(files.promisedUntil ?? .zero, end)
-        case .log, .warn: break
-        case .reply(let update, _):
-            runtime.unreadHoldUpdates.append(update)
-            wake(jobSetup.holder, on: host)
-        case .ask(.update(let localJob)):
-            if !localJob.isHeld { handOverWaitsForJob(on: host) }
-            report(localJob, to: host)
-        case .ask(.abort(let reason)):
-            handOverReachesUnits(on: host)
-            checkBusyMountIsReported(of: host)
-            recordAbortedHandover()
-            step(host, .asked(.abortHandover(reason)))
-        case .ask(.stepDown(let reason)):
-            handOverReachesUnits(on: host)
-            checkUnitsBeforeStepDown(on: host)
-            step(host, .asked(.stepDown(reason)))
-        case .ask(.stop):
-            handOverReachesUnits(on: host)
-            let isStillHeld = hosts[host].process?.job.control.local.isHeld == true
-            step(host, .asked(.stop))
-            if isStillHeld { stopGivesUpLease(on: host) }
-        }
     }
 }

@@ -7,12 +7,6 @@ import Paxos
 
 // Whether and where the job runs, as seen from outside all hosts.
 
-struct JobStart {
-    let host: Int
-    let epoch: UInt64
-    let moment: Moment
-}
-
 extension World {
     /// Whether any part of the job is active on the host, even if it is only starting or stopping.
     /// Without `Fence=`, electd promises nothing about a primary whose demotion fails or is late.
@@ -49,29 +43,4 @@ extension World {
 
     /// The possible leaders on which the job would work.
     var healthyCandidates: [Host] { possibleLeaders.filter { $0.jobRuntime.defect == nil } }
-
-    /// The lease of this host as its page shows it, even if it has expired.
-    func leaseOnPage(of host: Int) -> JobControl.Lease? {
-        let page = hosts[host].page
-        guard page.standing == .leader, let epoch = page.decree?.epoch else { return nil }
-        let writtenAt = hosts[host].jobRuntime.files.pageWrittenAt
-        return JobControl.Lease(epoch: epoch, writtenAt: writtenAt, validUntil: page.validUntil)
-    }
-
-    /// Must be called whenever the command or one of the leader's units starts.
-    mutating func recordJobStart(on host: Int) {
-        let runtime = hosts[host].jobRuntime
-        guard let decree = hosts[host].page.decree ?? runtime.jobDecree else { return }
-        log(.jobStart, on: host, detail: decree.epoch, "the job starts under epoch \(decree.epoch)")
-        if !jobSetup.usesUnits, runtime.jobDecree?.epoch == decree.epoch { jobRestartCount += 1 }
-        startedJobs.append(JobStart(host: host, epoch: decree.epoch, moment: now))
-        runtime.jobDecree = decree
-        jobsNeverOverlap(startingOn: host)
-    }
-
-    /// Must be called whenever the command gets SIGTERM, or the leader's gate is closed.
-    func recordJobStop(on host: Int) {
-        log(.jobStop, on: host, "the job is asked to stop")
-        jobSurvivesRipples(stoppingOn: host)
-    }
 }

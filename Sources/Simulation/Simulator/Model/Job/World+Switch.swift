@@ -11,7 +11,6 @@ import Paxos
 extension World {
     /// If the supervisor still has actions after so many steps in a row, it would never stop.
     private static let supervisorStepsMax = 20
-    private static let switchReportInterval = Span.seconds(1)
     /// The longest sleep while the supervisor waits for a unit, and at other times.
     private static let busyPollInterval = Span.milliseconds(10)
     private static let idlePollInterval = Span.milliseconds(250)
@@ -37,13 +36,6 @@ extension World {
             for case .open(.leader) in actions { jobsStayOff(on: host) }
         }
         violate(.hostsComeToRest, "the supervisor of \(hosts[host].node) never rests")
-    }
-
-    /// When the job must be stopped and killed according to the page; nil without a lease.
-    func leaseTimes(on host: Int) -> LeaseTimes? {
-        guard let lease = leaseOnPage(of: host) else { return nil }
-        let end = JobEnd(writtenAt: lease.writtenAt, validUntil: lease.validUntil)
-        return LeaseTimes(end, epoch: lease.epoch, at: localTime(on: host))
     }
 
     /// The files of electd-switch, and the file in which systemd names the promotion's invocation.
@@ -99,57 +91,5 @@ extension World {
             deadline = min(deadline, time < lease.stopAt ? lease.stopAt : lease.killAt)
         }
         sleep(.electdSwitch, on: host, until: deadline)
-    }
-
-    private mutating func reportReadiness(on host: Int) {
-        let electdSwitch = hosts[host].jobRuntime.electdSwitch
-        let time = localTime(on: host)
-        let isSystemdSilent = !isSystemdResponsive(on: host)
-        var report = SwitchProcess.Report()
-        report.unitFailure = electdSwitch.unitFailures.step(electdSwitch.observation, at: time)
-        report.systemdFailure = electdSwitch.systemdWatch.failure(
-            isSilent: isSystemdSilent,
-            at: time
-        )
-        report.startObstacle = electdSwitch.startObstacles.step(electdSwitch.observation, at: time)
-        report.backoff = electdSwitch.unitFailures.backoffLeft
-        guard report != electdSwitch.lastReport || electdSwitch.nextReportAt <= time else { return }
-        electdSwitch.lastReport = report
-        electdSwitch.nextReportAt = time + Self.switchReportInterval
-        let daemon = hosts[host].process
-        func send(_ name: String, _ failure: String?, for duration: Span? = nil) {
-            daemon?.job.control.readiness
-                .record(
-                    name,
-                    failure: failure,
-                    for: duration,
-                    from: JobConnection.switchReports,
-                    at: time
-                )
-        }
-        send(SwitchLiveness.name, report.systemdFailure)
-        send(Readiness.unitsName, report.unitFailure, for: report.backoff)
-        send(ReadySettings.ownPrefix + "start", report.startObstacle)
-        wake(.daemon, on: host)
-    }
-
-    /// Returns false if the report has changed, but /run is too full to take it.
-    private mutating func writeUnitReport(on host: Int) -> Bool {
-        let runtime = hosts[host].jobRuntime
-        let observation = runtime.electdSwitch.observation
-        guard observation.isCurrent else { return true }
-        let hasTimer = jobSetup.has(.persistentTimer) && hasService(host)
-        let lastRuns =
-            hasTimer ? [JobSetup.timer: runtime.systemd.timerFiredAt.unixMicroseconds] : [:]
-        let report = UnitReport(
-            observation.targetLine + observation.states
-                + observation.memberLines(lastRuns: lastRuns)
-                + runtime.electdSwitch.unitFailures.lines
-        )
-        guard report != runtime.files.unitReport else { return true }
-        guard runtime.files.fullUntil <= now else { return false }
-        runtime.files.unitReport = report
-        wake(.daemon, on: host)
-        return true
     }
 }

@@ -7,19 +7,6 @@ import Paxos
 // The requests that systemd takes, and its main loop. Each step of a unit takes a random time, so the
 // queued starts and stops finish in any order.
 
-extension SubState {
-    /// The model's own state for a unit whose processes have died before systemd has noticed.
-    static let killed = other("killed")
-}
-
-/// How the processes of a unit end although nobody has asked systemd to stop it.
-enum UnitDeath: CaseIterable {
-    case crash
-    case cleanExit
-    /// systemd counts a daemon's death by SIGTERM or SIGHUP as a success.
-    case signal
-}
-
 extension World {
     func isSystemdResponsive(on host: Int) -> Bool {
         hosts[host].jobRuntime[.systemd].absentUntil <= now
@@ -53,24 +40,6 @@ extension World {
         }
         let isBusy = state.active == .deactivating || (job == .start && !state.isDown)
         if !isBusy || systemd.nextStepAt[unit] == nil { scheduleNextStep(of: unit, on: host) }
-    }
-
-    /// The kernel ends the processes at once, and systemd notices that in its next step.
-    mutating func killUnits(_ units: [UnitName], on host: Int, by death: UnitDeath = .crash) {
-        let systemd = hosts[host].jobRuntime.systemd
-        for unit in units where systemd[unit].hasProcesses {
-            systemd[unit].hasProcesses = false
-            wake(.electdSwitch, on: host)
-            guard !systemd[unit].isDown else { continue }
-            log(.unitDies, on: host, "\(unit) has lost its processes")
-            let isSuccess =
-                death == .cleanExit || (death == .signal && !jobSetup.units[unit].isOneshot)
-            systemd[unit].result = isSuccess ? .success : .signal
-            systemd[unit].mainExit = death == .cleanExit ? .clean : .signal
-            systemd[unit].sub = .killed
-            systemd.nextStepAt[unit] = now
-            wake(.systemd, on: host)
-        }
     }
 
     mutating func runSystemd(on host: Int) {

@@ -13,8 +13,6 @@ import Paxos
 extension World {
     /// `TimeoutStopSec=`, and the longest time that a start takes.
     static let unitTimeout = Span.seconds(12)
-    /// `RestartSec=`.
-    private static let unitRestartDelay = Span.seconds(1)
 
     mutating func takeNextStep(of unit: UnitName, on host: Int) {
         let systemd = hosts[host].jobRuntime.systemd
@@ -162,31 +160,5 @@ extension World {
         systemd[unit].hasProcesses = unit == JobSetup.timedService
         systemd[unit].queuedJob = systemd[unit].queuedJob == .stop ? nil : .start
         systemd[unit].mainExit = .clean
-    }
-
-    /// Handles a unit whose processes have ended by themselves, or were killed.
-    private mutating func handleExit(of unit: UnitName, on host: Int) {
-        let systemd = hosts[host].jobRuntime.systemd
-        let state = systemd[unit]
-        if unit == JobSetup.service, jobSetup.definition.kind == .script, state.active == .active {
-            systemd[unit].sub = .exited
-            systemd[unit].result = .success
-            return
-        }
-        let wasStopping = state.queuedJob == .stop || state.active == .deactivating
-        systemd[unit].active = state.result == .success ? .inactive : .failed
-        systemd[unit].sub = .dead
-        systemd[unit].hasEndedItself = !wasStopping
-        guard !wasStopping else { return }
-        if state.active == .activating { systemd[unit].queuedJob = nil }
-        if unit == JobSetup.dependency { stopBoundService(on: host) }
-        let policy = unit == JobSetup.dependency ? .onFailure : jobSetup.units[unit].restart
-        if policy == .always || (policy == .onFailure && state.result != .success) {
-            systemd[unit].active = .activating
-            systemd[unit].sub = .autoRestart
-            systemd.nextStepAt[unit] = now + Self.unitRestartDelay
-        } else if unit == JobSetup.service {
-            systemd.isServiceLeftDown = policy == .no || state.mainExit == .clean
-        }
     }
 }

@@ -34,18 +34,3 @@ struct FakeSession {
     /// The identity of the host at the other end.
     func peer(of host: Int) -> NodeID { initiator.host == host ? responder.node : initiator.node }
 }
-
-/// What a daemon with fake sessions knows about one other host. Each session is given by its
-/// index in `World.fakeSessions`.
-struct PeerLink {
-    var establishedSession: Int?
-    /// The session for the next message only, because its initiator still waits for a reply there.
-    var replySession: Int?
-    /// The session whose handshake this daemon has begun and not yet finished.
-    var openHandshake: Int?
-    /// When the daemon last suspected that the established session is dead.
-    var suspectedAt: Moment?
-    /// The address from which the newest packet came, and when that packet was sent.
-    var addressNumber = HostAddress.firstNumber
-    var newestPacketSentAt = Moment.zero
-}

@@ -33,18 +33,3 @@ struct HostAddress: Hashable, Sendable {
         SocketAddress(ipv4: (10, UInt8(number), 0, UInt8(host)), port: Self.port)
     }
 }
-
-/// The simulated name service, which knows every address that a host of a world can have.
-enum Resolver {
-    private static let addresses = (0..<Plan.hostCountMax).flatMap { host in
-        (0..<HostAddress.countPerHost).map { HostAddress(host: host, number: $0) }
-    }
-    private static let byText = Dictionary(uniqueKeysWithValues: addresses.map { ($0.text, $0) })
-    private static let byEndpoint = Dictionary(
-        uniqueKeysWithValues: addresses.map { ($0.endpoint, $0) }
-    )
-
-    static func address(named text: String) -> HostAddress? { byText[text] }
-
-    static func address(at endpoint: SocketAddress) -> HostAddress? { byEndpoint[endpoint] }
-}

@@ -66,13 +66,3 @@ struct NarrowLink: Sendable, CustomStringConvertible {
             + "a queue of \(queueBytes) bytes"
     }
 }
-
-extension World {
-    /// Returns how long a narrow link delays the packet, or nil if the link drops it.
-    mutating func enqueueOnNarrowLink(_ packet: Packet) -> Span? {
-        guard case .encrypted(let datagram) = packet.content,
-            let index = narrowLinks.firstIndex(where: { $0.carries(packet) })
-        else { return .zero }
-        return narrowLinks[index].enqueue(byteCount: datagram.bytes.count, at: now)
-    }
-}

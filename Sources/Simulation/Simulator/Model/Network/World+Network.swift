@@ -32,6 +32,14 @@ extension World {
         schedule(.packet(packet), after: queueingDelay + delay)
     }
 
+    /// Returns how long a narrow link delays the packet, or nil if the link drops it.
+    mutating func enqueueOnNarrowLink(_ packet: Packet) -> Span? {
+        guard case .encrypted(let datagram) = packet.content,
+            let index = narrowLinks.firstIndex(where: { $0.carries(packet) })
+        else { return .zero }
+        return narrowLinks[index].enqueue(byteCount: datagram.bytes.count, at: now)
+    }
+
     mutating func arrive(_ packet: Packet) {
         let host = packet.to
         guard packet.targetAddressNumber == hosts[host].addressNumber else {

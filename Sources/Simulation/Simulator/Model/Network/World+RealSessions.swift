@@ -9,19 +9,6 @@ import Wire
 // The shell around the daemon's real sessions, with their Noise handshakes, encryption, replay
 // windows and fragments. Only the keys and the random numbers come from the seed.
 
-/// A daemon's real sessions, and what their shell keeps beside them.
-struct SessionLayer {
-    var sessions: Sessions
-    /// Added to the number of each message. It differs between processes, because a peer may still
-    /// hold fragments from the previous process.
-    let firstMessageNumber: UInt64
-    var contacts: [Contact] = []
-    /// When the sessions' timer fires, if it is set.
-    var timerAt: Moment?
-    /// The serial numbers of the datagrams that have delivered a message.
-    var deliveredSerials: Set<UInt64> = []
-}
-
 extension World {
     private static let clusterKeyBytes = [UInt8](repeating: 7, count: SecretKey.length)
 
@@ -139,32 +126,5 @@ extension World {
             case .unexpectedPeer, .undecryptable, .ended: break
             }
         }
-    }
-
-    mutating func setSessionTimer(on host: Int) {
-        guard let process = hosts[host].process,
-            let deadline = process.sessionLayer?.sessions.deadline
-        else { return }
-        let moment = max(now + .microseconds(1), hosts[host].clock.moment(of: deadline))
-        if let timerAt = process.sessionLayer?.timerAt, timerAt <= moment { return }
-        process.sessionLayer?.timerAt = moment
-        queue.schedule(.sessionTimer(host: host, run: process.run), at: moment)
-    }
-
-    mutating func fireSessionTimer(on host: Int, run: UInt64) {
-        guard let process = hosts[host].process, process.run == run,
-            process.sessionLayer?.timerAt == now
-        else { return }
-        guard !process.isPaused else {
-            let retryAt = now + plan.lease / 10
-            process.sessionLayer?.timerAt = retryAt
-            return queue.schedule(.sessionTimer(host: host, run: run), at: retryAt)
-        }
-        process.sessionLayer?.timerAt = nil
-        let time = localTime(on: host)
-        if let effects = process.sessionLayer?.sessions.wake(at: time, using: &keyPRNG) {
-            perform(effects, on: host)
-        }
-        setSessionTimer(on: host)
     }
 }

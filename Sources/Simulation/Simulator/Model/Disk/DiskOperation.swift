@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import RecordFormat
+
+/// A write and its sync. A daemon has only one of these under way at a time.
+struct DiskOperation {
+    enum Kind {
+        /// A starting daemon syncs what it has found, and then writes both copies again.
+        case start(remainingWrites: [RecordWrite])
+        /// The replica waits for this write.
+        case firstCopy
+        case secondCopy
+    }
+
+    let kind: Kind
+    /// Nil for a sync without a write.
+    let write: RecordWrite?
+    /// Unique in the world, so that the end of an earlier operation is not taken for this one's.
+    let number: UInt64
+}

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import JobHost
+import JobRules
+import Paxos
+
+// What electd-switch tells the daemon: whether the host is ready, over the socket, and the states of
+// the units, in a file.
+
+extension World {
+    private static let switchReportInterval = Span.seconds(1)
+
+    mutating func reportReadiness(on host: Int) {
+        let electdSwitch = hosts[host].jobRuntime.electdSwitch
+        let time = localTime(on: host)
+        let isSystemdSilent = !isSystemdResponsive(on: host)
+        var report = SwitchProcess.Report()
+        report.unitFailure = electdSwitch.unitFailures.step(electdSwitch.observation, at: time)
+        report.systemdFailure = electdSwitch.systemdWatch.failure(
+            isSilent: isSystemdSilent,
+            at: time
+        )
+        report.startObstacle = electdSwitch.startObstacles.step(electdSwitch.observation, at: time)
+        report.backoff = electdSwitch.unitFailures.backoffLeft
+        guard report != electdSwitch.lastReport || electdSwitch.nextReportAt <= time else { return }
+        electdSwitch.lastReport = report
+        electdSwitch.nextReportAt = time + Self.switchReportInterval
+        let daemon = hosts[host].process
+        func send(_ name: String, _ failure: String?, for duration: Span? = nil) {
+            daemon?.job.control.readiness
+                .record(
+                    name,
+                    failure: failure,
+                    for: duration,
+                    from: JobConnection.switchReports,
+                    at: time
+                )
+        }
+        send(SwitchLiveness.name, report.systemdFailure)
+        send(Readiness.unitsName, report.unitFailure, for: report.backoff)
+        send(ReadySettings.ownPrefix + "start", report.startObstacle)
+        wake(.daemon, on: host)
+    }
+
+    /// Returns false if the report has changed, but /run is too full to take it.
+    mutating func writeUnitReport(on host: Int) -> Bool {
+        let runtime = hosts[host].jobRuntime
+        let observation = runtime.electdSwitch.observation
+        guard observation.isCurrent else { return true }
+        let hasTimer = jobSetup.has(.persistentTimer) && hasService(host)
+        let lastRuns =
+            hasTimer ? [JobSetup.timer: runtime.systemd.timerFiredAt.unixMicroseconds] : [:]
+        let report = UnitReport(
+            observation.targetLine + observation.states
+                + observation.memberLines(lastRuns: lastRuns)
+                + runtime.electdSwitch.unitFailures.lines
+        )
+        guard report != runtime.files.unitReport else { return true }
+        guard runtime.files.fullUntil <= now else { return false }
+        runtime.files.unitReport = report
+        wake(.daemon, on: host)
+        return true
+    }
+}

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Session
+
+// The timer with which a daemon waits for the next deadline of its real sessions.
+
+extension World {
+    mutating func setSessionTimer(on host: Int) {
+        guard let process = hosts[host].process,
+            let deadline = process.sessionLayer?.sessions.deadline
+        else { return }
+        let moment = max(now + .microseconds(1), hosts[host].clock.moment(of: deadline))
+        if let timerAt = process.sessionLayer?.timerAt, timerAt <= moment { return }
+        process.sessionLayer?.timerAt = moment
+        queue.schedule(.sessionTimer(host: host, run: process.run), at: moment)
+    }
+
+    mutating func fireSessionTimer(on host: Int, run: UInt64) {
+        guard let process = hosts[host].process, process.run == run,
+            process.sessionLayer?.timerAt == now
+        else { return }
+        guard !process.isPaused else {
+            let retryAt = now + plan.lease / 10
+            process.sessionLayer?.timerAt = retryAt
+            return queue.schedule(.sessionTimer(host: host, run: run), at: retryAt)
+        }
+        process.sessionLayer?.timerAt = nil
+        let time = localTime(on: host)
+        if let effects = process.sessionLayer?.sessions.wake(at: time, using: &keyPRNG) {
+            perform(effects, on: host)
+        }
+        setSessionTimer(on: host)
+    }
+}
