@@ -11,7 +11,8 @@ extension Quorum {
 }
 
 extension MemberEntry {
-    /// The priority of a member that has not set one, and a priority that is preferred to it.
+    /// The priority of a member that has not set one.
     static let defaultPriority = MemberEntry(id: .nobody).priority
+    /// Makes a member the preferred leader. Any value above the default would do.
     static let highPriority = defaultPriority * 2
 }

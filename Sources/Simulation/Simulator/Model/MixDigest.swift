@@ -10,7 +10,7 @@ package struct MixDigest: DigestFunction, Checksum {
     private static let goldenGamma: UInt64 = 0x9E37_79B9_7F4A_7C15
     private static let wordLength = MemoryLayout<UInt64>.size
 
-    /// The state, which begins with the first digits of π.
+    /// The state, which begins with the first hexadecimal digits of the fraction of π.
     private var high: UInt64 = 0x243F_6A88_85A3_08D3
     private var low: UInt64 = 0x1319_8A2E_0370_7344
 
@@ -50,7 +50,11 @@ package struct MixDigest: DigestFunction, Checksum {
                 absorb(UInt64(bigEndian: word))
             }
         }
-        absorb(bytes[wholeLength...].reduce(0) { $0 << UInt8.bitWidth | UInt64($1) })
+        var partialWord: UInt64 = 0
+        for byte in bytes[wholeLength...] {
+            partialWord = partialWord << UInt8.bitWidth | UInt64(byte)
+        }
+        absorb(partialWord)
         absorb(UInt64(bytes.count))
     }
 
@@ -61,6 +65,7 @@ package struct MixDigest: DigestFunction, Checksum {
 }
 
 extension [UInt8] {
+    /// Appends the eight bytes of a word in an order that does not depend on the machine.
     mutating func appendBigEndian(_ word: UInt64) {
         unsafe Swift.withUnsafeBytes(of: word.bigEndian) { unsafe append(contentsOf: $0) }
     }

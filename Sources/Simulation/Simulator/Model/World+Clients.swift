@@ -25,32 +25,38 @@ struct FencedRegister {
 /// A write by an application that has read a lease on its host.
 struct FencedWrite: Hashable {
     let host: Int
+    /// The host's `incarnation` when the application read the page.
     let incarnation: UInt64
     let epoch: UInt64
+    /// The index of the cluster whose register receives the write.
     var cluster = World.firstCluster
 }
 
 extension World {
-    /// Lets the applications on all hosts read their pages at the same moment. One that finds a lease
-    /// may send a write.
+    /// Lets the applications on all hosts read their pages at the same moment, which they do at least
+    /// once in each lease. An application that finds a lease may send a write.
     mutating func readLeasePages() {
         readersNeverBothHold()
         for host in hosts.indices where leads(host) {
             guard let decree = hosts[host].page.decree, clientPRNG.flipCoin() else { continue }
-            let write = FencedWrite(
-                host: host,
-                incarnation: hosts[host].incarnation,
-                epoch: decree.epoch,
-                cluster: clusterIndex(of: decree)
-            )
-            let shortestDelay = plan.packetDelay.lowerBound
-            let longestDelay = max(shortestDelay, plan.longestStall)
-            schedule(
-                .fencedWrite(write),
-                after: clientPRNG.pickLogUniform(shortestDelay...longestDelay)
-            )
+            sendFencedWrite(from: host, under: decree)
         }
-        schedule(.readLeasePages, after: clientPRNG.pick(plan.lease / 4...plan.lease))
+        let readInterval = plan.lease / 4...plan.lease
+        schedule(.readLeasePages, after: clientPRNG.pick(readInterval))
+    }
+
+    /// Sends a write that may take so long that another host leads when it arrives.
+    private mutating func sendFencedWrite(from host: Int, under decree: Decree) {
+        let write = FencedWrite(
+            host: host,
+            incarnation: hosts[host].incarnation,
+            epoch: decree.epoch,
+            cluster: clusterIndex(of: decree)
+        )
+        let shortestDelay = plan.packetDelay.lowerBound
+        let longestDelay = max(shortestDelay, plan.longestStall)
+        let delay = clientPRNG.pickLogUniform(shortestDelay...longestDelay)
+        schedule(.fencedWrite(write), after: delay)
     }
 
     /// The write arrives at the register of its cluster.

@@ -10,7 +10,7 @@ extension World {
     /// The cluster that the founders bootstrap.
     static let firstCluster = 0
 
-    /// The history of the first cluster.
+    /// The history of the first cluster. `_modify` changes it in place, where a setter would copy it.
     var history: GlobalHistory {
         get { histories[Self.firstCluster] }
         nonmutating _modify { yield &histories[Self.firstCluster] }
@@ -19,12 +19,13 @@ extension World {
     /// Whether a recovery has begun a further cluster.
     var hasSeveralClusters: Bool { histories.count > 1 }
 
-    /// Whatever belongs to no recovered cluster counts as part of the first one.
+    /// The cluster with this ID. A missing or unknown ID counts as that of the first cluster.
     func clusterIndex(named id: ClusterID?) -> Int {
         guard hasSeveralClusters, let id else { return Self.firstCluster }
         return histories.firstIndex { $0.root?.id == id } ?? Self.firstCluster
     }
 
+    /// The cluster that has chosen the decree.
     func clusterIndex(of decree: Decree?) -> Int {
         hasSeveralClusters ? clusterIndex(named: decree?.cluster) : Self.firstCluster
     }

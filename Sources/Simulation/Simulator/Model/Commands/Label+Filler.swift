@@ -6,12 +6,14 @@ import Election
 // its limit.
 
 extension Label {
-    /// So many labels with such long values make a decree that needs several datagrams.
+    /// A decree needs several datagrams if it has `manyCount` labels with values of `longValueLength`.
     static let manyCount = 12
     static let longValueLength = 240
-    /// The longest value that is allowed beside the key of any filler, such as `k15=`.
-    static let fillerLengthMax = MemberEntry.labelLength - 4
 
+    /// The longest value that fits into a label together with the longest key of a filler.
+    static let fillerLengthMax = MemberEntry.labelLength - "k15=".utf8.count
+
+    /// Returns a label such as `k3=vvvv`, whose value has the given length.
     static func filler(number: Int, length: Int, character: Character = "v") -> Label {
         Label(key: fillerKey(number: number), value: String(repeating: character, count: length))
     }

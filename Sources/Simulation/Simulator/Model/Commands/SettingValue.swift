@@ -2,7 +2,8 @@
 
 import Election
 
-/// The numbers by which a `SettingsChange` holds its values.
+/// Encodes values for a `SettingsChange`, which holds every setting as a number: a flag as 0 or 1, and
+/// a duration in milliseconds.
 enum SettingValue {
     static let off: UInt32 = 0
     static let on: UInt32 = 1

@@ -8,9 +8,10 @@ import Paxos
 
 /// Something that a caller does later.
 enum CallerStep {
+    /// The caller's timeout expires, so it abandons its request unless the result has come.
     case giveUp(RequestID, host: Int)
-    /// A second operator changes a label. A decree names only the last command, so this one hides the
-    /// one before it from every host that misses a message.
+    /// A second operator changes a label. A decree names only the last command, so a host that misses
+    /// a decree cannot see from the next decree that the first operator's command was carried out.
     case submitOverlappingCommand(RequestID, host: Int)
     /// A script keeps publishing a counter in a label, such as the position of a database replica.
     case writeLabel(counter: Int, period: Span)
@@ -23,10 +24,12 @@ extension World {
         submit(ask, to: host ?? drawVictim())
     }
 
-    /// Submits a request, unless the daemon cannot take it now. The request's number seeds the caller's
-    /// choices, so that they do not change the other faults of the world.
+    /// Submits a request, unless the daemon cannot take it now. The caller draws its choices from a
+    /// PRNG of its own, so that they do not change the other faults of the world.
     ///
-    /// - Parameter members: A whole list of members, which is requested in place of the command.
+    /// - Parameters:
+    ///   - members: A whole list of members, which is requested in place of the command.
+    ///   - mayOverlap: Whether a second operator may submit a command soon afterwards.
     mutating func submit(
         _ ask: Ask,
         members: [MemberEntry]? = nil,
@@ -36,6 +39,7 @@ extension World {
         guard hosts[host].process?.isResponsive == true else { return }
         commands.add(ask, members: members, submittedTo: hosts[host].node)
         var prng = PRNG(seed: ask.id.number, stream: .caller)
+        // Some callers give up before an election can finish, and others wait through several.
         let timeout = prng.pickLogUniform(plan.lease / 2...plan.lease * 8)
         // After the faults, the checks of progress decide how long a command may take.
         if injectsFaults {
@@ -50,38 +54,60 @@ extension World {
         step(host, .asked(membersRequest ?? .command(ask, retriesIfPostponed: retries)))
     }
 
-    /// Sometimes the host with the first command also receives nothing until the leader has carried out
-    /// both commands and restarted, because random faults almost never give that sequence.
+    /// Lets a second operator submit a command within a lease of the first command.
     private mutating func scheduleOverlappingCommand(firstSubmittedTo host: Int, _ prng: inout PRNG)
     {
         let id = RequestID(prng.next())
         let anyHost = prng.below(plan.hostCount)
         let delay = prng.pickLogUniform(.nanosecond...plan.lease)
-        guard let leader, leader != host, plan.has(.cut), plan.has(.crash), prng.flipCoin() else {
-            return schedule(.caller(.submitOverlappingCommand(id, host: anyHost)), after: delay)
+        if let leader, leader != host, plan.has(.cut), plan.has(.crash), prng.flipCoin() {
+            hideResult(from: host, behind: id, on: leader)
+        } else {
+            schedule(.caller(.submitOverlappingCommand(id, host: anyHost)), after: delay)
         }
+    }
+
+    /// Keeps all packets from a host for one lease. Meanwhile the leader gets a second command and then
+    /// restarts, so that it forgets the first result. Random faults almost never give this sequence.
+    private mutating func hideResult(from host: Int, behind id: RequestID, on leader: Int) {
+        let timeToSecondCommand = plan.lease / 4
+        let timeToKill = plan.lease / 2
+        let downtime = plan.lease / 10
         cut(otherHosts(than: host).map { NetworkPath(from: $0, to: host) }, for: plan.lease)
-        schedule(.caller(.submitOverlappingCommand(id, host: leader)), after: plan.lease / 4)
-        schedule(.killDaemon(host: leader, downtime: plan.lease / 10), after: plan.lease / 2)
+        schedule(.caller(.submitOverlappingCommand(id, host: leader)), after: timeToSecondCommand)
+        schedule(.killDaemon(host: leader, downtime: downtime), after: timeToKill)
     }
 
     mutating func perform(_ callerStep: CallerStep) {
         switch callerStep {
-        case .giveUp(let id, let host):
-            guard let process = hosts[host].process, process.isStarted, commands[id]?.result == nil
-            else { return }
-            guard !process.isPaused else { return schedule(.caller(callerStep), after: plan.lease) }
-            step(host, .asked(.abandon(id)))
-        case .submitOverlappingCommand(let id, let host):
-            guard injectsFaults else { return }
-            let lastDigit = id.number % 10
-            let command = Command.setLabel("o", to: "\(lastDigit)", of: hosts[host].node)
-            submit(Ask(id: id, command: command), to: host, mayOverlap: false)
-        case .writeLabel(let counter, let period):
-            guard !isOver else { return }
-            schedule(.caller(.writeLabel(counter: counter + 1, period: period)), after: period)
-            guard let leader else { return }
-            submit(.setLabel("position", to: "\(counter)", of: hosts[leader].node), to: leader)
+        case .giveUp(let id, let host): giveUp(id, on: host)
+        case .submitOverlappingCommand(let id, let host): submitOverlappingCommand(id, to: host)
+        case .writeLabel(let counter, let period): writeLabel(counter: counter, period: period)
         }
+    }
+
+    private mutating func giveUp(_ id: RequestID, on host: Int) {
+        guard let process = hosts[host].process, process.isStarted, commands[id]?.result == nil
+        else { return }
+        if process.isPaused {
+            schedule(.caller(.giveUp(id, host: host)), after: plan.lease)
+        } else {
+            step(host, .asked(.abandon(id)))
+        }
+    }
+
+    /// The label's key and value are arbitrary, and short so that the decree hardly grows.
+    private mutating func submitOverlappingCommand(_ id: RequestID, to host: Int) {
+        guard injectsFaults else { return }
+        let lastDigit = id.number % 10
+        let command = Command.setLabel("o", to: "\(lastDigit)", of: hosts[host].node)
+        submit(Ask(id: id, command: command), to: host, mayOverlap: false)
+    }
+
+    private mutating func writeLabel(counter: Int, period: Span) {
+        guard !isOver else { return }
+        schedule(.caller(.writeLabel(counter: counter + 1, period: period)), after: period)
+        guard let leader else { return }
+        submit(.setLabel("position", to: "\(counter)", of: hosts[leader].node), to: leader)
     }
 }

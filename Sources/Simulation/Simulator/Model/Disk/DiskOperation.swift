@@ -9,12 +9,13 @@ struct DiskOperation {
         case start(remainingWrites: [RecordWrite])
         /// The replica waits for this write.
         case firstCopy
+        /// Repeats the first copy, so that damage to one copy loses nothing.
         case secondCopy
     }
 
     let kind: Kind
     /// Nil for a sync without a write.
     let write: RecordWrite?
-    /// Unique in the world, so that the end of an earlier operation is not taken for this one's.
+    /// Unique in the world, so that the end of an earlier operation is not mistaken for its end.
     let number: UInt64
 }

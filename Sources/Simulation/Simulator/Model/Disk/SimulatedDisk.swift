@@ -34,6 +34,7 @@ struct SimulatedDisk {
 
     /// Puts the record into both copies at once, without any chance of a fault.
     mutating func overwrite(with record: Record) {
+        // `RecordSlots` encodes a record only as the successor of what both copies hold.
         let previous = RecordID(record.id.number - 1)
         var slots = RecordSlots<MixDigest>(a: previous, b: previous)
         let bytes = slots.next(record).bytes
@@ -77,9 +78,11 @@ struct SimulatedDisk {
         for side in RecordSide.allCases { self[side].cache = nil }
     }
 
+    /// Copies a random part of the unsynced writes to the platter.
     private mutating func flushRandomSectors(tearsWrites: Bool, _ prng: inout PRNG) {
         for side in RecordSide.allCases {
             guard let written = self[side].cache else { continue }
+            // This is drawn even for a torn write, since seeds depend on the number of draws.
             let keepsWholeWrite = prng.flipCoin()
             for start in stride(from: 0, to: written.count, by: Self.sectorLength) {
                 guard tearsWrites ? prng.flipCoin() : keepsWholeWrite else { continue }

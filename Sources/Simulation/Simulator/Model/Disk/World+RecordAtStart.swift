@@ -8,6 +8,7 @@ import RecordFormat
 // before it sends anything. If the record is lost, the host becomes a new node.
 
 extension World {
+    /// Reads the record, and begins the first sync. `continueStart` takes over when that sync ends.
     mutating func readRecord(on host: Int) {
         guard let process = hosts[host].process else { return }
         let found: Record

@@ -12,6 +12,7 @@ extension World {
     /// How long the daemon waits for a newer record before it writes the second copy.
     private static let secondCopyDelay = Span.milliseconds(15)
 
+    /// Writes the first copy of a record, or queues the record if the disk is busy.
     mutating func write(_ record: Record, on host: Int) {
         log(.write, on: host, detail: record.id.number, "writes \(record.id)")
         guard let process = hosts[host].process else { return }
@@ -22,6 +23,7 @@ extension World {
         }
     }
 
+    /// Does nothing if the disk is busy, or if a newer record has been stored in the meantime.
     mutating func writeSecondCopy(of id: RecordID, on host: Int, run: UInt64) {
         guard let process = hosts[host].process, process.run == run, process.diskOperation == nil,
             process.recordSlots.stored == id
@@ -36,6 +38,7 @@ extension World {
         }
     }
 
+    /// Writes to the cache and schedules the end of the sync, unless a fault makes the sync hang.
     mutating func beginDiskOperation(
         _ kind: DiskOperation.Kind,
         writing write: RecordWrite?,
@@ -57,6 +60,7 @@ extension World {
         )
     }
 
+    /// Finishes a disk operation, unless its process has ended.
     mutating func endSync(on host: Int, run: UInt64, operation number: UInt64, fails: Bool) {
         guard let process = hosts[host].process, process.run == run,
             let operation = process.diskOperation, operation.number == number
@@ -65,14 +69,25 @@ extension World {
         logSync(of: operation.write, on: host, fails: fails)
         applySync(of: operation, on: host, fails: fails)
         if case .start(let remainingWrites) = operation.kind {
-            return continueStart(on: host, remainingWrites: remainingWrites, syncFailed: fails)
+            continueStart(on: host, remainingWrites: remainingWrites, syncFailed: fails)
+        } else if let write = operation.write {
+            guard !fails else { return deliverSyncResult(of: write.id, failed: true, to: host) }
+            finishWrite(write, as: operation.kind, on: host, process)
         }
-        guard let write = operation.write else { return }
-        guard !fails else { return deliverSyncResult(of: write.id, failed: true, to: host) }
+    }
+
+    /// After a first copy, the replica learns that its record is stored. After a second copy, the disk
+    /// is free for a record that has had to wait.
+    private mutating func finishWrite(
+        _ write: RecordWrite,
+        as kind: DiskOperation.Kind,
+        on host: Int,
+        _ process: DaemonProcess
+    ) {
         process.recordSlots.done(write)
         hosts[host].syncedRecordID = max(hosts[host].syncedRecordID, write.id)
-        if case .firstCopy = operation.kind {
-            let next = WorldEvent.writeSecondCopy(host: host, run: run, record: write.id)
+        if case .firstCopy = kind {
+            let next = WorldEvent.writeSecondCopy(host: host, run: process.run, record: write.id)
             schedule(next, after: Self.secondCopyDelay)
             deliverSyncResult(of: write.id, failed: false, to: host)
         } else if let record = process.queuedRecord.take() {
@@ -91,13 +106,14 @@ extension World {
             hosts[host].disk.sync()
         }
         if case .secondCopy = operation.kind, !fails {
-            // The second copy only repeats the first one, so the durable record stays the same.
+            // The second copy only repeats the first copy, so the durable record stays the same.
             hosts[host].hasDamagedRecordCopy = false
         } else if hadUnsyncedWrites {
             diskDidChange(on: host)
         }
     }
 
+    /// Tells the replica how its write has ended. A paused daemon finds the result when it resumes.
     mutating func deliverSyncResult(of id: RecordID, failed: Bool, to host: Int) {
         guard let process = hosts[host].process else { return }
         if process.isPaused {

@@ -30,6 +30,7 @@ final class DaemonProcess {
     // Start and end.
     /// False until both copies of the record are written, after which the replica starts.
     var isStarted = false
+    /// The record that the process writes at its start, and then gives to the replica.
     var recordAtStart: Record?
     /// The end of the lease that the previous process has left on the page.
     var inheritedLeaseEnd: Instant?
@@ -68,6 +69,7 @@ final class DaemonProcess {
     var isReady = true
 
     // What the checks have seen of this process.
+    /// The state of the page that watchers were last told about.
     var lastSummaryForWatchers = Page().summary
     /// When the last grant from each node ends.
     var grantEnds = NodeTable<Instant>()
@@ -83,6 +85,7 @@ final class DaemonProcess {
         self.run = run
         replica = Replica(seed: seed)
         peers = Array(repeating: PeerLink(), count: hostCount)
+        // The checks also need to see the messages that still wait for the disk.
         replica.transcript = Effects()
     }
 

@@ -7,14 +7,25 @@ import Paxos
 /// The changes of leader in a host's file `history`, from which a daemon restores its planned stops.
 /// Unlike the real file, this one loses no line in a power cut.
 struct HistoryFile {
+    private struct Leadership {
+        let epoch: UInt64
+        let leader: String
+    }
+
     private(set) var leaderChanges: [PlannedStops.LeaderChange] = []
-    private var newest: (epoch: UInt64, leader: String)?
+    private var newest: Leadership?
 
     /// Notes a decree that the host has learned. It is a change of leader if its epoch is new.
     mutating func append(_ decree: Decree, unixTime: Int) {
         if let newest, newest.epoch != decree.epoch {
-            leaderChanges.append((newest.leader, decree.leader.name, decree.state.reason, unixTime))
+            let change: PlannedStops.LeaderChange = (
+                from: newest.leader,
+                to: decree.leader.name,
+                reason: decree.state.reason,
+                unixTime: unixTime
+            )
+            leaderChanges.append(change)
         }
-        newest = (decree.epoch, decree.leader.name)
+        newest = Leadership(epoch: decree.epoch, leader: decree.leader.name)
     }
 }

@@ -10,6 +10,18 @@ import Session
 
 /// A simulated host, with everything that outlasts a process of its daemon.
 struct Host {
+    /// The survivors of recoveries that a cluster has outlived (R25, recovery).
+    struct OutlivedFile {
+        var cluster: ClusterID?
+        var survivors: [NodeID] = []
+    }
+
+    /// What the job's policy has saved in the runtime directory, and during which boot.
+    struct PlacementFile {
+        var text = ""
+        var bootCount = 0
+    }
+
     /// The position in `World.hosts`.
     let index: Int
     var clock = HostClock(at: .zero, reading: .zero, ppm: 0)
@@ -43,7 +55,7 @@ struct Host {
         set { recordBox = newValue.map(RecordBox.init) }
     }
     private(set) var recordBox: RecordBox?
-    /// The newest write of this identity that has been synced.
+    /// The newest write of this identity that has been synced. A new record has the number 1.
     var syncedRecordID = RecordID(1)
     /// Whether a copy of the record was damaged since both were last written.
     var hasDamagedRecordCopy = false
@@ -52,17 +64,16 @@ struct Host {
 
     // The daemon's other files.
     var page = Page()
-    /// The survivors of recoveries that this cluster has outlived (R25, recovery).
-    var outlivedFile: (cluster: ClusterID?, survivors: [NodeID]) = (nil, [])
+    var outlivedFile = OutlivedFile()
     /// The identity that has asked to leave the cluster.
     var leavingFile: NodeID?
-    /// What the job's policy has saved in the runtime directory, and during which boot.
-    var placementFile = (text: "", bootCount: 0)
+    var placementFile = PlacementFile()
     var historyFile = HistoryFile()
 
     // What faults and the checks note about the host.
     /// Whether the host was removed from the cluster, so that its daemon does not start again.
     var isRemoved = false
+    /// Whether the daemon must not start again, although the host was not removed.
     var staysDown = false
     /// False while the fault `readiness` makes the host unready.
     var isReady = true
@@ -107,15 +118,28 @@ struct Host {
         return process?.replica.view(at: clock.reading(at: now)).activity ?? "down"
     }
 
-    /// Ends the daemon. The real one keeps its files up to date; here they are written only now.
+    /// Ends the daemon's process, in whatever way it has exited or died.
     mutating func endProcess() {
         guard let exiting = process else { return }
-        let memory = exiting.inspect { $0.policy.memory }
-        if memory.epoch > 0 { placementFile = (memory.text, bootCount) }
-        let survivors = exiting.inspect { $0.outlived }
-        if !survivors.isEmpty { outlivedFile = (record?.cluster, survivors) }
-        if exiting.isStarted { leavingFile = exiting.inspect { $0.hasAskedToLeave } ? node : nil }
+        saveFiles(of: exiting)
         process = nil
+    }
+
+    /// The real daemon keeps these files up to date. Only its next process reads them, so it is enough
+    /// to write them when a process ends.
+    private mutating func saveFiles(of exiting: DaemonProcess) {
+        let memory = exiting.inspect { $0.policy.memory }
+        if memory.epoch > 0 {
+            placementFile = PlacementFile(text: memory.text, bootCount: bootCount)
+        }
+        let survivors = exiting.inspect { $0.outlived }
+        if !survivors.isEmpty {
+            outlivedFile = OutlivedFile(cluster: record?.cluster, survivors: survivors)
+        }
+        if exiting.isStarted {
+            let hasAskedToLeave = exiting.inspect { $0.hasAskedToLeave }
+            leavingFile = hasAskedToLeave ? node : nil
+        }
     }
 
     mutating func clearPage() { page = Page(bootCount: bootCount) }

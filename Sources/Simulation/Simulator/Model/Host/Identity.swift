@@ -4,7 +4,9 @@ import Election
 import Paxos
 import Session
 
-/// The name by which traces call a host: `n1` for the first one. It is also the name of the host's
+// The names and keys of the simulated nodes.
+
+/// The name by which traces call a host: `n1` for index 0. It is also the name of the host's
 /// first identity.
 func hostLabel(_ host: Int) -> String { "n\(host + 1)" }
 

@@ -14,6 +14,7 @@ extension World {
     /// The least time for which a daemon stays down if an operator restarts it.
     static let quickestRestart = Span.milliseconds(1)
 
+    /// Begins a new process, unless the host already has one or is meant to stay down.
     mutating func startDaemon(on host: Int) {
         guard hosts[host].process == nil, !hosts[host].isRemoved, !hosts[host].staysDown else {
             return
@@ -33,12 +34,7 @@ extension World {
         hosts[host].syncedRecordID = record.id
         hosts[host].hasDamagedRecordCopy = false
         hosts[host].hasFailedSync = false
-        if leads(host), let decided = record.decided, hosts[host].page.decree == decided {
-            process.inheritedLeaseEnd = hosts[host].page.validUntil
-        } else {
-            hosts[host].clearPage()
-        }
-        process.lastSummaryForWatchers = hosts[host].page.summary
+        takeOverPage(on: host, process, record)
         if plan.usesRealSessions { createSessionLayer(on: host) }
         let recovered = recoveredState(of: hosts[host], process, record)
         startJobControl(on: host, process, record)
@@ -48,6 +44,17 @@ extension World {
         } else {
             for peer in hosts.indices where peer != host { beginHandshake(from: host, to: peer) }
         }
+    }
+
+    /// A leader that restarts inherits the lease on its page, if the page shows the newest decree on
+    /// its disk. Any other page is cleared.
+    private mutating func takeOverPage(on host: Int, _ process: DaemonProcess, _ record: Record) {
+        if leads(host), let decided = record.decided, hosts[host].page.decree == decided {
+            process.inheritedLeaseEnd = hosts[host].page.validUntil
+        } else {
+            hosts[host].clearPage()
+        }
+        process.lastSummaryForWatchers = hosts[host].page.summary
     }
 
     /// What a starting daemon gathers for its replica from its configuration and its files.
@@ -95,6 +102,7 @@ extension World {
             } else {
                 log(.killed, on: host, "KILLED")
             }
+            // This profile plants a bug, to show that the checks would find it.
             if plan.profile == .canary { forgetPromises(on: host) }
             hosts[host].endProcess()
             disconnectJob(on: host)

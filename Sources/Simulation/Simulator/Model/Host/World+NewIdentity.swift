@@ -23,7 +23,7 @@ extension World {
         hosts[host].incarnation = incarnation
         hosts[host].node = node
         hosts[host].member.id = node
-        hosts[host].outlivedFile = (nil, [])
+        hosts[host].outlivedFile = Host.OutlivedFile()
         hosts[host].disk = SimulatedDisk(record)
         hosts[host].record = record
         hosts[host].syncedRecordID = record.id
@@ -34,5 +34,6 @@ extension World {
         return record
     }
 
+    /// Whether any host has had to become a new node.
     var hasLostDisks: Bool { hosts.contains { $0.incarnation > 0 } }
 }

@@ -19,13 +19,19 @@ extension World {
         guard page != hosts[host].page else { return }
         let previousDecree = hosts[host].page.decree
         hosts[host].page = page
+        notePageChange(on: host)
+        if plan.has(.move) { adoptNewAddresses(on: host, since: previousDecree) }
+        if plan.usesRealSessions { updateContacts(of: host) }
+    }
+
+    /// Shows a new page to the traces and the checks.
+    private mutating func notePageChange(on host: Int) {
+        let page = hosts[host].page
         logPage(of: host)
         tlaWriter?.recordPage(page, of: host, in: self)
         recordPublication(of: page.slot)
         checkPage(of: host)
         detectAgreement()
-        if plan.has(.move) { adoptNewAddresses(on: host, since: previousDecree) }
-        if plan.usesRealSessions { updateContacts(of: host) }
     }
 
     /// Whether an application that reads the host's page now concludes that the host leads.

@@ -7,6 +7,13 @@ import Paxos
 // effects in their order. Unlike the daemon, it may crash or pause between any two of them.
 
 extension World {
+    /// One in so many crashes in the middle of a step is a power failure, if the world has those.
+    private static let powerFailureOdds = 3
+
+    /// The longest time for which a daemon stays down after an orderly stop. It allows for an election.
+    private var longestPlannedDowntime: Span { plan.lease * 3 }
+
+    /// Gives one input to a host's replica, carries out the effects, and checks the result.
     mutating func step(_ host: Int, _ input: Input) {
         stepCount += 1
         stepPRNG = stepPRNGByHost.next(for: host)
@@ -36,7 +43,10 @@ extension World {
         guard injectsFaults, count > 1 else { return false }
         if isStepInterrupted(by: .halfStep, on: host, effectCount: count) {
             perform(effects[..<stepPRNG.below(count)], on: host)
-            crashAndRestart(host, losingPower: plan.has(.power) && stepPRNG.one(in: 3))
+            crashAndRestart(
+                host,
+                losingPower: plan.has(.power) && stepPRNG.one(in: Self.powerFailureOdds)
+            )
             return true
         }
         if isStepInterrupted(by: .halfPause, on: host, effectCount: count) {
@@ -78,6 +88,7 @@ extension World {
         hosts[host].process?.lastSummaryForWatchers = hosts[host].page.summary
     }
 
+    /// Reacts to an event of the replica as the daemon and its service manager would.
     private mutating func handle(_ event: Event, on host: Int) {
         log(.event, on: host, "\(event)")
         notifyWatchers(on: host)
@@ -86,7 +97,7 @@ extension World {
         case .decided(let decree): hosts[host].historyFile.append(decree, unixTime: now.unixTime)
         case .stopped:
             exitDaemon(on: host)
-            let downtime = faultPRNG.pickLogUniform(Self.quickestRestart...plan.lease * 3)
+            let downtime = faultPRNG.pickLogUniform(Self.quickestRestart...longestPlannedDowntime)
             schedule(.startDaemon(host: host), after: downtime)
         case .storageFailed:
             exitDaemon(on: host)

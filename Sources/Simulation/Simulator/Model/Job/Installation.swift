@@ -9,7 +9,8 @@ import Paxos
 struct Installation {
     private enum MissingUnit { case virtualIP, service, none }
 
-    /// Whether hosts may lack the whole job, as in a third of the worlds of the profile `jobs`.
+    /// Whether hosts may lack the whole job. That holds in a third of the worlds of the profile `jobs`,
+    /// and then for a third of their hosts.
     let mayLackJob: Bool
     fileprivate var hostsWithoutJob: Set<Int> = []
     /// These two matter only with `JobFeature.differentUnits`.
@@ -27,6 +28,7 @@ struct Installation {
         for host in hosts {
             switch prng.pick(weighted: [MissingUnit.virtualIP: 2, .service: 1, .none: 3]) {
             case .virtualIP: hostsWithoutVirtualIP.insert(host)
+            // The service must be installed somewhere, so the first host always keeps it.
             case .service: if host != hosts.first, !mayLackJob { hostsWithoutService.insert(host) }
             case .none: break
             }
@@ -40,6 +42,7 @@ extension World {
         jobSetup.usesUnits && !installation.hostsWithoutJob.contains(host)
     }
 
+    /// Whether the host has the job's main service.
     func hasService(_ host: Int) -> Bool {
         hasJob(host)
             && !(jobSetup.has(.differentUnits) && installation.hostsWithoutService.contains(host))
@@ -72,15 +75,13 @@ extension World {
     /// Installs or removes the job, unless electd-switch is acting for a leader on that host.
     mutating func toggleInstallation(on host: Int) {
         let runtime = hosts[host].jobRuntime
-        guard runtime.files.switchState.listed == nil, runtime.electdSwitch.pendingActions.isEmpty
-        else {
-            return
-        }
+        let isSwitchIdle =
+            runtime.files.switchState.listed == nil && runtime.electdSwitch.pendingActions.isEmpty
         // A unit that starts after its removal is an ordinary unit, which electd need not stop.
-        guard jobSetup.units.leader.units.allSatisfy({ runtime.systemd[$0].queuedJob != .start })
-        else {
-            return
+        let isStartQueued = jobSetup.units.leader.units.contains {
+            runtime.systemd[$0].queuedJob == .start
         }
+        guard isSwitchIdle, !isStartQueued else { return }
         installation.hostsWithoutJob.formSymmetricDifference([host])
         installation.hasChanged = true
         log(.jobChange, on: host, hasJob(host) ? "the job is installed" : "the job is removed")

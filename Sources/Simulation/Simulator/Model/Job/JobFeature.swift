@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A variation of the job that reaches further rules for the choice of a host. `JobSetup` ignores
-/// those that do not fit its job.
+/// A variation of the job that exercises more of the rules which choose the leader's host. `JobSetup`
+/// ignores a feature that does not fit its job.
 ///
-/// Saved plans list the features by the names of these cases, so a new one changes no saved world.
+/// Saved plans list the features by the names of these cases, so a new case changes no saved world.
 enum JobFeature: CaseIterable {
     /// The units include a virtual IP. Some hosts lack it, and some lack the service instead.
     case differentUnits
@@ -28,7 +28,7 @@ enum JobFeature: CaseIterable {
     /// last for half an hour, so it is rare.
     case livenessProbe
 
-    /// Draws the features of a world.
+    /// Draws the features of a world. The odds are only plausible choices, which keep most worlds simple.
     static func random(seed: UInt64) -> [JobFeature] {
         var features = randomComposition(seed: seed)
         let isProgram = features.contains(.program)

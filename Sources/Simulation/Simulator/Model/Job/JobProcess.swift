@@ -15,11 +15,13 @@ enum JobProcess: Int, CaseIterable {
     /// A second program that reports its readiness, but holds no leadership.
     case sidecar
 
+    /// What the scheduler knows about one process on one host.
     struct State {
         /// When the process runs next; nil if it waits for nothing.
         var wakesAt: Moment?
         /// The process is dead or stalled until this moment.
         var absentUntil = Moment.zero
+        /// Whether the process must be started again, rather than continue after a stall.
         var isDead = false
     }
 }

@@ -17,7 +17,16 @@ import Paxos
 final class JobRuntime {
     /// How a host stays broken after the random faults have ended.
     enum Defect: CaseIterable {
-        case failingCheck, failingService, busyMount, noSwitch, fullRun, silentSystemd
+        case failingCheck
+        case failingService
+        /// The mount cannot be unmounted.
+        case busyMount
+        /// electd-switch cannot start.
+        case noSwitch
+        /// The file system of /run is full.
+        case fullRun
+        /// systemd does not answer requests.
+        case silentSystemd
     }
 
     let files = RunDirectory()
@@ -34,6 +43,7 @@ final class JobRuntime {
     /// The daemon's replies to that call that the holder has not read yet.
     var unreadHoldUpdates: [HoldUpdate] = []
 
+    /// The present results of `JobSetup.check` and `JobSetup.secondCheck`.
     var isCheckFailing = false
     var isSecondCheckFailing = false
     var defect: Defect?

@@ -12,11 +12,12 @@ struct JobSetup {
     static let promotion: UnitName = "promote.service"
     static let virtualIP: UnitName = "electd-address@192.0.2.1-24.service"
     static let timer: UnitName = "timed.timer"
-    /// The timer starts it at any time, and it leaves processes behind.
+    /// A service that the timer may start at any time, and that leaves processes behind.
     static let timedService: UnitName = "timed.service"
     static let followerService: UnitName = "follow.service"
-    /// It runs on every host, with `Restart=on-failure`, and the service may depend on it.
+    /// A unit with `Restart=on-failure` that runs on every host. The service may depend on it.
     static let dependency: UnitName = "db.service"
+    /// The unit that `Fence=` names.
     private static let fencedService: UnitName = "store.service"
 
     // The conditions of readiness that a job may have.
@@ -34,23 +35,26 @@ struct JobSetup {
     private(set) var unitsWithoutService = UnitSet([:])
     private(set) var unitsWithoutJob = UnitSet([:])
 
+    /// The values of `HoldLimit=` and `MoveAfter=`.
     private(set) var holdLimit = Span.seconds(90)
     private(set) var moveAfter = Span.zero
     private(set) var ready = ReadySettings()
     private(set) var processes: [JobProcess] = [.daemon, .program]
     private var features: [JobFeature] = []
 
-    /// Draws the job of a world. Outside the profile `jobs`, it is always a plain command.
+    /// Draws the job of a world. Outside the profile `jobs`, it is always a plain command. The
+    /// odds and durations are only plausible choices, short enough to expire within a world.
     init(_ plan: Plan) {
         guard plan.profile == .jobs else { return }
         var prng = PRNG(seed: plan.seed, stream: .jobSetup)
         features = plan.jobFeatures
-        holdLimit = .seconds(prng.pick(from: [0, 2, 5, 5, 20]))
+        holdLimit = .seconds(prng.pick(weighted: [0: 1, 2: 1, 5: 2, 20: 1]))
         if prng.flipCoin() {
             ready.conditions = [Self.check]
             ready.isStrict = prng.flipCoin()
         }
-        if !prng.one(in: 6), !has(.program) { drawUnits(&prng) }
+        let isCommand = prng.one(in: 6) || has(.program)
+        if !isCommand { drawUnits(&prng) }
         applyFeatures()
     }
 
@@ -90,6 +94,7 @@ struct JobSetup {
 
     private mutating func applyFeatures() {
         if has(.createdSettings) {
+            // The values that `electctl create` writes.
             holdLimit = .seconds(120)
             moveAfter = .seconds(30)
         }
@@ -103,6 +108,7 @@ struct JobSetup {
         }
     }
 
+    /// Builds what electd-switch finds on a host with the whole job, and on hosts that lack a part.
     private mutating func defineUnits(hasFollowerService: Bool, hasFence: Bool) {
         processes = [.daemon, .electdSwitch, .guardian, .systemd]
         let leaderTarget = Side.leader.target

@@ -3,6 +3,7 @@
 import Election
 import Paxos
 
+/// One start of the job, which the world records for the checks.
 struct JobStart {
     let host: Int
     let epoch: UInt64

@@ -7,6 +7,18 @@ import Paxos
 
 /// `electctl run` and its command. The product's `Tenure` decides when the command runs.
 final class Program {
+    /// A request, and the run of the daemon that has received it.
+    struct Request {
+        let id: RequestID
+        let run: UInt64
+    }
+
+    /// The virtual IP of a holder that was killed, which stays on the interface until it expires.
+    struct AbandonedAddress {
+        let epoch: UInt64
+        let expiresAt: Instant
+    }
+
     /// Nil unless the program holds the leadership.
     var tenure: Tenure?
     var isCommandRunning = false
@@ -14,10 +26,9 @@ final class Program {
     var exitsAt: Instant?
     /// When the command of a bad release fails.
     var crashesAt = Instant.never
-    /// The request whose result the stopping command waits for, and the daemon's run that has it.
-    var lastRequest: (id: RequestID, run: UInt64)?
+    /// The request whose result the stopping command waits for.
+    var lastRequest: Request?
     /// Whether the process that holds the virtual IP is connected to the daemon.
     var holdsVirtualIP = false
-    /// The virtual IP of a holder that was killed, which stays on the interface until it expires.
-    var abandonedVirtualIP: (epoch: UInt64, expiresAt: Instant)?
+    var abandonedVirtualIP: AbandonedAddress?
 }

@@ -27,7 +27,8 @@ final class RunDirectory {
     var switchState = SwitchState()
     var unitReport = UnitReport([])
 
-    /// The version of the file for each verdict of the guard. These files stay when the guard dies.
+    /// The guard writes one file for each verdict, and the files stay when it dies. The number changes
+    /// with each write, so that the daemon can tell a new file from an old one.
     var verdicts: [GuardVerdict: Int] = [:]
 
     /// Until this moment the file system is full, so that a write fails if it needs space.

@@ -6,6 +6,7 @@ import JobRules
 /// The unit file of the job's main service.
 struct ServiceDefinition {
     enum Kind {
+        /// An ordinary service with a main process.
         case daemon
         /// An init script, which systemd keeps active even without processes.
         case script
@@ -30,7 +31,7 @@ struct ServiceDefinition {
     }
 
     var kind = Kind.daemon
-    /// Nil if no file has `Restart=`, as for an instance of a template.
+    /// The value of `Restart=`; nil if neither the unit file nor a drop-in sets it.
     var restart: RestartPolicy?
     /// Nil if the service has no dependency.
     var relation: Relation?

@@ -26,12 +26,14 @@ final class Systemd {
     var isServiceLeftDown = false
     /// Whether an administrator has stopped the service since the gate opened.
     var isStoppedManually = false
-    /// The same even after the gate has closed, because the stop may outlast an aborted hand-over.
+    /// Whether an administrator has stopped the service and has yet to start it. This stays set when
+    /// the gate closes, because the stop may outlast an aborted hand-over.
     var awaitsManualStart = false
     /// When the persistent timer last fired on this host.
     var timerFiredAt = Moment.zero
 
     // The promotion.
+    /// How often the promotion has started, which serves as systemd's invocation ID.
     var promotionCount = 0
     /// Whether the promoted database accepts writes.
     var isPrimary = false
@@ -41,8 +43,8 @@ final class Systemd {
     var dependencyFailuresLeft = 0
     /// Whether the queued start of the service has already tried to start the dependency.
     var hasPulledDependency = false
-    /// The `startAttemptedAt` of the service if a stop of its dependency has both begun and ended while
-    /// electd-switch was dead. systemd keeps no record of a finished job.
+    /// Identifies, by its `startAttemptedAt`, a run of the service that its dependency has stopped while
+    /// electd-switch was dead. systemd keeps no record of a finished job, so the cause is lost.
     var startBeforeMissedStop: UInt64?
 
     subscript(unit: UnitName) -> UnitState {
@@ -66,12 +68,13 @@ final class Systemd {
         signalState(of: unit)
     }
 
+    /// Signals the result of the unit's queued job, if it has one.
     func endJob(of unit: UnitName, result: QueuedJobResult) {
         guard let number = jobNumbers.removeValue(forKey: unit) else { return }
         stopTracker.recordEnd(of: number, for: unit, result: result)
     }
 
-    /// As on D-Bus, the job number 0 means that the unit has no job.
+    /// Signals the unit's state. As on D-Bus, the job number 0 means that the unit has no job.
     func signalState(of unit: UnitName) {
         stopTracker.observeState(of: unit, isDown: self[unit].isDown, job: jobNumbers[unit] ?? 0)
     }
@@ -79,7 +82,8 @@ final class Systemd {
     /// Tells a new electd-switch about the stops that are still queued, which is all that it can learn
     /// about earlier jobs.
     func acceptNewSwitch() {
-        let stops = jobNumbers.filter { self[$0.key].queuedJob == .stop }.map { (id: $1, unit: $0) }
+        let stopJobs = jobNumbers.filter { unit, _ in self[unit].queuedJob == .stop }
+        let stops = stopJobs.map { unit, number in (id: number, unit: unit) }
         stopTracker = StopTracker()
         stopTracker.recordConnection(stops: stops.sorted { $0.id < $1.id })
         if self[JobSetup.dependency].queuedJob == .stop { startBeforeMissedStop = nil }

@@ -7,7 +7,7 @@ import JobRules
 // to their `ServiceDefinition.Relation`.
 
 extension World {
-    /// How often a waiting start of the service looks whether the dependency has finished its own.
+    /// How often a waiting start of the service polls the dependency's queued job.
     private static let dependencyPollInterval = Span.milliseconds(50)
 
     /// Must be called when a job is queued for the dependency, and when it restarts automatically.
@@ -47,10 +47,14 @@ extension World {
         let dependency = systemd[JobSetup.dependency]
         let isDependencyBusy = dependency.queuedJob != nil
         systemd.hasPulledDependency = isDependencyBusy
-        if !isDependencyBusy, dependency.active == .active || !relation.needsDependency {
-            return true
-        }
+        let isSatisfied = dependency.active == .active || !relation.needsDependency
+        if !isDependencyBusy, isSatisfied { return true }
+        withholdServiceStart(in: systemd, isDependencyBusy: isDependencyBusy)
+        return false
+    }
 
+    /// Keeps the service down. Its start stays queued while the dependency is busy, and fails otherwise.
+    private func withholdServiceStart(in systemd: Systemd, isDependencyBusy: Bool) {
         let service = JobSetup.service
         if !systemd[service].isDown {
             systemd[service].active = .inactive
@@ -63,6 +67,5 @@ extension World {
             systemd[service].queuedJob = nil
             systemd.endJob(of: service, result: .dependency)
         }
-        return false
     }
 }

@@ -9,6 +9,7 @@ import Paxos
 // is dead or stalled.
 
 extension World {
+    /// Lets the rules decide, and carries out their actions. A fault may strike before each action.
     mutating func runGuard(on host: Int) {
         let runtime = hosts[host].jobRuntime
         if runtime.pendingGuardActions.isEmpty {
@@ -22,7 +23,7 @@ extension World {
             )
             sleep(.guardian, on: host, until: runtime.guardRules.deadline)
         } else {
-            // The guard continues after a stall, so it takes a fresh look once these actions are done.
+            // The guard continues after a stall, so it must decide again once its old actions are done.
             wake(.guardian, on: host)
         }
         while !runtime.pendingGuardActions.isEmpty {
@@ -41,6 +42,7 @@ extension World {
         case .readFiles:
             runtime.pendingGuardActions += runtime.guardRules.end(readSwitchState(on: host))
         case .kill(let units, _): killUnits(units, on: host)
+        // The virtual IP is modelled only as a unit, which the guard stops with the others.
         case .removeAddresses: break
         case .fence: fence(host)
         case .stop(let units):
@@ -66,8 +68,8 @@ extension World {
         return true
     }
 
-    /// The guard saw a closed gate, but stalled, and the gate has opened since. That is one fault
-    /// already, so no further one interrupts its remaining actions.
+    /// Imitates a guard that saw a closed gate, but stalled until the gate had opened. That stall is
+    /// already a fault, so no second fault interrupts the remaining actions.
     private mutating func stopAfterStall(_ units: [UnitName], on host: Int) {
         for unit in units { request(.stop, of: unit, on: host) }
         while !hosts[host].jobRuntime.pendingGuardActions.isEmpty {
@@ -75,21 +77,11 @@ extension World {
         }
     }
 
-    /// Stops the listed units, and tells the daemon through a file how far that has come.
+    /// Stops the listed units, and tells the daemon through a file how far the stop has come.
     private mutating func stopInPlaceOfSwitch(on host: Int) {
         let files = hosts[host].jobRuntime.files
-        let systemd = hosts[host].jobRuntime.systemd
         let units = files.switchState.listed ?? []
-        var states: [UnitName: UnitState]?
-        if stopIfGateIsClosed(units, on: host) {
-            // The guard does not look for processes that a unit has left behind.
-            states = units.reduce(into: [:]) { states, unit in
-                states[unit] = UnitState(
-                    active: systemd[unit].active,
-                    queuedJob: systemd[unit].queuedJob
-                )
-            }
-        }
+        let states = stopIfGateIsClosed(units, on: host) ? readStates(of: units, on: host) : nil
         let progress = GuardRules.progress(
             files.switchState,
             hasFence: jobSetup.hasFence,
@@ -102,5 +94,19 @@ extension World {
         case .verdict(let verdict): files.verdicts[verdict] = Int(now.timestamp)
         case nil: break
         }
+    }
+
+    /// What the guard asks systemd about the units. It does not look for processes that they
+    /// leave behind.
+    private func readStates(of units: [UnitName], on host: Int) -> [UnitName: UnitState] {
+        let systemd = hosts[host].jobRuntime.systemd
+        var states: [UnitName: UnitState] = [:]
+        for unit in units {
+            states[unit] = UnitState(
+                active: systemd[unit].active,
+                queuedJob: systemd[unit].queuedJob
+            )
+        }
+        return states
     }
 }

@@ -66,6 +66,7 @@ extension World {
         wake(.daemon, on: host)
     }
 
+    /// Runs each readiness check once, reports the results, and sleeps until the next round.
     mutating func runChecker(on host: Int) {
         let runtime = hosts[host].jobRuntime
         let time = localTime(on: host)

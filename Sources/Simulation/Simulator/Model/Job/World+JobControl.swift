@@ -24,21 +24,12 @@ extension World {
             at: time
         )
         if files.promisedUntil == nil {
+            // This is the first daemon since the boot, so it creates the page.
             files.promisedUntil = .zero
             files.lostPageEndsBy = record.longestOwnLease.map { time + $0 } ?? .zero
         }
         if plan.hasJobs, let longestLease = record.longestOwnLease {
-            let previous = PreviousProcess(
-                leaseEnd: process.inheritedLeaseEnd,
-                promisedUntil: files.promisedUntil ?? .zero,
-                lostPageEndsBy: files.lostPageEndsBy,
-                addresses: files.addressNote,
-                holderCount: files.holderCount
-            )
-            // The worlds of the other profiles may be shorter than the real timeout.
-            let timeout = plan.profile == .jobs ? JobTimeout.reconnect : plan.heartbeat
-            process.job.control
-                .resume(previous, longestLease: longestLease, reconnectTimeout: timeout, at: time)
+            resumeJob(on: host, process, longestLease: longestLease)
         }
         process.job.control.readiness.plannedStops.restore(
             from: hosts[host].historyFile.leaderChanges,
@@ -47,6 +38,26 @@ extension World {
             at: time
         )
         wakeAllProcesses(on: host)
+    }
+
+    /// Tells the rules of a former leader that its job may have outlived the previous process.
+    private func resumeJob(on host: Int, _ process: DaemonProcess, longestLease: Span) {
+        let files = hosts[host].jobRuntime.files
+        let previous = PreviousProcess(
+            leaseEnd: process.inheritedLeaseEnd,
+            promisedUntil: files.promisedUntil ?? .zero,
+            lostPageEndsBy: files.lostPageEndsBy,
+            addresses: files.addressNote,
+            holderCount: files.holderCount
+        )
+        // The worlds of the other profiles may be shorter than the real timeout.
+        let timeout = plan.profile == .jobs ? JobTimeout.reconnect : plan.heartbeat
+        process.job.control.resume(
+            previous,
+            longestLease: longestLease,
+            reconnectTimeout: timeout,
+            at: localTime(on: host)
+        )
     }
 
     /// Steps the rules and carries out their effects, until they have no more.
@@ -59,12 +70,7 @@ extension World {
         for _ in 0..<Self.jobControlStepsMax {
             guard hosts[host].process === process, !process.isPaused else { return }
             recordLeaderChange()
-            let surroundings = readSurroundings(on: host, process)
-            let time = localTime(on: host)
-            let effects = process.inspect { process.job.step($0, surroundings, at: time) }
-            let files = hosts[host].jobRuntime.files
-            files.timerRuns = process.job.timerRuns
-            files.holderCount = process.job.control.holderCount
+            let effects = stepJobRules(on: host, process)
             if effects.isEmpty {
                 if !process.job.control.local.isHeld { handOverWaitsForJob(on: host) }
                 return sleep(.daemon, on: host, until: process.job.control.deadline)
@@ -79,6 +85,18 @@ extension World {
         violate(.hostsComeToRest, "the job rules of \(hosts[host].node) never rest")
     }
 
+    /// Steps the rules once, and saves in /run what the next process must know.
+    private func stepJobRules(on host: Int, _ process: DaemonProcess) -> [JobControl.Effect] {
+        let surroundings = readSurroundings(on: host, process)
+        let time = localTime(on: host)
+        let effects = process.inspect { process.job.step($0, surroundings, at: time) }
+        let files = hosts[host].jobRuntime.files
+        files.timerRuns = process.job.timerRuns
+        files.holderCount = process.job.control.holderCount
+        return effects
+    }
+
+    /// Gathers what the rules need to know about the host, mostly from the files in /run.
     private func readSurroundings(on host: Int, _ process: DaemonProcess) -> JobHost.Surroundings {
         let files = hosts[host].jobRuntime.files
         process.jobFiles.updateUnits(

@@ -8,6 +8,8 @@ import Paxos
 // What the effects of the job's rules do to the files in /run, to the holder and to the replica.
 
 extension World {
+    /// Carries out one effect. Before a request reaches the replica, the checks test that the job's
+    /// state justifies it.
     mutating func perform(_ effect: JobControl.Effect, on host: Int) {
         let runtime = hosts[host].jobRuntime
         let files = runtime.files
@@ -15,8 +17,9 @@ extension World {
         switch effect {
         case .write(let block, let stopRequest):
             if stopRequest != files.stopRequest { jobHistory.stopRequestChangedAt = now }
-            // A full /run can take the empty file, but not its text.
-            files.block = now < files.fullUntil && block != nil ? .stopped : block
+            // In a full /run the file can be created, but stays empty, which reads as `stopped`.
+            let losesText = block != nil && now < files.fullUntil
+            files.block = losesText ? .stopped : block
             files.stopRequest = stopRequest
             wake(.guardian, on: host)
         case .noteAddresses(let note): files.addressNote = note

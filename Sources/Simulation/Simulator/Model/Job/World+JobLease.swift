@@ -20,6 +20,7 @@ extension World {
             files.pageWrittenAt = localTime(on: host)
             files.leaseRenewedAt = process.renewedAt
         }
+        // A renewal needs no wake-up, because the readers read the page again at their deadline.
         if page.standing != previous.standing || page.validUntil < previous.validUntil {
             for reader in [jobSetup.holder, .guardian] { wake(reader, on: host) }
         }

@@ -13,8 +13,8 @@ extension World {
     /// How long systemd waits before it restarts one of these processes.
     static let processRestartDelay = Span.milliseconds(200)
 
-    /// Lets the process run at the given moment, or else as soon as it can react. An earlier wake-up
-    /// stays, and a process that is absent runs when it is back.
+    /// Lets the process run at the given moment, or else as soon as it can react. A wake-up that is
+    /// already set for an earlier moment is kept. A dead or stalled process runs only when it is back.
     mutating func wake(_ process: JobProcess, on host: Int, at requested: Moment? = nil) {
         guard plan.hasJobs, jobSetup.processes.contains(process) else { return }
         let runtime = hosts[host].jobRuntime

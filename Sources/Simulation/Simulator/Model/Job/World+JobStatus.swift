@@ -13,8 +13,8 @@ extension World {
     func runsJob(_ host: Int) -> Bool {
         guard jobSetup.usesUnits else { return hosts[host].jobRuntime.program.isCommandRunning }
         let systemd = hosts[host].jobRuntime.systemd
-        return (systemd[JobSetup.service].hasProcesses && !systemd.runsOnlyStopCommand)
-            || systemd[JobSetup.timedService].hasProcesses
+        let runsService = systemd[JobSetup.service].hasProcesses && !systemd.runsOnlyStopCommand
+        return runsService || systemd[JobSetup.timedService].hasProcesses
             || (systemd.isPrimary && jobSetup.hasFence)
     }
 
@@ -36,8 +36,9 @@ extension World {
     /// The hosts that may lead and have the job, even if it is broken there.
     var possibleLeaders: [Host] {
         hosts.filter { host in
-            !host.staysDown && (hasService(host.index) || !jobSetup.usesUnits)
-                && history.newest?.state.member(host.node)?.mayLead == true
+            let canRunJob = hasService(host.index) || !jobSetup.usesUnits
+            let mayLead = history.newest?.state.member(host.node)?.mayLead == true
+            return !host.staysDown && canRunJob && mayLead
         }
     }
 

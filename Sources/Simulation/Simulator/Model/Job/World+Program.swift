@@ -12,10 +12,22 @@ extension World {
     private static let timeToCrash = Span.milliseconds(50)
     private static let downtimeAfterCrash = Span.seconds(1)
 
-    /// How long a well-behaved command needs to exit.
+    /// How long a well-behaved command needs to exit, and how long the service manager waits before it
+    /// starts the program again. Both are plausible choices, well below a lease.
     private var timeToExit: Span { plan.lease / 6 }
+    private var programRestartDelay: Span { plan.lease / 10 }
 
     mutating func runProgram(on host: Int) {
+        updateTenure(on: host)
+        switch hosts[host].jobRuntime.program.tenure?.decide(at: localTime(on: host)) {
+        case .run(let until): keepCommandRunning(on: host, until: until)
+        case .end(let killAt): stopCommand(on: host, killAt: killAt)
+        case nil: break
+        }
+    }
+
+    /// Tells the `Tenure` what the daemon has replied to `Hold`, and what the lease page shows.
+    private mutating func updateTenure(on host: Int) {
         let program = hosts[host].jobRuntime.program
         let time = localTime(on: host)
         for update in readHoldUpdates(on: host) {
@@ -34,13 +46,9 @@ extension World {
             validUntil: hosts[host].page.validUntil,
             at: time
         )
-        switch program.tenure?.decide(at: time) {
-        case .run(let until): keepCommandRunning(on: host, until: until)
-        case .end(let killAt): stopCommand(on: host, killAt: killAt)
-        case nil: break
-        }
     }
 
+    /// Starts the command if necessary, and sleeps until the deadline or until the command crashes.
     private mutating func keepCommandRunning(on host: Int, until deadline: Instant) {
         let program = hosts[host].jobRuntime.program
         if !program.isCommandRunning {
@@ -58,6 +66,7 @@ extension World {
         sleep(.program, on: host, until: min(deadline, program.crashesAt))
     }
 
+    /// Sends SIGTERM once, and waits until the command exits, crashes or has to be killed.
     private mutating func stopCommand(on host: Int, killAt: Instant) {
         let program = hosts[host].jobRuntime.program
         let time = localTime(on: host)
@@ -78,17 +87,18 @@ extension World {
         guard let process = hosts[host].process, process.isResponsive else { return }
         let command = Command.setLabel("stops", to: "\(startedJobs.count)", of: hosts[host].node)
         let ask = Ask(id: RequestID(jobPRNG.next()), command: command)
-        hosts[host].jobRuntime.program.lastRequest = (ask.id, process.run)
+        hosts[host].jobRuntime.program.lastRequest = Program.Request(id: ask.id, run: process.run)
         submit(ask, to: host)
     }
 
     private func awaitsLastRequest(on host: Int) -> Bool {
-        guard let (id, run) = hosts[host].jobRuntime.program.lastRequest else { return false }
-        return hosts[host].process?.run == run && commands[id]?.result == nil
+        guard let request = hosts[host].jobRuntime.program.lastRequest else { return false }
+        return hosts[host].process?.run == request.run && commands[request.id]?.result == nil
     }
 
-    /// The command of a bad release soon exits, even if it ignores SIGTERM. Otherwise the first move
-    /// could come so late that `fruitlessMovesAreRare` would count back-offs that are still growing.
+    /// The command of a bad release crashes soon, even while it ignores SIGTERM. Otherwise the job's
+    /// first move could come so late that the back-off between moves is still short when the check
+    /// `fruitlessMovesAreRare` counts them.
     private func scheduleCrashOfBadRelease(on host: Int) {
         let runtime = hosts[host].jobRuntime
         guard runtime.defect == .failingService else { return }
@@ -104,6 +114,6 @@ extension World {
         program.exitsAt = nil
         releaseVirtualIP(on: host)
         closeHold(on: host)
-        wake(.program, on: host, at: now + plan.lease / 10)
+        wake(.program, on: host, at: now + programRestartDelay)
     }
 }

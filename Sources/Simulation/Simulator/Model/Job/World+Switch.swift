@@ -15,6 +15,7 @@ extension World {
     private static let busyPollInterval = Span.milliseconds(10)
     private static let idlePollInterval = Span.milliseconds(250)
 
+    /// Starts electd-switch if it was dead, and runs its loop until it sleeps or a fault interrupts it.
     mutating func runSwitch(on host: Int) {
         let runtime = hosts[host].jobRuntime
         let electdSwitch = runtime.electdSwitch
@@ -33,6 +34,7 @@ extension World {
             let actions = electdSwitch.supervisor?.step(electdSwitch.observation, at: time) ?? []
             if actions.isEmpty { return reportAndSleep(on: host) }
             electdSwitch.pendingActions = actions
+            // The decision to open the gate is checked now, because a stall may delay the action.
             for case .open(.leader) in actions { jobsStayOff(on: host) }
         }
         violate(.hostsComeToRest, "the supervisor of \(hosts[host].node) never rests")
@@ -46,6 +48,8 @@ extension World {
         return state
     }
 
+    /// Reads the files, the units, the daemon's replies and the lease. While systemd does not answer,
+    /// the previous states of the units are kept.
     private mutating func updateObservation(on host: Int) {
         let runtime = hosts[host].jobRuntime
         let electdSwitch = runtime.electdSwitch
@@ -78,6 +82,7 @@ extension World {
         return [.follower: decree.leader.name]
     }
 
+    /// Sleeps until the next poll, or until the job must be stopped or killed if that is earlier.
     private mutating func reportAndSleep(on host: Int) {
         let electdSwitch = hosts[host].jobRuntime.electdSwitch
         let time = localTime(on: host)

@@ -11,6 +11,7 @@ extension World {
     /// How long an administrator leaves electd-switch stopped, as long as there are faults.
     private static let switchStopDuration = Span.seconds(5)
 
+    /// Carries out one action. electd-switch exits if it cannot write a file.
     mutating func perform(_ action: Supervisor.Action, on host: Int) {
         let runtime = hosts[host].jobRuntime
         let files = runtime.files
@@ -37,7 +38,7 @@ extension World {
             request(.start, of: unit, on: host)
         case .startAlone(let unit):
             request(.start, of: unit, on: host, ignoringDependencies: true)
-            // The administrator's start has had to wait for the gate.
+            // After the faults, an administrator restarts a stopped service once the gate allows it.
             if !injectsFaults { startManually(on: host) }
         case .restart(let unit): request(.restart, of: unit, on: host)
         case .stop(let unit, _): request(.stop, of: unit, on: host)
@@ -48,11 +49,7 @@ extension World {
         case .fence: fence(host)
         case .mark(let unit, let marker): files.switchState.markers[unit] = marker
         case .reportFailedDemotion: files.switchState.hasReportedFailedDemotion = true
-        case .clearDemotion:
-            if files.switchState.isFenced { files.switchState.markers = [:] }
-            files.switchState.isFenced = false
-            files.switchState.hasReportedFailedDemotion = false
-            files.verdicts = [:]
+        case .clearDemotion: clearDemotion(in: files)
         case .letGo:
             runtime.electdSwitch.observation.hold = .none
             closeHold(on: host)
@@ -71,6 +68,7 @@ extension World {
             gateOpensWithinLease(on: host)
             runtime.files.switchState.gates[.leader] = gate
         case .follower:
+            // Only the leader's gate belongs to an epoch.
             runtime.files.switchState.gates[.follower] = OpenGate(epoch: 0, since: now.timestamp)
         }
         runtime.systemd.stopTracker.keepOnly([])
@@ -84,6 +82,14 @@ extension World {
         if runtime.files.switchState.gates.removeValue(forKey: .leader) != nil {
             recordJobStop(on: host)
         }
+    }
+
+    /// Removes the traces of a failed demotion. After a fence, that includes the promotion's marker.
+    private func clearDemotion(in files: RunDirectory) {
+        if files.switchState.isFenced { files.switchState.markers = [:] }
+        files.switchState.isFenced = false
+        files.switchState.hasReportedFailedDemotion = false
+        files.verdicts = [:]
     }
 
     /// Kills the units that `Fence=` names, which ends a primary without its demotion.
@@ -110,6 +116,7 @@ extension Supervisor.Action {
     /// The notes are sorted, so that two runs of a seed print the same trace.
     fileprivate var traceText: String {
         guard case .note(let notes) = self else { return "\(self)" }
-        return "note(\(notes.map { "\($0): \($1)" }.sorted().joined(separator: ", ")))"
+        let entries = notes.map { unit, note in "\(unit): \(note)" }.sorted()
+        return "note(\(entries.joined(separator: ", ")))"
     }
 }

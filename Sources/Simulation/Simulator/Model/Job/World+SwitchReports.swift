@@ -9,20 +9,16 @@ import Paxos
 // the units, in a file.
 
 extension World {
+    /// How often an unchanged report of readiness is repeated.
     private static let switchReportInterval = Span.seconds(1)
+    /// The name under which electd-switch reports that the units cannot start.
+    private static let startObstacleName = ReadySettings.ownPrefix + "start"
 
+    /// Sends a report if it has changed, or if its repetition is due.
     mutating func reportReadiness(on host: Int) {
         let electdSwitch = hosts[host].jobRuntime.electdSwitch
         let time = localTime(on: host)
-        let isSystemdSilent = !isSystemdResponsive(on: host)
-        var report = SwitchProcess.Report()
-        report.unitFailure = electdSwitch.unitFailures.step(electdSwitch.observation, at: time)
-        report.systemdFailure = electdSwitch.systemdWatch.failure(
-            isSilent: isSystemdSilent,
-            at: time
-        )
-        report.startObstacle = electdSwitch.startObstacles.step(electdSwitch.observation, at: time)
-        report.backoff = electdSwitch.unitFailures.backoffLeft
+        let report = assessReadiness(on: host)
         guard report != electdSwitch.lastReport || electdSwitch.nextReportAt <= time else { return }
         electdSwitch.lastReport = report
         electdSwitch.nextReportAt = time + Self.switchReportInterval
@@ -39,11 +35,24 @@ extension World {
         }
         send(SwitchLiveness.name, report.systemdFailure)
         send(Readiness.unitsName, report.unitFailure, for: report.backoff)
-        send(ReadySettings.ownPrefix + "start", report.startObstacle)
+        send(Self.startObstacleName, report.startObstacle)
         wake(.daemon, on: host)
     }
 
-    /// Returns false if the report has changed, but /run is too full to take it.
+    private func assessReadiness(on host: Int) -> SwitchProcess.Report {
+        let electdSwitch = hosts[host].jobRuntime.electdSwitch
+        let time = localTime(on: host)
+        let isSilent = !isSystemdResponsive(on: host)
+        var report = SwitchProcess.Report()
+        report.unitFailure = electdSwitch.unitFailures.step(electdSwitch.observation, at: time)
+        report.systemdFailure = electdSwitch.systemdWatch.failure(isSilent: isSilent, at: time)
+        report.startObstacle = electdSwitch.startObstacles.step(electdSwitch.observation, at: time)
+        report.backoff = electdSwitch.unitFailures.backoffLeft
+        return report
+    }
+
+    /// Updates the file with the states of the units. Returns false if the report has changed, but
+    /// /run is too full to take it.
     mutating func writeUnitReport(on host: Int) -> Bool {
         let runtime = hosts[host].jobRuntime
         let observation = runtime.electdSwitch.observation

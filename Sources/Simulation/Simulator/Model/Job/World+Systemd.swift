@@ -28,6 +28,7 @@ extension World {
         wake(.systemd, on: host)
     }
 
+    /// Queues a job for one unit. If the unit is in the middle of a step, the job waits for that step.
     private mutating func enqueue(_ job: QueuedJob, for unit: UnitName, on host: Int) {
         let systemd = hosts[host].jobRuntime.systemd
         let state = systemd[unit]
@@ -42,6 +43,7 @@ extension World {
         if !isBusy || systemd.nextStepAt[unit] == nil { scheduleNextStep(of: unit, on: host) }
     }
 
+    /// Lets each unit take the step that is due, and sleeps until the next step of any unit.
     mutating func runSystemd(on host: Int) {
         let systemd = hosts[host].jobRuntime.systemd
         let dueUnits = systemd.nextStepAt.filter { $0.value <= now }.keys.sorted()
@@ -50,6 +52,7 @@ extension World {
             let previous = systemd[unit]
             takeNextStep(of: unit, on: host)
             announceChange(of: unit, from: previous, on: host)
+            // A job that has waited for this step is taken up at once.
             if systemd.nextStepAt[unit] == nil, systemd[unit].queuedJob != nil {
                 systemd.nextStepAt[unit] = now + .nanosecond
             }

@@ -41,11 +41,12 @@ extension World {
         }
     }
 
-    /// Handles a unit whose processes have ended by themselves, or were killed.
+    /// Takes down a unit whose processes have ended by themselves or were killed.
     mutating func handleExit(of unit: UnitName, on host: Int) {
         let systemd = hosts[host].jobRuntime.systemd
         let state = systemd[unit]
         if unit == JobSetup.service, jobSetup.definition.kind == .script, state.active == .active {
+            // systemd does not follow the processes of an init script, so the unit stays active.
             systemd[unit].sub = .exited
             systemd[unit].result = .success
             return
@@ -57,6 +58,12 @@ extension World {
         guard !wasStopping else { return }
         if state.active == .activating { systemd[unit].queuedJob = nil }
         if unit == JobSetup.dependency { stopBoundService(on: host) }
+        applyRestartPolicy(to: unit, after: state, on: host)
+    }
+
+    /// Schedules an automatic restart if `Restart=` asks for one after such an exit.
+    private func applyRestartPolicy(to unit: UnitName, after state: UnitState, on host: Int) {
+        let systemd = hosts[host].jobRuntime.systemd
         let policy = unit == JobSetup.dependency ? .onFailure : jobSetup.units[unit].restart
         if policy == .always || (policy == .onFailure && state.result != .success) {
             systemd[unit].active = .activating

@@ -13,7 +13,11 @@ import Paxos
 extension World {
     /// `TimeoutStopSec=`, and the longest time that a start takes.
     static let unitTimeout = Span.seconds(12)
+    /// Plausible times for a unit's command, normally and when the fault `unit` makes it late.
+    private static let usualCommandTime = Span.microseconds(100)...Span.milliseconds(50)
+    private static let lateCommandTime = Span.milliseconds(100)...unitTimeout
 
+    /// Moves a unit along one arrow of the diagram, according to its state and its queued job.
     mutating func takeNextStep(of unit: UnitName, on host: Int) {
         let systemd = hosts[host].jobRuntime.systemd
         let state = systemd[unit]
@@ -39,11 +43,11 @@ extension World {
 
     /// Lets a command of the unit take a random time, which the fault `unit` may make much longer.
     mutating func scheduleNextStep(of unit: UnitName, on host: Int) {
-        var duration = jobPRNG.pickLogUniform(Span.microseconds(100)...Span.milliseconds(50))
+        var duration = jobPRNG.pickLogUniform(Self.usualCommandTime)
         if injectsFaults, plan.has(.unit), jobPRNG.one(in: FaultOdds.unitCommand),
             tryInject(.unit, on: host, "the next step of a unit is late")
         {
-            duration = jobPRNG.pickLogUniform(.milliseconds(100)...Self.unitTimeout)
+            duration = jobPRNG.pickLogUniform(Self.lateCommandTime)
         }
         hosts[host].jobRuntime.systemd.nextStepAt[unit] = now + duration
     }
@@ -56,6 +60,7 @@ extension World {
 
     // Starting.
 
+    /// Skips the start if the unit's gate is closed, as its `ConditionPathExists=` would.
     private mutating func beginStart(of unit: UnitName, on host: Int) {
         let systemd = hosts[host].jobRuntime.systemd
         let files = hosts[host].jobRuntime.files
@@ -72,6 +77,12 @@ extension World {
         }
         if isRestart { systemd[unit].restarts += 1 }
         if isRestart, unit == JobSetup.dependency { propagateToService(.restart, on: host) }
+        runStartCommand(of: unit, for: side, on: host)
+    }
+
+    private mutating func runStartCommand(of unit: UnitName, for side: Side, on host: Int) {
+        let systemd = hosts[host].jobRuntime.systemd
+        let files = hosts[host].jobRuntime.files
         systemd[unit].mainExit = nil
         systemd[unit].hasEndedItself = false
         systemd[unit].active = .activating
@@ -157,7 +168,9 @@ extension World {
             }
         }
         systemd[unit].sub = .dead
+        // Only the timed service leaves processes behind.
         systemd[unit].hasProcesses = unit == JobSetup.timedService
+        // A restart continues as a start.
         systemd[unit].queuedJob = systemd[unit].queuedJob == .stop ? nil : .start
         systemd[unit].mainExit = .clean
     }

@@ -12,6 +12,7 @@ extension World {
     /// For how long after the end of the lease the kernel may keep an address that nobody removes.
     private static let virtualIPExpiryDelay = Span.milliseconds(1500)
 
+    /// The running command tells the daemon that it uses the address.
     mutating func holdVirtualIP(on host: Int) {
         let runtime = hosts[host].jobRuntime
         guard jobSetup.has(.heldAddress), runtime.isHoldOpen, !runtime.program.holdsVirtualIP else {
@@ -22,6 +23,7 @@ extension World {
         stepJobControl(on: host)
     }
 
+    /// The command has removed the address in an orderly way, and tells the daemon so.
     mutating func releaseVirtualIP(on host: Int) {
         let program = hosts[host].jobRuntime.program
         guard program.holdsVirtualIP else { return }
@@ -32,11 +34,15 @@ extension World {
     /// The holder is killed, so its connection closes although the address is still in use.
     mutating func abandonVirtualIP(on host: Int) {
         let program = hosts[host].jobRuntime.program
-        guard program.holdsVirtualIP, program.exitsAt == nil, let lease = leaseOnPage(of: host),
+        let isStopping = program.exitsAt != nil
+        guard program.holdsVirtualIP, !isStopping, let lease = leaseOnPage(of: host),
             let process = hosts[host].process, !process.isPaused
         else { return }
         program.holdsVirtualIP = false
-        program.abandonedVirtualIP = (lease.epoch, lease.validUntil + Self.virtualIPExpiryDelay)
+        program.abandonedVirtualIP = Program.AbandonedAddress(
+            epoch: lease.epoch,
+            expiresAt: lease.validUntil + Self.virtualIPExpiryDelay
+        )
         process.job.control.close(JobConnection.virtualIP)
     }
 

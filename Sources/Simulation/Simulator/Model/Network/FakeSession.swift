@@ -11,8 +11,10 @@ import Paxos
 ///               ── Hello, completing the handshake ────▶
 ///               ◀──────────────────────────── Hello ──
 ///
-/// The session ends with the process at either end. `electsim replay` shows these sessions as `sketched`.
+/// A session lasts until the process on either side exits. The description of a plan calls fake
+/// sessions `sketched`.
 struct FakeSession {
+    /// One of the two hosts of the session.
     struct End {
         let host: Int
         /// The authenticated identity. A host that loses its disk later is another node.

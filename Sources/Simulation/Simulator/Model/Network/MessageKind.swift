@@ -6,6 +6,7 @@ import Election
 enum MessageKind: CaseIterable {
     case prepare, promise, accept, accepted, decided, release, heartbeat, ack
 
+    /// Returns nil for any other kind of message.
     init?(_ body: Message.Body) {
         switch body {
         case .prepare: self = .prepare

@@ -26,18 +26,21 @@ struct NarrowLink: Sendable, CustomStringConvertible {
     }
 
     /// Draws links for the first host and for about half of the others. Each queue has room for one
-    /// full datagram and the heartbeats to all hosts, and for at most 50 ms of traffic beyond that.
+    /// full datagram and the heartbeats to all hosts, and for a random amount of other traffic.
     static func random(hostCount: Int, _ prng: inout PRNG) -> [NarrowLink] {
+        // In bits per second. The lowest rate grows with the cluster, as the leader's traffic does.
         let lowestRatePerHost: Int64 = 200_000
         let highestRate: Int64 = 20_000_000
+        // Both lengths are rounded up generously.
         let datagramBytes: Int64 = 2000
         let heartbeatBytes: Int64 = 400
+        let spareMillisecondsMax: Int64 = 50
         let isUplink = prng.flipCoin()
         return (0..<hostCount).compactMap { host in
             guard host == 0 || prng.flipCoin() else { return nil }
             let rate = prng.pickLogUniform(lowestRatePerHost * Int64(hostCount)...highestRate)
-            let bytesIn50Milliseconds = rate / bitsPerByte / 20
-            let spareBytes = prng.pick(0...bytesIn50Milliseconds)
+            let bytesPerSecond = rate / bitsPerByte
+            let spareBytes = prng.pick(0...bytesPerSecond * spareMillisecondsMax / 1000)
             return NarrowLink(
                 host: host,
                 isUplink: isUplink,

@@ -11,11 +11,13 @@ struct Packet: CustomStringConvertible {
         case initiation(session: Int)
         /// The second message of a fake handshake, with the run of the responder.
         case response(session: Int, run: UInt64)
+        /// A message of the replica in a fake session.
         case unencrypted(FakeSessionMessage, session: Int)
         /// Anything that a real session sends.
         case encrypted(Datagram)
     }
 
+    /// How a fault has changed the packet's bytes.
     enum Damage {
         case flippedBits
         case truncated
@@ -68,7 +70,8 @@ struct Packet: CustomStringConvertible {
 /// An encoded message in a fake session.
 struct FakeSessionMessage {
     var bytes: [UInt8]
-    /// Describes a message that is encoded as a patch, because the trace cannot decode one.
+    /// Describes a message that is encoded as a patch. Only its receiver can decode a patch, so the
+    /// trace needs this text.
     var patchDescription: String?
     /// The number of the message, and how often it was sent before.
     let number: UInt64

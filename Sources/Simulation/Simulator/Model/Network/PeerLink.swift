@@ -3,8 +3,10 @@
 /// What a daemon with fake sessions knows about one other host. Each session is given by its
 /// index in `World.fakeSessions`.
 struct PeerLink {
+    /// The session over which messages are normally sent.
     var establishedSession: Int?
-    /// The session for the next message only, because its initiator still waits for a reply there.
+    /// Replaces the established session for one message, because the peer has missed the Hello that
+    /// completes this session.
     var replySession: Int?
     /// The session whose handshake this daemon has begun and not yet finished.
     var openHandshake: Int?

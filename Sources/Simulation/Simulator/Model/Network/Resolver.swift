@@ -13,7 +13,8 @@ enum Resolver {
         uniqueKeysWithValues: addresses.map { ($0.endpoint, $0) }
     )
 
-    static func address(named text: String) -> HostAddress? { byText[text] }
+    /// Like a real resolver, this returns a list, which is empty for an unknown name.
+    static func resolve(_ text: String) -> [HostAddress] { byText[text].map { [$0] } ?? [] }
 
     static func address(at endpoint: SocketAddress) -> HostAddress? { byEndpoint[endpoint] }
 }

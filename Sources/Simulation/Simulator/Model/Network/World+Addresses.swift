@@ -24,6 +24,7 @@ extension World {
         isPresentAddress(of: peer, in: hosts[host].record?.decided)
     }
 
+    /// Whether the decree lists the address that the host has now.
     func isPresentAddress(of host: Int, in decree: Decree?) -> Bool {
         let member = decree?.state.member(named: hosts[host].node.name)
         return member?.allAddresses.contains(hosts[host].address.text) ?? false
@@ -38,16 +39,15 @@ extension World {
         process.peers[packet.from].addressNumber = packet.sourceAddressNumber
     }
 
-    /// Tells the replica if a node sends from an address that the decree lacks, or no longer does.
+    /// Tells the replica when a node begins to send from an address that the decree lacks, and when
+    /// the node is back at a listed address.
     mutating func observe(_ address: HostAddress, of node: NodeID, on host: Int) {
         guard plan.has(.move) || plan.usesRealSessions, let process = hosts[host].process,
             process.isResponsive
         else { return }
         let decree = hosts[host].page.decree
         let change = process.observedAddresses.observe(address, of: node) {
-            decree?.state.member(node)?.addresses.map { text in
-                Resolver.address(named: text).map { [$0] } ?? []
-            }
+            decree?.state.member(node)?.addresses.map(Resolver.resolve)
         }
         switch change {
         case .elsewhere: step(host, .located(node, address: address.text))
@@ -62,13 +62,16 @@ extension World {
         let current = hosts[host].page.decree
         guard current?.id != previous?.id else { return }
         let members = current?.state.members ?? []
-        let isUnchanged = members.elementsEqual(previous?.state.members ?? []) {
-            $0.id == $1.id && $0.allAddresses == $1.allAddresses
+        let previousMembers = previous?.state.members ?? []
+        let isUnchanged = members.elementsEqual(previousMembers) { new, old in
+            new.id == old.id && new.allAddresses == old.allAddresses
         }
         guard !isUnchanged else { return }
         hosts[host].process?.observedAddresses.reset()
-        for member in members
-        where member.allAddresses != previous?.state.member(member.id)?.allAddresses {
+        let movedMembers = members.filter { member in
+            member.allAddresses != previous?.state.member(member.id)?.allAddresses
+        }
+        for member in movedMembers {
             for peer in hosts.indices where hosts[peer].node == member.id {
                 restartOpenHandshake(from: host, to: peer)
             }

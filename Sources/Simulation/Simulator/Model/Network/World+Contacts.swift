@@ -25,11 +25,7 @@ extension World {
         guard contacts != previous else { return }
         process.sessionLayer?.contacts = contacts
         for obsolete in previous where !contacts.contains(obsolete) {
-            if let node = obsolete.node {
-                process.sessionLayer?.sessions.setEndpoints([], of: node.key)
-            } else {
-                process.sessionLayer?.sessions.abandon(obsolete.endpoints)
-            }
+            disconnect(host, from: obsolete)
         }
         for contact in contacts { connect(host, to: contact) }
         setSessionTimer(on: host)
@@ -42,6 +38,16 @@ extension World {
         return (0..<listedCount).filter { $0 != owner }.map { HostAddress(host: $0).text }
     }
 
+    private func disconnect(_ host: Int, from contact: Contact) {
+        guard let process = hosts[host].process else { return }
+        if let node = contact.node {
+            process.sessionLayer?.sessions.setEndpoints([], of: node.key)
+        } else {
+            process.sessionLayer?.sessions.abandon(contact.endpoints)
+        }
+    }
+
+    /// Begins a handshake, unless the contact is a known node that has a session or needs none yet.
     private mutating func connect(_ host: Int, to contact: Contact) {
         guard let process = hosts[host].process else { return }
         let key = contact.node?.key
@@ -63,6 +69,6 @@ extension World {
 
 extension Contact {
     fileprivate var endpoints: [SocketAddress] {
-        addresses.compactMap { Resolver.address(named: $0)?.endpoint }
+        addresses.flatMap(Resolver.resolve).map(\.endpoint)
     }
 }

@@ -11,8 +11,10 @@ extension World {
     private static let longestRetryInterval = Span.milliseconds(500)
     /// These attempts take about five seconds, after which a new handshake begins.
     private static let attemptsPerHandshake = 14
+    /// The least time between two handshakes that `suspectSession` begins with the same peer.
     private static let shortestSuspicionInterval = Span.seconds(1)
 
+    /// Does nothing if a handshake with this peer is already under way, or if the sessions are real.
     mutating func beginHandshake(from host: Int, to peer: Int) {
         guard let process = hosts[host].process, process.isStarted, !plan.usesRealSessions,
             process.peers[peer].openHandshake == nil
@@ -64,6 +66,7 @@ extension World {
         schedule(.retryHandshake(session: index, attempt: attempt + 1), after: interval)
     }
 
+    /// Handles the first message at the responder, which answers every repetition too.
     mutating func receiveInitiation(of index: Int, in packet: Packet, by process: DaemonProcess) {
         let host = packet.to
         if fakeSessions[index].responder.run != process.run {
@@ -78,6 +81,7 @@ extension World {
         transmit(response, toAddress: packet.sourceAddressNumber)
     }
 
+    /// Handles the second message at the initiator, which can use the session from now on.
     mutating func receiveResponse(
         of index: Int,
         fromRun responderRun: UInt64,

@@ -7,7 +7,8 @@ import Wire
 // How the replica's messages travel over a `FakeSession`.
 
 extension World {
-    /// Without a session, the message is dropped and a handshake begins. The replica sends it again.
+    /// Sends a message to a peer. Without a session, a handshake begins and the message is dropped,
+    /// since the replica will send it again.
     mutating func sendUnencrypted(_ envelope: Envelope, _ bytes: [UInt8], from host: Int) {
         // A message for the host's own name is meant for one of its earlier identities.
         guard let peer = hosts.firstIndex(where: { $0.node.name == envelope.to.name }),
@@ -39,6 +40,8 @@ extension World {
         transmit(packet, toAddress: hosts[peer].addressNumber)
     }
 
+    /// Delivers a message if it is intact and its session is established. A message in an unknown
+    /// session shows that the sender needs a new handshake.
     mutating func receiveUnencrypted(
         _ message: FakeSessionMessage,
         session index: Int,
@@ -47,8 +50,7 @@ extension World {
     ) {
         let host = packet.to
         let isInitiator = fakeSessions[index].initiator.host == host
-        let ownEnd =
-            isInitiator ? fakeSessions[index].initiator : fakeSessions[index].responder
+        let ownEnd = isInitiator ? fakeSessions[index].initiator : fakeSessions[index].responder
         // A real daemon could not decrypt a message for an earlier process.
         guard ownEnd.run == process.run else { return suspectSession(from: host, to: packet.from) }
         if let damage = packet.damage {

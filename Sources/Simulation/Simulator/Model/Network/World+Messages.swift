@@ -4,8 +4,8 @@ import Election
 import Paxos
 import Wire
 
-// Between the replica and its sessions. Every message is encoded and decoded by the real code, with
-// real sessions as well as with fake ones.
+// How messages pass between a replica and its sessions. Every message is encoded and decoded by the
+// real code, with real sessions as well as with fake ones.
 
 extension World {
     mutating func send(_ envelope: Envelope, from host: Int) {
@@ -39,7 +39,7 @@ extension World {
         return nil
     }
 
-    /// A real session would drop a damaged packet at once. A fake one first shows it to the
+    /// A real session would drop a damaged packet at once. A fake session first shows it to the
     /// decoder, which must not trap and must refuse a truncated message.
     func dropDamaged(_ bytes: [UInt8], damage: Packet.Damage, on host: Int) {
         if decode(bytes, on: host) != nil, damage == .truncated {
@@ -50,6 +50,7 @@ extension World {
 
     /// Returns a message or an unusable patch, and nil for anything else.
     private func decode(_ bytes: [UInt8], on host: Int) -> DecodedMessage? {
+        // An older release knows no patches, so it keeps no decrees to apply them to.
         let bases = runsOlderRelease(host) ? nil : hosts[host].process?.inspect { $0.patchBases }
         let decoded = try? Message.decode(bytes, bases: bases ?? [], digest: MixDigest.self)
         switch decoded {
@@ -71,7 +72,7 @@ extension World {
             recordReceived(message, by: host, from: sender, sessionStart: sessionStart)
             step(host, .received(message, from: sender, session: sessionStart))
         case .unusablePatch(let patch):
-            // An older release knows no patches, and drops them without a reply.
+            // An older release drops a patch without a reply.
             if !runsOlderRelease(host) { step(host, .unusablePatch(patch, from: sender)) }
         case .probe, .probeReply, .unknownKind: break
         }

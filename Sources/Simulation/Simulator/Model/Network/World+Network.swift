@@ -33,13 +33,14 @@ extension World {
     }
 
     /// Returns how long a narrow link delays the packet, or nil if the link drops it.
-    mutating func enqueueOnNarrowLink(_ packet: Packet) -> Span? {
+    private mutating func enqueueOnNarrowLink(_ packet: Packet) -> Span? {
         guard case .encrypted(let datagram) = packet.content,
             let index = narrowLinks.firstIndex(where: { $0.carries(packet) })
         else { return .zero }
         return narrowLinks[index].enqueue(byteCount: datagram.bytes.count, at: now)
     }
 
+    /// Hands the packet to the daemon, or keeps it in the socket's buffer while the daemon is paused.
     mutating func arrive(_ packet: Packet) {
         let host = packet.to
         guard packet.targetAddressNumber == hosts[host].addressNumber else {
@@ -55,7 +56,8 @@ extension World {
         }
     }
 
-    /// Such a packet is dropped, because the checks of progress assume that the faults are over.
+    /// Whether a fault has delayed the packet beyond the end of the faults. Such a packet is
+    /// dropped, because the checks of progress assume that the faults are over.
     private func isDelayedBeyondFaults(_ packet: Packet) -> Bool {
         !injectsFaults && packet.sentAt < timeline.faultsEndedAt
             && now > timeline.faultsEndedAt + plan.packetDelay.upperBound
@@ -63,8 +65,10 @@ extension World {
 
     /// With the fault `hint`, the kernel of a host without a daemon may answer by ICMP.
     private mutating func replyPortUnreachable(to packet: Packet) {
-        guard plan.has(.hint), hosts[packet.from].process?.isResponsive == true,
-            !cuts.contains(packet.path.reversed), networkPRNG.flipCoin(),
+        guard plan.has(.hint) else { return }
+        let canHearReply =
+            hosts[packet.from].process?.isResponsive == true && !cuts.contains(packet.path.reversed)
+        guard canHearReply, networkPRNG.flipCoin(),
             tryInject(.hint, on: packet.from, "no process runs on \(hostLabel(packet.to))")
         else { return }
         step(packet.from, .unreachable(hosts[packet.to].node))

@@ -10,6 +10,7 @@ import Wire
 // windows and fragments. Only the keys and the random numbers come from the seed.
 
 extension World {
+    /// The key that all hosts share. Its value is arbitrary.
     private static let clusterKeyBytes = [UInt8](repeating: 7, count: SecretKey.length)
 
     mutating func createSessionLayer(on host: Int) {
@@ -28,38 +29,43 @@ extension World {
         hosts[host].process?.sessionLayer = layer
     }
 
+    /// Sends a message in one or more datagrams, and begins a handshake if the receiver needs one.
     mutating func sendEncrypted(_ envelope: Envelope, _ bytes: [UInt8], from host: Int) {
         guard let process = hosts[host].process,
             let firstNumber = process.sessionLayer?.firstMessageNumber
         else { return }
-        let key = envelope.to.key
-        let time = localTime(on: host)
         let sealed = process.sessionLayer?.sessions.seal(
             bytes,
             number: firstNumber &+ envelope.number,
-            to: key,
+            to: envelope.to.key,
             isUrgent: envelope.isUrgent,
             transfer: envelope.transfer,
-            at: time
+            at: localTime(on: host)
         )
         let isFragmented = bytes.count > Sessions.unfragmentedBytesMax
         if isFragmented { fragmentedMessages.insert(bytes) }
         for datagram in sealed?.outgoing ?? [] {
             send(datagram, from: host, plaintext: isFragmented ? nil : bytes)
         }
+        renewSession(for: envelope, on: host, process)
+        setSessionTimer(on: host)
+    }
+
+    /// Begins a handshake if the session may be dead, or if the receiver is connected only on demand.
+    private mutating func renewSession(
+        for envelope: Envelope,
+        on host: Int,
+        _ process: DaemonProcess
+    ) {
+        let key = envelope.to.key
+        let time = localTime(on: host)
         if envelope.needsNewHandshake,
             let effects = process.sessionLayer?.sessions.suspect(key, at: time, using: &keyPRNG)
         {
             perform(effects, on: host)
         }
-        if let effects = process.sessionLayer?.sessions.connectOnDemand(
-            key,
-            at: time,
-            using: &keyPRNG
-        ) {
-            perform(effects, on: host)
-        }
-        setSessionTimer(on: host)
+        let effects = process.sessionLayer?.sessions.connectOnDemand(key, at: time, using: &keyPRNG)
+        if let effects { perform(effects, on: host) }
     }
 
     private mutating func send(_ outgoing: OutgoingDatagram, from host: Int, plaintext: [UInt8]?) {
@@ -97,6 +103,7 @@ extension World {
         setSessionTimer(on: host)
     }
 
+    /// Sends the datagrams of the sessions, and passes their events on to the replica.
     mutating func perform(
         _ effects: SessionEffects,
         on host: Int,

@@ -6,22 +6,30 @@ import Session
 // The timer with which a daemon waits for the next deadline of its real sessions.
 
 extension World {
+    /// Even a deadline in the past lets some time go by, so that the timer cannot stop the true time.
+    private static let shortestSessionTimer = Span.microseconds(1)
+
+    /// How often the timer of a paused daemon tests whether the daemon has resumed.
+    private var resumePollInterval: Span { plan.lease / 10 }
+
+    /// Must be called whenever the deadline may have changed. An earlier timer stays as it is.
     mutating func setSessionTimer(on host: Int) {
         guard let process = hosts[host].process,
             let deadline = process.sessionLayer?.sessions.deadline
         else { return }
-        let moment = max(now + .microseconds(1), hosts[host].clock.moment(of: deadline))
+        let moment = max(now + Self.shortestSessionTimer, hosts[host].clock.moment(of: deadline))
         if let timerAt = process.sessionLayer?.timerAt, timerAt <= moment { return }
         process.sessionLayer?.timerAt = moment
         queue.schedule(.sessionTimer(host: host, run: process.run), at: moment)
     }
 
+    /// Wakes the sessions. A timer that an earlier timer has replaced is ignored.
     mutating func fireSessionTimer(on host: Int, run: UInt64) {
         guard let process = hosts[host].process, process.run == run,
             process.sessionLayer?.timerAt == now
         else { return }
         guard !process.isPaused else {
-            let retryAt = now + plan.lease / 10
+            let retryAt = now + resumePollInterval
             process.sessionLayer?.timerAt = retryAt
             return queue.schedule(.sessionTimer(host: host, run: run), at: retryAt)
         }

@@ -18,6 +18,7 @@ struct EventQueue<Event> {
     }
 
     private var heap: [Key] = []
+    /// The place of an event that has happened is nil, and listed in `freeIndices` for reuse.
     private var events: [Event?] = []
     private var freeIndices: [UInt32] = []
     private var scheduledCount: UInt32 = 0
@@ -38,6 +39,7 @@ struct EventQueue<Event> {
         return events[Int(first.index)].take().map { (first.moment, $0) }
     }
 
+    /// Puts the event into a free place of `events`, and returns its index.
     private mutating func store(_ event: Event) -> UInt32 {
         guard let index = freeIndices.popLast() else {
             events.append(event)

@@ -7,7 +7,7 @@ import Election
 struct HostClock {
     /// When the rate last changed, and what the clock showed then.
     private var anchor: Moment
-    private var reading: Instant
+    private var anchorReading: Instant
     /// By how many parts per million the clock runs fast; negative if it runs slow.
     private var ppm: Int64
 
@@ -19,36 +19,37 @@ struct HostClock {
 
     init(at moment: Moment, reading: Instant, ppm: Int64) {
         anchor = moment
-        self.reading = reading
+        anchorReading = reading
         self.ppm = ppm
     }
 
     func reading(at moment: Moment) -> Instant {
         let elapsed = moment - anchor
         let error = Self.scale(elapsed, by: ppm, over: Self.million)
-        return reading + (elapsed + error)
+        return anchorReading + (elapsed + error)
     }
 
     /// Returns the first moment at which the clock shows `instant` or a later time.
     func moment(of instant: Instant) -> Moment {
-        guard instant > reading else { return anchor }
-        let distance = min(instant - reading, Self.horizon)
+        guard instant > anchorReading else { return anchor }
+        let distance = min(instant - anchorReading, Self.horizon)
         let trueDistance = Self.scale(distance, by: Self.million, over: Self.million + ppm)
+        // Start from an estimate that is certainly not late, and advance to the exact moment.
         var moment = anchor + (trueDistance - Self.roundingError)
-        while reading(at: moment) < reading + distance { moment += .nanosecond }
+        while reading(at: moment) < anchorReading + distance { moment += .nanosecond }
         return max(moment, anchor)
     }
 
     /// Changes the rate without making the reading jump.
     mutating func setRate(ppm: Int64, at moment: Moment) {
-        reading = reading(at: moment)
+        anchorReading = reading(at: moment)
         anchor = moment
         self.ppm = ppm
     }
 
     /// Makes the clock lose the time between two moments, as in a paused virtual machine.
     mutating func standStill(from start: Moment, until end: Moment) {
-        reading = reading(at: start)
+        anchorReading = reading(at: start)
         anchor = end
     }
 

@@ -15,10 +15,10 @@ extension Span {
 
     static func += (sum: inout Span, span: Span) { sum = sum + span }
 
-    /// The true time in which the slowest permitted clock, which loses a tenth, measures this span.
+    /// About the true time in which the slowest permitted clock, which loses a tenth, measures this span.
     var onSlowestClock: Span { self * 11 / 10 }
 
-    /// The true time in which the fastest permitted clock, which gains a tenth, measures this span.
+    /// About the true time in which the fastest permitted clock, which gains a tenth, measures this span.
     var onFastestClock: Span { self * 9 / 10 }
 
     /// This span and a quarter, which allows for one clock that is a tenth fast and another that is a
