@@ -3,7 +3,7 @@
 /// Holds back the messages of one kind before they reach a host, until messages of other kinds have
 /// overtaken them. The fault `overtake` creates these buffers.
 struct ReorderBuffer {
-    let kind: MessageKind
+    let kind: CriticalMessageKind
     /// The hosts whose messages are held back.
     let senders: [Int]
     /// How many messages of other kinds must still overtake.

@@ -14,7 +14,8 @@ import Paxos
 extension World {
     /// Gives both faults their chance. Must be called for each message that leaves a host.
     mutating func disturbRound(after envelope: Envelope, from host: Int) {
-        guard injectsFaults, envelope.attempt == 0, let kind = MessageKind(envelope.message.body),
+        guard injectsFaults, envelope.attempt == 0,
+            let kind = CriticalMessageKind(envelope.message.body),
             !kind.isPeriodic
         else { return }
         // A new ballot begins with a Prepare, and a change of the voters with an Accept.
@@ -34,7 +35,7 @@ extension World {
     private mutating func tryAddReorderBuffer(at host: Int) {
         let injected = faultFilter.next(.overtake)
         var prng = PRNG(seed: plan.seed, for: injected)
-        let kind = prng.pick(from: MessageKind.allCases)
+        let kind = prng.pick(from: CriticalMessageKind.allCases)
         guard !prng.one(in: 3), tryInject(injected, on: host, "other messages pass each \(kind)")
         else {
             return
@@ -54,7 +55,7 @@ extension World {
     mutating func holdBack(_ packet: Packet) -> Bool {
         let host = packet.to
         guard injectsFaults, !hosts[host].reorderBuffers.isEmpty, let message = packet.message,
-            let kind = MessageKind(message.body)
+            let kind = CriticalMessageKind(message.body)
         else { return false }
         let buffers = hosts[host].reorderBuffers
         if let index = buffers.firstIndex(where: {
@@ -81,7 +82,7 @@ extension World {
     }
 
     /// Sometimes kills the sender of a message, or cuts it off from most of its peers.
-    private mutating func tryInterruptRound(of host: Int, after kind: MessageKind) {
+    private mutating func tryInterruptRound(of host: Int, after kind: CriticalMessageKind) {
         let injected = faultFilter.next(.midRound)
         var prng = PRNG(seed: plan.seed, for: injected)
         // A larger cluster sends more messages, so each one gets a smaller chance.

@@ -81,7 +81,7 @@ extension World {
     private mutating func play(_ episode: RecurringFault) {
         let host = episode.host
         guard violation == nil, let process = hosts[host].process else { return }
-        log(.fallsSick, on: host, "IS SICK: \(episode.symptom), \(episode.duration)")
+        log(.recurringFaultBegins, on: host, "IS SICK: \(episode.symptom), \(episode.duration)")
         recurringFault = episode
         process.isPaused = episode.symptom == .paused
         if episode.symptom == .slowDisk {
@@ -93,7 +93,7 @@ extension World {
         // An outage lasts for its duration, whereas a delay must persist over several renewals to
         // matter.
         advance(by: isDelay ? plan.lease * 8 : episode.duration)
-        log(.getsWell, on: host, "IS WELL")
+        log(.recurringFaultEnds, on: host, "IS WELL")
         recurringFault = nil
         resumeDaemon(on: host, run: process.run)
         advance(by: faultPRNG.pick(plan.lease...plan.lease * 5))

@@ -14,7 +14,7 @@ extension World {
         guard leaders.count > 1 else { return }
         for cluster in histories.indices {
             let holders = leaders.filter { clusterIndex(of: hosts[$0].page.decree) == cluster }
-            guard holders.count > 1, !mayOverlap(holders[0], holders[1]) else { continue }
+            guard holders.count > 1, !isOverlapExcused(holders[0], holders[1]) else { continue }
             let names = holders.map { "\(hosts[$0].node)" }.joined(separator: " and ")
             violate(.readersNeverBothHold, "\(names) read that they lead")
         }

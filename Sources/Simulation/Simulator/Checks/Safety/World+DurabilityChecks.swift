@@ -76,7 +76,7 @@ extension World {
     /// their ballot.
     private func checkPromise(
         _ ballot: Ballot,
-        in kind: MessageKind,
+        in kind: CriticalMessageKind,
         of node: NodeID,
         _ stored: RecordBox
     ) {

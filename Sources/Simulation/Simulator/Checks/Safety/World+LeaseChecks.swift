@@ -12,7 +12,8 @@ extension World {
         let cluster = clusterIndex(of: hosts[host].page.decree)
         for other in hosts.indices where other != host && leads(other) {
             // Each cluster has its own leader and its own epochs.
-            guard clusterIndex(of: hosts[other].page.decree) == cluster, !mayOverlap(host, other)
+            guard clusterIndex(of: hosts[other].page.decree) == cluster,
+                !isOverlapExcused(host, other)
             else {
                 continue
             }
@@ -27,7 +28,7 @@ extension World {
     /// Whether the leases of two hosts are allowed to overlap. That is so only if the older lease
     /// is on a host that imitates release 0.1.0, which counts its lease for too long while its
     /// clock is slewed.
-    func mayOverlap(_ host: Int, _ other: Int) -> Bool {
+    func isOverlapExcused(_ host: Int, _ other: Int) -> Bool {
         let older = hosts[host].page.epoch < hosts[other].page.epoch ? host : other
         return hosts[older].runsFirstRelease
     }

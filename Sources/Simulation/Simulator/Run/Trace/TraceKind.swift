@@ -80,8 +80,8 @@ struct TraceKind {
     static let absence = TraceKind(43)
     static let leavesForGood = TraceKind(43, variant: 1)
     static let newHost = TraceKind(44)
-    static let getsWell = TraceKind(45)
-    static let fallsSick = TraceKind(45, variant: 1)
+    static let recurringFaultEnds = TraceKind(45)
+    static let recurringFaultBegins = TraceKind(45, variant: 1)
     static let unready = TraceKind(63)
     static let ready = TraceKind(63, variant: 1)
 

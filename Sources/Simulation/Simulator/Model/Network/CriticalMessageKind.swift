@@ -3,7 +3,7 @@
 import Election
 
 /// The kinds of message that safety depends on.
-enum MessageKind: CaseIterable {
+enum CriticalMessageKind: CaseIterable {
     case prepare, promise, accept, accepted, decided, release, heartbeat, ack
 
     /// Returns nil for any other kind of message.
