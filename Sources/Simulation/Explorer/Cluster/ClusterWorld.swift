@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A few participants, and a network that keeps every message forever.
+/// One state of a few participants, and of a network that keeps every message forever.
 ///
 /// A message may arrive at any time, any number of times, or never, which covers every order, loss and
 /// duplication. A state holds only the numbers that its `TransitionCache` has given out, so that it is

@@ -49,7 +49,8 @@ struct AcceptorHost<Role: AcceptorProtocol>: Hashable, Sendable {
         }
     }
 
-    /// Makes the state durable, and releases the replies that have waited for that.
+    /// Makes the state durable, and releases the replies and votes that have waited for that. It
+    /// also checks `promisesNeverGoDown`.
     mutating func sync(_ reaction: inout Reaction<PaxosFact>) {
         if memory.promised < disk.promised {
             reaction.violation = Violation(
@@ -74,6 +75,8 @@ struct AcceptorHost<Role: AcceptorProtocol>: Hashable, Sendable {
         unsynced = []
     }
 
+    /// Sends a reply at once if the disk has the state or syncs are not separate steps. Otherwise
+    /// the reply waits for the next sync.
     private mutating func reply(
         _ message: PaxosMessage,
         to sender: Int,

@@ -72,8 +72,8 @@ struct ProposerHost<Role: ProposerProtocol>: Hashable, Sendable {
         if learner.learn(value) { beginNextSlot(&reaction) }
     }
 
-    /// Tells all other participants of a decision. Nobody needs that of the last slot, however, and
-    /// leaving out its messages saves many states.
+    /// Notes a decision as a fact, and tells all other participants. Nobody needs to hear of the
+    /// last slot, however, and leaving out those messages saves many states.
     private func announce(_ value: ProposedValue, _ reaction: inout Reaction<PaxosFact>) {
         let fact = PaxosFact.hasLearned(value, by: index)
         reaction.facts.append(fact)

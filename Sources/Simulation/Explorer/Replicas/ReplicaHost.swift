@@ -115,7 +115,8 @@ struct ReplicaHost<Implementation: ReplicaProtocol>: Participant {
         }
     }
 
-    /// Gives the replica one input, and carries out its effects in order.
+    /// Gives the replica one input, and carries out its effects in order. Unless syncs are separate
+    /// steps, a written record then reaches the disk at once.
     private mutating func step(
         _ input: Input,
         at tick: Int,
@@ -139,7 +140,7 @@ struct ReplicaHost<Implementation: ReplicaProtocol>: Participant {
 
     private mutating func publish(at now: Instant, _ reaction: inout Reaction<ReplicaFact>) {
         guard var answer = replica?.answer(at: now) else { return }
-        // Only the end of a leader's lease matters to safety. Fewer states differ without a follower's.
+        // Only a leader's `validUntil` matters to safety, and clearing the others saves states.
         if answer.standing != .leader { answer.validUntil = .zero }
         reaction.report(HostChecker.check(page: answer, after: page, disk: disk))
         page = answer

@@ -5,10 +5,11 @@ import Paxos
 
 /// The three hosts of a `ReplicaWorld`, with their settings and their clocks.
 ///
-/// A tick is 10 ms of true time. The first leader's clock is as slow as the protocol allows, and counts
-/// 9 ms for each tick; the other clocks are as fast as it allows, and count 11 ms. The voters grant a lease
-/// of 22 ms, of which the leader uses 18 ms (R15, heartbeats and grants). So both the leader's lease and the
-/// grants end after exactly two ticks, and an error of one nanosecond would break a property.
+/// A tick is 10 ms of true time. The first leader's clock is as slow as the protocol allows, and
+/// counts 9 ms for each tick; the other clocks are as fast as it allows, and count 11 ms. The
+/// voters grant a lease of 22 ms, of which the leader uses 18 ms (R15, heartbeats and grants). So
+/// both the leader's lease and the grants end after two ticks, and the only margin is the
+/// microsecond that `ClockBound` subtracts from the leader's lease.
 enum ReplicaNodes {
     static let indices = 0..<3
     static let firstLeader = 0

@@ -28,11 +28,13 @@ struct ReplicaWorld: Sendable {
     let ticks: UInt8
     /// How many times a host may die. It may start again at any time.
     var crashes: UInt8 = 0
-    /// The command that the leader may receive once, or has received before the start.
+    /// The command that the leader may receive once. With `commandDone` and `commandAccepted`, it
+    /// has received the command before the start.
     var command: LocalRequest?
     /// Whether each sync is a step of its own, rather than a part of the step that needs it.
     var syncsSeparately = false
-    /// The error that the hosts assume for their clocks. The real error is always the largest allowed.
+    /// The error that the hosts assume for their clocks. The clocks really err by 10 % whatever
+    /// this value is (see `ReplicaNodes`), so a smaller bound lets leases overlap.
     var clockBound = ClockBound.slewed
 
     /// Searches the world. Tests pass a broken replica in place of the real one.
@@ -43,6 +45,8 @@ struct ReplicaWorld: Sendable {
     ) -> SearchResult {
         let setupRun = SetupRun<Implementation>(to: self)
         if let violation = setupRun.violation {
+            // A property broke during the set-up, so there is nothing to search. The set-up keeps
+            // no list of its steps, so the counterexample only says when the violation happened.
             let outcome = SearchResult.Outcome.broken(
                 violation,
                 counterexample: ["before the first state"]

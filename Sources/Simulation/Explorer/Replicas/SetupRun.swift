@@ -3,8 +3,8 @@
 import Election
 import Paxos
 
-/// The run that leads to the first state of a `ReplicaWorld`. It is not searched: each message arrives
-/// once, in order and without delay.
+/// The run that leads to the first state of a `ReplicaWorld`. It is not searched: messages arrive
+/// in order and without delay, except for those that the starting point holds back.
 struct SetupRun<Implementation: ReplicaProtocol> {
     private typealias Host = ReplicaHost<Implementation>
 
@@ -78,6 +78,8 @@ struct SetupRun<Implementation: ReplicaProtocol> {
         }
     }
 
+    /// Drops the messages so far, delivered or skipped, so that the search does not repeat them.
+    /// Blank hosts keep all but their greetings.
     private mutating func forgetDeliveredMessages() {
         facts = facts.filter { !isDeliveredDuringSetup($0) }
         deliveredCount = facts.count
@@ -98,7 +100,8 @@ struct SetupRun<Implementation: ReplicaProtocol> {
         }
     }
 
-    /// Returns whether any deadline was due.
+    /// Handles the deadlines that are due, unless the hosts are blank. Returns whether there were
+    /// any.
     private mutating func handleDeadlines(of active: Range<Int>) -> Bool {
         guard !isBlank else { return false }
         var hadDeadline = false

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A breadth-first search through all states of a world, so that the first violation that it finds has
-/// the shortest counterexample.
+/// A breadth-first search through the states of a world, so that the first violation that it finds
+/// has the shortest counterexample.
 ///
 /// Only the states of the present depth are kept. Of the others, the search remembers their fingerprints
 /// and how it reached them, which is enough to repeat the steps of a counterexample.

@@ -5,7 +5,8 @@ package struct SearchResult: Sendable {
     package enum Outcome: Sendable {
         /// Every state was visited, and all properties hold.
         case complete
-        /// All properties hold so far, but there are more states farther from the start.
+        /// All properties hold so far, but the search has stopped at its limit of depth or of
+        /// states.
         case bounded
         /// The counterexample describes the shortest sequence of steps that leads to the violation.
         case broken(Violation, counterexample: [String])

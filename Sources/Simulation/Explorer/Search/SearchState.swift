@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A state of a world that is small enough for a `Search` to visit all its states.
+/// A state of a small world, whose successors a `Search` can enumerate.
 ///
-/// A step is one event: a message arrives, a write reaches the disk, a host dies, or time passes. An
-/// event may also never happen, so lost messages need no steps of their own.
+/// A step is one event; for example, a message arrives, a write reaches the disk, a host dies, or
+/// time passes. An event may also never happen, so lost messages need no steps of their own.
 protocol SearchState {
     /// Two states with the same fingerprint count as one.
     var fingerprint: UInt64 { get }

@@ -13,8 +13,7 @@ struct GlobalHistory {
         var voters: [NodeID] = []
     }
 
-    // Where the cluster comes from. The first cluster has no root and no parent, and begins in slot
-    // 1.
+    // Where the cluster comes from. The first cluster has no root or parent, and begins in slot 1.
     /// The decree of the recovery that began this cluster.
     let root: Decree?
     /// The index in `World.histories` of the cluster from which this one was recovered.
@@ -77,7 +76,7 @@ struct GlobalHistory {
         (newest?.bytes.count ?? 0) + byteCount <= limits.decreeSizeBudget
     }
 
-    /// The decree that has removed a node, unless the node never was a member or still is one.
+    /// The decree that has removed a node; nil if the node never was a member or still is one.
     func removal(of node: NodeID) -> Decree? {
         chosen.last { $0.state.member(node) != nil }.flatMap { chosen($0.slot + 1) }
     }
@@ -138,7 +137,8 @@ struct GlobalHistory {
         return votes[index].voters
     }
 
-    /// Appends a decree that a majority has accepted, unless it contradicts the earlier decrees.
+    /// Appends a decree that a majority has accepted, unless its slot is already chosen or it does
+    /// not follow the previous decree. Returns the property that it breaks, if any.
     private mutating func choose(_ decree: Decree) -> Finding? {
         if let existing = chosen(decree.slot) {
             guard existing.id != decree.id else { return nil }

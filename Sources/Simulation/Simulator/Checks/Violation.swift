@@ -13,8 +13,8 @@ package struct Violation: Equatable, Sendable, CustomStringConvertible {
     package var description: String { "\(property.rawValue): \(detail)" }
 }
 
-/// A broken property that is not yet reported. A helper of a check returns it, so that the check
-/// can decide whether to make it a `Violation`, for example only after a timeout.
+/// A broken property that is not yet reported. The check that receives it decides whether to make
+/// it a `Violation`, for example only after a timeout.
 struct Finding: Equatable {
     let property: Property
     let detail: String

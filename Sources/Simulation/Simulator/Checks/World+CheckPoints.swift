@@ -39,7 +39,7 @@ extension World {
         tokensAreNeverShared(on: host)
     }
 
-    /// Checks a message that leaves a host.
+    /// Checks a message that leaves a host, and notes its sender if the cluster is a recovered one.
     func checkSent(_ envelope: Envelope, by host: Int) {
         let message = envelope.message
         let cluster = clusterIndex(named: message.cluster)

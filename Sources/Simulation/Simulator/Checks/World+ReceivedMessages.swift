@@ -13,8 +13,8 @@ struct SlotReport: Hashable {
 }
 
 extension World {
-    /// Notes the grants, stored slots and signs of copies in a message. Must be called just before
-    /// the replica gets the message.
+    /// Notes whether a message comes from another cluster, and otherwise the grants, stored slots
+    /// and signs of copies in it. Must be called just before the replica gets the message.
     func recordReceived(
         _ message: Message,
         by host: Int,

@@ -23,7 +23,7 @@ extension World {
     }
 
     /// An ephemeral member that the cluster has forgotten does not exit, because it must join
-    /// again.
+    /// again. This is a part of `hostsGetIn`.
     func checkForgottenHostStays(_ host: Int) {
         let node = hosts[host].node
         guard !commands.askedToLeave.contains(node), let removal = history.removal(of: node),
@@ -43,7 +43,7 @@ extension World {
     /// A removed host that could have left, but still runs.
     var lingeringHost: NodeID? { hosts.first(where: mustLeave)?.node }
 
-    /// The decree that has removed a host that still runs.
+    /// The decree that has removed a host that still runs; nil if the host is not expected to exit.
     ///
     /// A host that never knew of its membership asks to join instead of leaving. So does a
     /// forgotten ephemeral member in the profile `passing`, which the property `hostsGetIn` covers.

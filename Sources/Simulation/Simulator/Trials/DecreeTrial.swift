@@ -13,7 +13,8 @@ struct DecreeTrial {
 }
 
 extension World {
-    /// Begins the trial if this world has one and has not begun it yet. Returns whether it did.
+    /// Begins the trial if this world has one that has not begun yet, and the hosts agree. Returns
+    /// whether it did.
     mutating func beginDecreeTrial() -> Bool {
         guard !narrowLinks.isEmpty, decreeTrial == nil, hostsAgree, let leader,
             let decree = history.newest

@@ -29,7 +29,11 @@ extension World {
     private static let timeToMove = Span.minutes(1)
     /// The delay before the remedy, and again before the daemon returns. Any short time would do.
     private static let remedyDelay = Span.seconds(1)
+    /// In one of this many trials, the priorities also pull the job back to a broken host.
+    private static let probePreemptionOdds = 3
 
+    /// Repairs all hosts, lets the probe fail on some of them, and moves the job to one of those.
+    /// The trial is waived unless at least two hosts can lead.
     mutating func playLivenessProbeTrial() {
         guard violation == nil else { return }
         jobHistory.progress.isWatched = false
@@ -44,14 +48,14 @@ extension World {
             delay: prng.pick(Span.seconds(1)...Span.minutes(5)),
             remedy: prng.pick(from: LivenessProbe.Remedy.allCases)
         )
-        // In some worlds, the priorities also pull the job back to a broken host.
-        if prng.one(in: 3) {
+        if prng.one(in: Self.probePreemptionOdds) {
             submit(.settings([.preemptAfter: SettingValue.duration(.seconds(10))]), to: leader)
         }
         moveJob(toPreferred: probe.brokenHosts)
         jobEscapesProbe(probe)
     }
 
+    /// Heals all network paths and hosts, and waits until the hosts count as ready again.
     private mutating func repairAllHosts() {
         cuts.removeAll()
         for host in hosts.indices {
@@ -98,6 +102,7 @@ extension World {
         return stops
     }
 
+    /// Stops the program as the probe does, and applies the remedy if the host no longer leads.
     private mutating func fire(_ probe: LivenessProbe, on host: Int) {
         terminateProgram(on: host)
         advance(by: Self.remedyDelay)

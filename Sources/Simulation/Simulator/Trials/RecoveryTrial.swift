@@ -25,14 +25,13 @@ struct RecoveryTrial {
     let others: [Int]
     /// The newest decree before the recovery.
     let newest: Decree
-    /// How many rounds have been played. Each is long enough for an election, and for a host to
-    /// give way.
+    /// How many rounds have been played. `playRecoveryTrialRound()` says what happens in each.
     var round = 0
     /// A host that gives way before this moment has not waited for a new leader.
     var waitsUntil = Moment.zero
 
-    /// Whether the others may elect a leader. Hosts whose clocks stood still cannot know of the
-    /// outage before they reach the survivor.
+    /// Whether the others may elect a leader. After a mistake their cluster is intact, and hosts
+    /// whose clocks stood still cannot know of the outage before they reach the survivor.
     var mayElect: Bool {
         switch kind {
         case .lostMajority: false

@@ -4,9 +4,9 @@ import Election
 import JobRules
 import Paxos
 
-// The trial at the end of a world of the profile `jobs`. Random cuts heal before any progress is
-// demanded. Here the path between the leader and its only standby stays broken, and then the job
-// fails on the leader.
+// The trial at the end of a world of the profile `jobs`, unless it plays the `LivenessProbe`.
+// Random cuts heal before any progress is demanded. Here the path between the leader and its only
+// standby stays broken, and then the job fails on the leader.
 
 extension World {
     /// The time until a crash loop counts as a job that does not run, plus the time to stop and
@@ -32,8 +32,8 @@ extension World {
     }
 
     /// Chooses the standby for the trial. Returns nil if the world does not suit it: the trial
-    /// needs a job that moves at once when it fails and leaves no second service running, and a
-    /// voter to spare.
+    /// needs a job that moves when it fails and has no second service, a healthy leader and standby
+    /// that run the present release, and a voter to spare.
     private func standbyForBrokenPath(from leader: Int) -> Int? {
         let hasSecondService = jobSetup.has(.sidecar) || jobSetup.hasPromotion
         let candidates = healthyCandidates.map(\.index).filter { !runsOlderRelease($0) }
@@ -54,7 +54,7 @@ extension World {
         for path in NetworkPath.between(host, and: [peer]) { cuts.set(path, isCut: isBroken) }
     }
 
-    /// A job that fails on the leader reaches a standby that can talk only to the other voters.
+    /// A job that fails on the leader reaches a standby that can talk to all hosts but the leader.
     mutating func jobCrossesBrokenPath(to standby: Int) {
         let settings = history.newest?.state.settings ?? plan.settings
         // The standby must first be marked as down. Six leases are a generous time for the

@@ -13,7 +13,8 @@ extension World {
     private static let leasesToFinishHandover = 8
 
     /// Raises the priority of a follower, and makes the leader hand over just after that decree,
-    /// while the hosts are still confirming it in any order. Afterwards the settings are restored.
+    /// while the hosts are still confirming it in any order. Afterwards the job is turned on, the
+    /// former leader is undrained, and the priority returns to its default.
     mutating func playPlannedHandover() {
         guard violation == nil, let former = leader, hosts.count > 1 else { return }
         var prng = PRNG(seed: plan.seed, stream: .trial)
@@ -42,7 +43,7 @@ extension World {
         advance(by: plan.handoverTime)
     }
 
-    /// Transfers the leadership away from a job that submits a command while it stops.
+    /// Transfers the leadership away from a host whose job submits a command while it stops.
     mutating func playHandoverOfBusyJob() {
         guard violation == nil, let former = leader else { return }
         submit(.transfer(to: nil))

@@ -31,6 +31,7 @@ extension World {
         guard voters.count >= Quorum.smallestFaultTolerantSize,
             let survivor = voters.randomElement(using: &faultPRNG)
         else { return }
+        // Only the last branch uses this, but drawing it there would change the meaning of seeds.
         let kind: RecoveryTrial.Kind = faultPRNG.flipCoin() ? .mistaken : .lostMajority
         if plan.pausesMajorityInTrial, let leader {
             // Only a survivor that has led leaves heartbeats in the sockets of the others.
@@ -43,6 +44,8 @@ extension World {
         }
     }
 
+    /// Recovers the survivor and begins the trial. For a lost majority, the others lose power
+    /// first.
     private mutating func recover(_ survivor: Int, for trial: RecoveryTrial) {
         if trial.kind == .lostMajority {
             for host in trial.others { powerOff(host) }
@@ -59,6 +62,8 @@ extension World {
         begin(trial, firstRoundAfter: roundDuration)
     }
 
+    /// Freezes all members but the survivor, and begins the trial. The survivor is recovered only
+    /// in the first round, when the pause has become a long outage.
     private mutating func pause(
         _ members: [Int],
         except survivor: Int,
@@ -84,12 +89,16 @@ extension World {
         schedule(.recoveryTrialRound, after: delay)
     }
 
+    /// Plays the next round. After a mistake, each round checks the others and restarts one of
+    /// them. A lost majority returns in round 0. With a paused majority, the survivor is recovered
+    /// in round 0, and the others continue in round 1. In both cases, one more round checks the
+    /// outcome.
     mutating func playRecoveryTrialRound() {
         guard let trial = recoveryTrial else { return }
         recoveryTrial?.round += 1
         switch (trial.kind, round: trial.round) {
         case (.mistaken, let round):
-            mistakesStopNoMajority(trial)
+            checkHostsOutliveMistakenRecovery(trial)
             if round < min(Self.mistakenRestartsMax, trial.others.count) {
                 bringBack([trial.others[round]])
             } else {
@@ -108,6 +117,7 @@ extension World {
 
     private mutating func recoverDuringPause(_ survivor: Int, stopsClocks: Bool) {
         runRecoverCommand(on: survivor)
+        // The trial is off if the command was refused.
         isOver = !hasSeveralClusters
         startDaemon(on: survivor)
         // A survivor that has been running for long reveals to the others that they were paused.

@@ -5,7 +5,7 @@ import Paxos
 
 // The trial of the profile `sick`. Random faults choose a new victim each time, so no host stays
 // sick. Here, once the cluster is back to normal after them, one host has the same fault again and
-// again.
+// again, or each leader in turn does.
 
 extension World {
     private enum Victim { case everyLeader, follower, leader }
@@ -18,12 +18,16 @@ extension World {
     /// Allows for the three misses after which a leader hands over (`MissedRenewals`), and for that
     /// move.
     private static let restartsAllowedToSickLeader = 4
+    /// One in this many sick leaders also gets a high priority, with `preempt-after` set.
+    private static let preferredSickLeaderOdds = 3
 
+    /// Plays the planned hand-overs, then the recurring fault, and waits for the return to normal.
     mutating func playRecurringFaultTrial() {
         playPlannedHandover()
         faultPRNG = PRNG(seed: plan.seed, stream: .recurringFault)
         if plan.jobSubmitsCommandWhenStopping { playHandoverOfBusyJob() }
         guard violation == nil, let leader else { return }
+        // Most trials sicken the leader, because only its faults may restart the job.
         switch faultPRNG.pick(weighted: [Victim.everyLeader: 1, .follower: 1, .leader: 6]) {
         case .everyLeader: sickenEveryLeader()
         case .follower: sicken((leader + 1) % hosts.count, allowedRestarts: 0)
@@ -32,8 +36,9 @@ extension World {
         awaitReturnToNormal()
     }
 
+    /// Plays the same episode repeatedly on one host, and checks how often the job has restarted.
     private mutating func sicken(_ host: Int, allowedRestarts: Int) {
-        if leads(host), faultPRNG.one(in: 3) {
+        if leads(host), faultPRNG.one(in: Self.preferredSickLeaderOdds) {
             // Even a higher priority must not keep bringing the job back to the sick host.
             submit(.setPriority(MemberEntry.highPriority, of: hosts[host].node), to: host)
             submit(.settings([.preemptAfter: SettingValue.duration(.seconds(2))]), to: host)

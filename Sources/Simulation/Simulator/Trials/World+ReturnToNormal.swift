@@ -14,7 +14,8 @@ extension World {
     /// Shorter heartbeats would make that wait cost too many events.
     private static let shortestSampledHeartbeat = Span.milliseconds(100)
 
-    /// Whether this world plays the trial, which takes many times longer than all the rest of it.
+    /// Whether this world plays the trial, which takes many times longer than the rest of a run. A
+    /// sampled world skips it while it writes a trace for TLA+.
     private var affordsWaitForNormality: Bool {
         let isSampled =
             plan.seed.isMultiple(of: Self.seedsPerSample)
@@ -22,6 +23,8 @@ extension World {
         return plan.profile == .sick || (isSampled && tlaWriter == nil)
     }
 
+    /// Runs the world until no effect of the faults is left, or the time is up. Nothing is demanded
+    /// after a recovery, with copied disks, or if no leader can be elected.
     mutating func awaitReturnToNormal() {
         guard violation == nil, !hasSeveralClusters, !hasCopiedDisks, canElect else { return }
         guard abnormality != nil else { return }
@@ -43,7 +46,8 @@ extension World {
 
     /// Twelve minutes after the last fault, the lease is as configured, no command waits, and no
     /// running host counts as down or suspect. If `preempt-after` moves the leadership meanwhile,
-    /// the lease has twelve minutes from that move.
+    /// the lease has twelve minutes from that move. In the profile `far`, the lease may stay longer
+    /// and hosts may stay suspect.
     private func clusterReturnsToNormal() {
         if let abnormality { violate(.clusterReturnsToNormal, abnormality) }
     }

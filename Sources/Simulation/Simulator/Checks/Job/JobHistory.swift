@@ -32,7 +32,7 @@ struct LeaderChanges {
 }
 
 extension World {
-    /// Notes the cause of a new epoch, if there is one.
+    /// In the profile `jobs`, notes the cause of a new epoch, if there is one.
     func recordLeaderChange() {
         guard plan.profile == .jobs, let state = history.newest?.state,
             state.epoch != jobHistory.leaderChanges.epoch

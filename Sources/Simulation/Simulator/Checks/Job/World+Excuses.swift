@@ -14,7 +14,8 @@ extension World {
         guard !healthyCandidates.isEmpty else { return .noHealthyCandidate }
         guard let leader, jobSetup.usesUnits else { return nil }
         let runtime = hosts[leader].jobRuntime
-        // A leader whose systemd hangs must give way, even if an operator has chosen it.
+        // A leader whose systemd hangs must hand over, even if an operator has chosen it. It is
+        // excused only if it has a mount or a promotion, which cannot be ended without systemd.
         if hasJob(leader), runtime.defect == .silentSystemd {
             let hasMount = runtime.files.switchState.listed?.contains(JobSetup.mount) == true
             return hasMount || isPromotedWithoutFence(runtime) ? .noDemotion : nil
@@ -53,8 +54,8 @@ extension World {
         return !staysFailed && (hasUnreadyReason(leader) || !hasService(leader))
     }
 
-    /// The excuse of a leader that may run the job, but whose service electd rightly leaves
-    /// stopped.
+    /// The excuse of a leader that may run the job, but whose service is rightly left stopped, or
+    /// fails and cannot move.
     private func excuseForStoppedService(on leader: Int) -> Excuse? {
         let runtime = hosts[leader].jobRuntime
         let systemd = runtime.systemd

@@ -12,8 +12,8 @@ extension World {
     /// How long electd-switch or the guard may take to close the gate after a request to stop.
     private static let timeToCloseGate = Span.seconds(1)
 
-    /// A leader releases the voters only when its job has ended. Must be called whenever the job's
-    /// rules allow that release.
+    /// A leader releases the voters only when its job has ended and any virtual IP that it has left
+    /// behind has expired. Must be called whenever the job's rules allow that release.
     func handOverWaitsForJob(on host: Int) {
         guard leads(host) else { return }
         if hasAbandonedVirtualIP(host) {
@@ -27,7 +27,9 @@ extension World {
         )
     }
 
-    /// When a daemon gives up waiting for its units, they have at least been asked to stop.
+    /// When a leader stops waiting for its units, because it aborts a hand-over, steps down or
+    /// exits, their gate has at least been closed. The check applies only if the responsible
+    /// process has had time to close it.
     func handOverReachesUnits(on host: Int) {
         let runtime = hosts[host].jobRuntime
         let isDaemonStopping = hosts[host].process?.isStopping == true

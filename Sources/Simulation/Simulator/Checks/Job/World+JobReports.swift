@@ -28,21 +28,22 @@ extension World {
 
     /// Once the job has been up for a while, all hosts say that it runs.
     ///
-    /// A leader with a defect may not know that. A leader without the virtual IP must report the
-    /// address as missing if a working host has it, and may do so if only a broken host has it.
+    /// A leader with a defect may not know that. A leader without the virtual IP must report it as
+    /// missing if a working host has it, and may do so if only a broken host has it.
     func checkAllHostsReportJob(runningOn leader: Int) {
-        let mayMissAddress = !hasVirtualIP(leader) && hosts.indices.contains(where: hasVirtualIP)
-        let mustMissAddress =
-            mayMissAddress && healthyCandidates.contains { hasVirtualIP($0.index) }
+        let mayReportMissingIP =
+            !hasVirtualIP(leader) && hosts.indices.contains(where: hasVirtualIP)
+        let mustReportMissingIP =
+            mayReportMissingIP && healthyCandidates.contains { hasVirtualIP($0.index) }
         for host in hosts.indices {
             guard let state = publishedJobState(on: host) else { continue }
-            let missesAddress =
+            let reportsMissingIP =
                 state.reason == JobReason(.missingVirtualIP)
                 && state.unit == JobSetup.virtualIP.text
-            if state.kind == .running, !mustMissAddress { continue }
-            if missesAddress, mayMissAddress { continue }
+            if state.kind == .running, !mustReportMissingIP { continue }
+            if reportsMissingIP, mayReportMissingIP { continue }
             if state.kind == .unknown, hosts[leader].jobRuntime.defect != nil { continue }
-            let fact = mustMissAddress ? "the job runs without its virtual IP" : "the job runs"
+            let fact = mustReportMissingIP ? "the job runs without its virtual IP" : "the job runs"
             violateJobState(of: host, although: fact)
         }
     }
@@ -84,7 +85,8 @@ extension World {
         return jobSetup.usesUnits ? !isJobUp(leader) : !runsJob(leader)
     }
 
-    /// When a busy mount makes a leader abort its hand-over, all hosts have named that mount.
+    /// When a busy mount makes a leader abort its hand-over, all hosts have named that mount, or
+    /// report a unit that cannot be ended. This is checked only after the faults.
     func checkBusyMountIsReported(of leader: Int) {
         let runtime = hosts[leader].jobRuntime
         let requestedAt = jobHistory.stopRequestChangedAt
@@ -109,6 +111,8 @@ extension World {
         }
     }
 
+    /// Whether a published state tells an operator of this excuse. A host that knows no leader
+    /// publishes no state, which is how it reports `noLeader`.
     private func isReported(_ excuse: Excuse, by state: JobState?) -> Bool {
         guard let state else { return excuse == .noLeader }
         let blamesSwitch =

@@ -11,7 +11,8 @@ import Paxos
 extension World {
     // At most once.
 
-    /// A job never starts while that of another host runs or is still ending.
+    /// A job never starts while that of another host runs or is still ending. Hosts of another
+    /// cluster, and those that imitate release 0.1.0, are exempt.
     func jobsNeverOverlap(startingOn host: Int) {
         guard let decree = hosts[host].jobRuntime.jobDecree else { return }
         for other in hosts.indices
@@ -28,12 +29,12 @@ extension World {
     }
 
     /// The leader's gate, which lets the units start, opens without a lease only if the guard is
-    /// absent, or is about to close it again.
+    /// dead or stalled, or is about to close it again.
     func gateOpensWithinLease(on host: Int) {
         let guardian = hosts[host].jobRuntime[.guardian]
-        let isGuardAbsent = guardian.isDead || guardian.absentUntil >= now
+        let isGuardDeadOrStalled = guardian.isDead || guardian.absentUntil >= now
         let isGuardAboutToAct = guardian.wakesAt.map { $0 <= now + Self.reactionTime } ?? false
-        guard leaseTimes(on: host) == nil, !isGuardAbsent, !isGuardAboutToAct else { return }
+        guard leaseTimes(on: host) == nil, !isGuardDeadOrStalled, !isGuardAboutToAct else { return }
         violate(.gateOpensWithinLease, "\(hosts[host].node) opens the gate after its lease")
     }
 
@@ -66,8 +67,8 @@ extension World {
 
     // Not ended without need.
 
-    /// No disturbance within the outage tolerance ends the job. The fault `ripple` causes such
-    /// disturbances.
+    /// No disturbance within the outage tolerance ends the job. A *ripple* is such a short
+    /// disturbance, and the fault of that name causes it.
     func jobSurvivesRipples(stoppingOn host: Int) {
         guard jobHistory.protectedHost == host else { return }
         violate(.jobSurvivesRipples, "\(hosts[host].node) ends the job after a short disturbance")

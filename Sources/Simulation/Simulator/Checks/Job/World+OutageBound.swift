@@ -73,8 +73,8 @@ extension World {
         return timeToNotice + plan.handoverTime
     }
 
-    /// Notes an aborted hand-over if the random faults can have caused it. A wait that began during
-    /// the faults may end after them.
+    /// Notes an aborted hand-over if the random faults can have caused it, and doubles the expected
+    /// back-off. A wait that began during the faults may end after them.
     func recordAbortedHandover() {
         guard injectsFaults || now < timeline.faultsEndedAt + longestWaitForJob else { return }
         let doubled = max(jobHistory.progress.lastAbort.backoff * 2, Self.abortBackoffs.lowerBound)

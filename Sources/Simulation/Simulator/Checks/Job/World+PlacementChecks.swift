@@ -14,7 +14,8 @@ extension World {
     private static let fruitlessMovesMargin = 2
 
     /// If all units have run together after the faults, a leader that lacks one of them hands over
-    /// to a ready host that has them all. Must be called at each poll while the job is up.
+    /// to a ready host that has them all, unless the leader also has a defect. Must be called at
+    /// each poll while the job is up.
     func lostUnitsReturn(on leader: Int) {
         guard jobSetup.has(.differentUnits) else { return }
         if hasAllUnits(leader) { jobHistory.wasComplete = true }

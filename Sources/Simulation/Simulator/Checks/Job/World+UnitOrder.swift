@@ -33,7 +33,8 @@ extension World {
         violateUnitOrder(on: host, "a leader steps down with a mount")
     }
 
-    /// Removing the list tells the daemon that the job has ended, so no unit may still run.
+    /// Removing the list tells the daemon that the job has ended, so no unit may still run. In a
+    /// planned hand-over, a promotion must also have been undone.
     private func checkBeforeRemovingList(on host: Int) {
         let runtime = hosts[host].jobRuntime
         let observation = runtime.electdSwitch.observation
@@ -55,8 +56,7 @@ extension World {
         }
     }
 
-    /// A gate opens only while the other one is closed, and no unit still runs for an earlier
-    /// leader.
+    /// A gate opens only while both are closed, and no service still runs for an earlier leader.
     private func checkBeforeOpeningGate(of side: Side, on host: Int) {
         let state = hosts[host].jobRuntime.files.switchState
         let systemd = hosts[host].jobRuntime.systemd

@@ -3,34 +3,39 @@
 import Election
 import Paxos
 
-// A host that has moved to another address must stay reachable after restarts, so a decree must
-// record its new address.
+// A host that has moved to another address must stay reachable after restarts, so its new address
+// must get into a decree.
 
 extension World {
     /// The room that a further address needs in a decree.
     private static let addressBytes = 16
 
-    private var hasRoomForAddress: Bool {
+    /// The first cluster stands in for all of them, on the assumption that a cluster which was
+    /// recovered from it has decrees of about the same size.
+    private var firstClusterHasRoomForAddress: Bool {
         history.hasRoom(for: Self.addressBytes, within: plan.limits)
     }
 
-    /// By the end of a world, a decree records the new address of each member that has moved.
+    /// By the end of a world, the new address of each member that has moved is in the newest
+    /// decree. That is what "written down" means in the name of this property, and "unwritten" in
+    /// the name of its waiver.
     func movedHostsAreWrittenDown() {
         let moved = hosts.filter { !$0.hasFirstAddress }
-        waive(.unwrittenAddress, if: !moved.isEmpty && !hasRoomForAddress)
+        waive(.unwrittenAddress, if: !moved.isEmpty && !firstClusterHasRoomForAddress)
         guard !areAddressesInDecree else { return }
         let addresses = moved.map { "\($0.node) is at \($0.address.text)" }
         violate(.movedHostsAreWrittenDown, addresses.joined(separator: ", "))
     }
 
-    /// Whether the newest decrees hold every new address that they can be expected to hold.
+    /// Whether each new address is in its cluster's newest decree, as far as that can be expected.
+    /// It is also true if the decree has no room for an address.
     var areAddressesInDecree: Bool {
-        guard plan.has(.move), hasRoomForAddress else { return true }
+        guard plan.has(.move), firstClusterHasRoomForAddress else { return true }
         return !hosts.contains(where: lacksAddressInDecree)
     }
 
-    /// Whether the host is a running member that has moved, and its cluster could have recorded the
-    /// new address but has not.
+    /// Whether the host is a running member that has moved, and whose new address is not in the
+    /// newest decree although its cluster could have put it there.
     private func lacksAddressInDecree(_ host: Host) -> Bool {
         let cluster = clusterIndex(of: host.index)
         guard !host.hasFirstAddress, let newest = histories[cluster].newest else { return false }

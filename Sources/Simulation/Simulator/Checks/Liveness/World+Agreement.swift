@@ -3,21 +3,22 @@
 import Election
 import Paxos
 
-// What the checks of progress demand: if the hosts that are up can elect a leader, they must all
-// agree on one within `electionBound`.
+// What the checks of progress demand: if the living hosts can elect a leader, they must all agree
+// on one within `electionBound`.
 
 extension World {
     /// Whether any cluster can elect a leader.
     var canElect: Bool { histories.indices.contains { canElect(in: $0) } }
 
-    /// Whether the hosts that are up can elect a leader in this cluster.
+    /// Whether the living hosts can elect a leader in this cluster. A host is *living* unless it is
+    /// removed or stays down, even if its daemon does not run at the moment.
     ///
     /// An election may have to begin with an older decree, namely the newest one that a majority of
     /// its own voters holds. That decree and each later one then needs a living majority, and a
     /// living voter that may lead (R22, leaving). Before the first decree, all founders are needed
     /// with their disks.
     func canElect(in cluster: Int) -> Bool {
-        func isAlive(_ node: NodeID) -> Bool {
+        func isLiving(_ node: NodeID) -> Bool {
             hosts.contains {
                 $0.node == node && !$0.isRemoved && !$0.staysDown
                     && clusterIndex(of: $0.index) == cluster
@@ -35,10 +36,10 @@ extension World {
         }
         for decree in histories[cluster].chosen.reversed() {
             let hasCandidate = decree.quorum.voters.contains {
-                isAlive($0) && decree.state.member($0)?.mayLead == true
+                isLiving($0) && decree.state.member($0)?.mayLead == true
             }
-            guard hasCandidate, decree.quorum.isMet(where: isAlive) else { return false }
-            let isStored = decree.quorum.isMet { isAlive($0) && hasStored(decree.slot, on: $0) }
+            guard hasCandidate, decree.quorum.isMet(where: isLiving) else { return false }
+            let isStored = decree.quorum.isMet { isLiving($0) && hasStored(decree.slot, on: $0) }
             if isStored { return true }
         }
         // No decree has reached a living majority, so the election may have to begin before the
@@ -46,12 +47,12 @@ extension World {
         return !hasSeveralClusters && founders.allSatisfy { $0.hasFirstIdentity && !$0.staysDown }
     }
 
-    /// Whether one host leads, and all members that are up follow it by the newest decree. After a
+    /// Whether one host leads, and all living members follow it by the newest decree. After a
     /// recovery, that must be so in each cluster that can elect a leader.
     var hostsAgree: Bool {
         guard hasSeveralClusters else { return hostsAgree(in: Self.firstCluster) }
-        let livingClusters = histories.indices.filter { canElect(in: $0) }
-        return !livingClusters.isEmpty && livingClusters.allSatisfy { hostsAgree(in: $0) }
+        let electableClusters = histories.indices.filter { canElect(in: $0) }
+        return !electableClusters.isEmpty && electableClusters.allSatisfy { hostsAgree(in: $0) }
     }
 
     private func hostsAgree(in cluster: Int) -> Bool {

@@ -52,11 +52,11 @@ extension World {
         return time
     }
 
-    /// Whether the bound must be extended because a host abstains.
+    /// Whether a host abstains shortly after the faults, so that the bound must be extended.
     ///
     /// A host that meets the survivor of a recovery just after a pause cannot tell how old its
-    /// queued messages are. It abstains for ten seconds or five leases, and then gives way
-    /// (R25, recovery).
+    /// queued messages are. It abstains for ten seconds or five leases, and then gives way, which
+    /// means that it stops (R25, recovery).
     var isAnyHostAboutToGiveWay: Bool {
         // Five leases and ten seconds are added up here, each with a margin for slow clocks and for
         // the meeting itself.

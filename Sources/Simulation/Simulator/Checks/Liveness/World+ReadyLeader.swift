@@ -7,7 +7,8 @@ import Paxos
 // ready.
 
 extension World {
-    /// The members that are ready, and to which the leader could hand over.
+    /// The members that are ready, and to which the leader could hand over. There are none after a
+    /// recovery, or while `electctl pause` is in force.
     var readyCandidates: [NodeID] {
         guard !hasSeveralClusters, let state = history.newest?.state, state.pause == nil else {
             return []

@@ -6,8 +6,9 @@ import Paxos
 // Once the faults are over, the leader changes only for a reason.
 
 extension World {
-    /// A connected majority keeps its leader. The leader changes only if `preempt-after` is set,
-    /// and the new one has a higher priority.
+    /// A connected majority keeps its leader, unless `preempt-after` is set and the new leader has
+    /// a higher priority. The check is waived for a late command, and for a lease that is too short
+    /// for the network.
     func leadershipIsStable() {
         for (cluster, slot) in timeline.settledSlots.enumerated()
         where !hasSeveralClusters || canElect(in: cluster) {

@@ -15,14 +15,15 @@ extension World {
     /// Enough for several members to be marked as down, forgotten and replaced, one after another.
     private var turnoverTimeout: Span { plan.lease * 40 + .seconds(30) }
 
-    /// Returns whether the members still have to change. After the timeout, that is a violation.
+    /// Returns whether the members still have to change. After the timeout, that is a violation. A
+    /// host that is left out because it cannot join is counted as a waiver.
     func awaitsMemberChanges() -> Bool {
         guard plan.has(.turnover) else { return false }
         guard let finding = unfinishedChange else {
-            let hasOutsider = hosts.contains {
+            let hasNonMember = hosts.contains {
                 $0.process != nil && history.newest?.state.member($0.node) == nil
             }
-            waive(.unreachedLeader, if: hasOutsider)
+            waive(.unreachedLeader, if: hasNonMember)
             return false
         }
         if now > timeline.agreedAt + turnoverTimeout {

@@ -72,8 +72,8 @@ extension World {
         }
     }
 
-    /// A grant is void once its leader has rebooted or released it, or its voter has become another
-    /// node or joined another cluster.
+    /// A grant is no longer in force once its leader has rebooted or released it, or its voter has
+    /// become another node or joined another cluster.
     private func isInForce(_ grant: CountedGrant, on host: Int, _ state: VoterState) -> Bool {
         hosts[grant.leaderHost].bootCount == grant.leaderBootCount
             && hosts[host].node == grant.voter
@@ -93,8 +93,9 @@ extension World {
         )
     }
 
-    /// A host never uses a ballot again after releasing it (R18, release). The ballot must
-    /// therefore be on disk, so that the host's next process takes a higher one.
+    /// A host never uses a ballot again after releasing it (R18, release); in the words of the
+    /// proof, a *void* ballot is not *held*. The ballot must therefore be on disk, so that the
+    /// host's next process takes a higher one.
     func heldIsNotVoid(_ ballot: Ballot, on host: Int, _ process: DaemonProcess) {
         guard ballot.owner == hosts[host].node, !isReleased(ballot) else { return }
         history.releasedBallots[ballot.owner] = ballot

@@ -7,9 +7,9 @@ import Paxos
 // decree.
 
 extension World {
-    /// A host leads only by the newest decree, and no older ballot can choose the next decree
-    /// (R14, who leads). So for one of the leader's ballots, a majority must have accepted nothing
-    /// in the next slot under a lower ballot.
+    /// A host leads only by the newest decree, and no older ballot can choose the next decree (R14,
+    /// who leads). So for one of the leader's ballots, a majority must have accepted nothing in the
+    /// next slot under a lower ballot, and no message may have shown that slot as decided.
     func pageIsBacked(by decree: Decree, ballots: [Ballot]) {
         let cluster = clusterIndex(of: decree)
         let nextSlot = decree.slot + 1

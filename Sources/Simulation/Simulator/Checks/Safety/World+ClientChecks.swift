@@ -8,7 +8,7 @@ import Paxos
 
 extension World {
     /// If the applications on all hosts read their pages at once, at most one in each cluster
-    /// leads.
+    /// leads, except as `isOverlapExcused` allows.
     func readersNeverBothHold() {
         let leaders = hosts.indices.filter { leads($0) }
         guard leaders.count > 1 else { return }

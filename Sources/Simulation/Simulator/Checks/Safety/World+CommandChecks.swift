@@ -7,7 +7,8 @@ import Paxos
 // those that are chosen long after the result was given (R26, commands).
 
 extension World {
-    /// Checks the command that a newly chosen decree carries out, if there is one.
+    /// Checks who joins by a newly chosen decree. If the decree carries out a command, this also
+    /// checks that command and notes it as carried out.
     func checkCommand(of new: Decree, after old: Decree) {
         leaversStayOut(new, after: old)
         guard let id = new.state.lastRequest, let submitted = commands[id] else { return }
@@ -22,7 +23,8 @@ extension World {
         if new.state.cause == .left { commands.haveLeft.insert(submitted.asker) }
     }
 
-    /// No two decrees carry out the same command, and none does so after a definite result.
+    /// No two decrees carry out the same command, and none does so after a definite result. The
+    /// latter is reported as `resultsAreTrue`.
     private func commandsTakeEffectOnce(_ submitted: SubmittedCommand, in slot: Slot) {
         var fact: String {
             "slot \(slot) carries out '\(submitted.ask.command)' of \(submitted.asker)"
@@ -43,8 +45,8 @@ extension World {
         }
     }
 
-    /// A command that succeeded was carried out or already in force, and one that was refused is
-    /// never carried out.
+    /// A command gets only one result. A command that succeeded was carried out or already in
+    /// force, and one that was refused is never carried out.
     func resultsAreTrue(_ outcome: Outcome, of id: RequestID, on host: Int) {
         guard let submitted = commands[id] else { return }
         commands[id]?.result = outcome

@@ -62,8 +62,8 @@ extension World {
         violate(.copiesAreNotCounted, "\(hosts[host].node) leads by the grants of copies")
     }
 
-    /// A host that is told of its copy, or of its own later writes, stops voting. That includes
-    /// messages that were already waiting for the disk.
+    /// A host stops voting once it is *told*: a peer reports its copy, or a later write that its
+    /// disk lacks. That includes messages that were already waiting for the disk.
     func toldHostsVoteNoMore(_ host: Int, sending message: Message) {
         guard hosts[host].process?.mustNotVote == true, message.body.takesPartInVoting else {
             return

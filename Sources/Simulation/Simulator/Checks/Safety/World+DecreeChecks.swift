@@ -36,7 +36,8 @@ extension World {
         )
     }
 
-    /// Checks what a message says about decrees. Every message shows its sender's newest slot.
+    /// Checks what a message says about decrees. It also notes a proposal, and the sender's newest
+    /// slot, which every message shows.
     func checkSentDecrees(in message: Message, by host: Int, in cluster: Int) {
         switch message.body {
         case .accept(let request): histories[cluster].recordProposal(request.accept.value)

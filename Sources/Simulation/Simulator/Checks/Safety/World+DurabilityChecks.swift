@@ -40,7 +40,8 @@ extension World {
         violate(.failedHostsVoteNoMore, "\(hosts[host].node) says \(message)")
     }
 
-    /// A message leaves only when its content is on disk, and contradicts no earlier promise.
+    /// A message leaves only when its content is on disk, and contradicts no earlier promise. The
+    /// promise or vote that it carries is added to the history.
     func durableThenSent(_ message: Message, by host: Int, stored: RecordBox, in cluster: Int) {
         let node = hosts[host].node
         switch message.body {

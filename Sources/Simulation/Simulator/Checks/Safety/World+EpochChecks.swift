@@ -7,7 +7,7 @@ import Paxos
 // must only rise.
 
 extension World {
-    /// An epoch never has two leaders.
+    /// An epoch never has two leaders, and only the host that a decree names leads by it.
     func oneLeaderPerEpoch(on host: Int) {
         guard leads(host), let decree = hosts[host].page.decree else { return }
         let node = hosts[host].node

@@ -6,7 +6,7 @@ import Paxos
 // At most one host leads at a time, and only with the grants of a majority.
 
 extension World {
-    /// Applications of two hosts never believe at the same time that they lead.
+    /// Applications on two hosts of one cluster never believe at the same time that they lead.
     func leasesNeverOverlap(on host: Int) {
         guard leads(host) else { return }
         let cluster = clusterIndex(of: hosts[host].page.decree)

@@ -14,7 +14,8 @@ extension World {
     func livingCopiesAreFound() {
         for copy in hosts where copy.stateOwner != copy.index {
             let original = hosts[copy.stateOwner]
-            guard original.node == copy.node, reachesAllVoters(original), reachesAllVoters(copy)
+            guard original.node == copy.node, canCanvassAllVoters(original),
+                canCanvassAllVoters(copy)
             else {
                 continue
             }
@@ -26,7 +27,7 @@ extension World {
     }
 
     /// Whether the host may become a candidate, and has other voters, all of which would answer it.
-    private func reachesAllVoters(_ host: Host) -> Bool {
+    private func canCanvassAllVoters(_ host: Host) -> Bool {
         guard host.stillVotes, let decree = host.record?.decided,
             decree.state.member(host.node)?.mayLead == true
         else { return false }
@@ -34,11 +35,11 @@ extension World {
         return !otherVoters.isEmpty && otherVoters.allSatisfy { wouldAnswer($0, to: host.index) }
     }
 
-    /// Whether the voter has no copy itself, is in the host's cluster, and can be found by the
-    /// host.
+    /// Whether the voter still votes, has no copy itself, is in the host's cluster, and can be
+    /// found by the host.
     private func wouldAnswer(_ voter: NodeID, to host: Int) -> Bool {
-        let owners = hosts.filter { $0.node == voter }
-        guard owners.count == 1, let peer = owners.first else { return false }
+        let instances = hosts.filter { $0.node == voter }
+        guard instances.count == 1, let peer = instances.first else { return false }
         return peer.stillVotes && peer.stateOwner == peer.index
             && clusterIndex(of: peer.index) == clusterIndex(of: host)
             && (peer.hasFirstAddress || hasStoredAddress(of: peer.index, on: host))

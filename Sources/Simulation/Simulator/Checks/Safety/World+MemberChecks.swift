@@ -8,8 +8,9 @@ import RecordFormat
 // What every change of the members must respect, in every world.
 
 extension World {
-    /// Checks the members of a newly chosen decree. The leader's automatic changes have the
-    /// strictest limits. An operator's command has fewer, and a forced command has none of these.
+    /// Checks the members of a newly chosen decree. The leader's automatic changes and an
+    /// operator's commands have different limits. A forced command only has to leave the leader
+    /// marked as up.
     func checkMembers(of new: Decree, after old: Decree) {
         leadersCountAsUp(in: new)
         let isAutomatic = new.state.lastRequest == old.state.lastRequest
@@ -43,7 +44,7 @@ extension World {
     }
 
     /// No automatic change raises the majority of a fault-tolerant cluster for an ephemeral member,
-    /// which may vanish at any time.
+    /// which may vanish at any time. This is a part of `votesReachTheLiving`.
     private func checkEphemeralVoters(in new: Decree, after old: Decree) {
         guard old.quorum.voters.count >= Quorum.smallestFaultTolerantSize,
             new.quorum.needed > old.quorum.needed

@@ -14,13 +14,15 @@ extension World {
     }
 
     /// A list of members that a host calls current was the newest one at most a lease ago, plus the
-    /// network's delay.
+    /// network's delay. This is not checked after a recovery, or if heartbeats can be arbitrarily
+    /// late.
     func currentListsAreFresh(on host: Int) {
         guard let process = hosts[host].process, let decree = hosts[host].page.decree else {
             return
         }
         let currentUntil = process.inspect { $0.membersUntil }
-        // Each value needs to be checked only once.
+        // Each value needs to be checked only once. The checks of turnover read the stored value
+        // too.
         guard currentUntil != process.checkedMembersUntil else { return }
         process.checkedMembersUntil = currentUntil
         let timeLeft = currentUntil - localTime(on: host)

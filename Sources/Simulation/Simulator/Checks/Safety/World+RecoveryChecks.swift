@@ -37,7 +37,8 @@ extension World {
         }
     }
 
-    /// A host of another cluster gets no vote, no grant and no admission.
+    /// A host of another cluster gets "no word": no promise, vote or grant, and no answer to its
+    /// canvass or its request to join.
     func otherClustersGetNoWord(from host: Int, _ transcript: Effects) {
         guard let stranger = foreignSender.take() else { return }
         for envelope in transcript.messages where envelope.to == stranger {
@@ -53,6 +54,7 @@ extension World {
     /// of a recovery, or a host that has joined it. That node may have been replaced since, so the
     /// check asks in which cluster it has sent messages, and not what its disk holds now.
     func checkGivingWay(of host: Int, to survivor: NodeID) {
+        // The trial excuses slow disks only if each host has waited for a new leader.
         if let recoveryTrial, now < recoveryTrial.waitsUntil { gaveWayEarly = true }
         let laterClusters = histories.dropFirst(clusterIndex(of: host) + 1)
         guard !laterClusters.contains(where: { $0.senders.contains(survivor) }) else { return }

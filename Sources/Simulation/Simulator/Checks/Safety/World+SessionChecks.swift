@@ -16,7 +16,7 @@ extension World {
         onlyWhatWasSentIsHeard(bytes, from: datagram, on: host)
     }
 
-    /// A datagram delivers its message once, however often it arrives.
+    /// A datagram delivers its message at most once, however often it arrives.
     private func nothingIsHeardTwice(_ datagram: Datagram, on host: Int) {
         let insertion = hosts[host].process?.sessionLayer?.deliveredSerials.insert(datagram.serial)
         guard let insertion, !insertion.inserted else { return }
