@@ -136,7 +136,7 @@ struct World {
     var hostSummary: String { hosts.map { $0.summary(at: now) }.joined(separator: "; ") }
 
     /// Returns a copy that shares no ghost state with this world, so that a test can run a check on
-    /// several variants of one state.
+    /// several variants of one state. Objects such as the trace and the daemons are still shared.
     func detached() -> World {
         var copy = self
         copy._histories.detach()

@@ -24,6 +24,7 @@ package enum Fault: Int, CaseIterable, Sendable, BitwiseCopyable {
     case transfer
     case stop
     case membership
+    /// The sender of a packet learns that no daemon runs at its destination, as from an ICMP error.
     case hint
     case damage
     case tornWrite
@@ -39,13 +40,16 @@ package enum Fault: Int, CaseIterable, Sendable, BitwiseCopyable {
     case overtake
     case midRound
     case turnover
+    /// Routine maintenance by a careful operator.
     case upkeep
+    /// A process of the job fails, other than the daemon and systemd.
     case helper
     case halfAction
     case unit
     case systemd
     case fullRun
     case check
+    /// A disturbance of the leader that is so short that the job must keep running.
     case ripple
     case control
 
@@ -57,7 +61,7 @@ package enum Fault: Int, CaseIterable, Sendable, BitwiseCopyable {
     /// The faults that the general profiles draw from.
     static let general = allCases.filter { !ofJobs.contains($0) && !ofSpecialProfiles.contains($0) }
 
-    /// The faults that strike the job's processes, units and files.
+    /// The faults that strike the job's processes, units and files, or that switch the job off.
     static let ofJobs: [Fault] = [
         .helper, .halfAction, .unit, .systemd, .fullRun, .check, .control,
     ]
@@ -68,7 +72,8 @@ package enum Fault: Int, CaseIterable, Sendable, BitwiseCopyable {
         .clone, .rollback, .replay, .readiness, .turnover, .upkeep, .ripple,
     ]
 
-    /// Whether the fault comes at random times. The others strike a packet, a sync or a step.
+    /// Whether the fault comes at random times. The others strike a packet, a write, a sync, a timer
+    /// or a step.
     var isTimed: Bool {
         switch self {
         case .cut, .crash, .power, .pause, .drift, .blackout, .rot, .wipe, .transfer, .stop,

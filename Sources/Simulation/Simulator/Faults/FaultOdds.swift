@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// How rare the faults are that strike a packet, a sync or a step. A value of 50 means that the fault
-/// strikes one in 50 of them, in a world that has this kind of fault.
+/// How rare the faults are that strike a packet, a sync, a timer or a step. A value of 50 means that the
+/// fault strikes one in 50 of them, in a world that has this kind of fault.
 ///
 /// The more often an occasion arises, the rarer its fault must be, because a cluster that never makes
 /// progress reaches few interesting states. A change of a value gives the seeds another meaning.

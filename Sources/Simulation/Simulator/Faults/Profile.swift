@@ -50,6 +50,7 @@ package enum Profile: String, CaseIterable, Sendable {
         case .clones: return general(percent: 25) + [.clone, .rollback]
         case .slewed: return general(percent: 25, including: .drift)
         case .far: return general(percent: 15)
+        // A quarter of these worlds have no other fault.
         case .ready: return prng.one(in: 4) ? [.readiness] : general(percent: 25) + [.readiness]
         case .narrow:
             return subset(of: [.loss, .cut, .crash, .power, .pause, .transfer, .stop], oneIn: 4)
@@ -62,6 +63,7 @@ package enum Profile: String, CaseIterable, Sendable {
                 + subset(of: [.move, .readiness, .upkeep], oneIn: 2)
                 + [.turnover]
         case .jobs:
+            // A sixth of these worlds have only disturbances that the job must survive.
             if prng.one(in: 6) { return [.ripple] }
             return subset(of: [.loss, .cut, .crash, .power, .pause, .halfStep, .drift], oneIn: 4)
                 + subset(of: [.transfer, .stop] + Fault.ofJobs, oneIn: 2)

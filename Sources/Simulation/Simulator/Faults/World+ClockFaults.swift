@@ -33,7 +33,8 @@ extension World {
         }
     }
 
-    /// Gives the clock an error in its rate, and lets that error shrink by a quarter after each lease.
+    /// Gives the clock an error in its rate, and lets that error shrink by a quarter after each lease
+    /// until it is small. An error of zero ends a temporary change.
     mutating func slewClock(of host: Int, ppm: Int64) {
         setClockRate(of: host, ppm: ppm)
         guard abs(ppm) > Self.residualSlewPPM else { return }

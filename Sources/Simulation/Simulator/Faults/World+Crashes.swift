@@ -15,7 +15,8 @@ extension World {
         schedule(.startDaemon(host: host), after: downtime)
     }
 
-    /// Ends the host's daemon if it runs, and starts it again after a random downtime.
+    /// Ends the host's daemon, and starts it again after a random downtime. A host without a daemon is
+    /// left alone, so it does not lose power either.
     mutating func crashAndRestart(_ host: Int, losingPower: Bool) {
         guard hosts[host].process != nil else { return }
         crash(host, losingPower: losingPower)
@@ -28,7 +29,8 @@ extension World {
         for host in hosts.indices { crashAndRestart(host, losingPower: losesPower) }
     }
 
-    /// Carries out a crash that an earlier fault has scheduled, unless the faults have ended since.
+    /// Carries out a crash that an earlier fault has scheduled, and schedules the restart. It does
+    /// nothing if the faults have ended since, or if the daemon is down or still starting.
     mutating func killDaemon(on host: Int, for downtime: Span) {
         guard injectsFaults, hosts[host].process?.isStarted == true else { return }
         crash(host, losingPower: false)

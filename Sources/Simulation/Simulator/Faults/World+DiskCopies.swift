@@ -13,7 +13,7 @@ struct DiskImage {
 }
 
 extension World {
-    /// Whether this is one of the extra hosts that run only once they have got a copy of a disk.
+    /// Whether this is an extra host that is still waiting for a copy of a disk.
     func isReservedForCopy(_ host: Int) -> Bool {
         host >= plan.memberCount && hosts[host].process == nil && hosts[host].stateOwner == host
     }
@@ -34,7 +34,8 @@ extension World {
         scheduleStart(of: copy, within: plan.longestDowntime)
     }
 
-    /// Takes an image of the host's disk, or restores the image that an earlier call has taken.
+    /// Takes an image of the host's disk, or restores the image that an earlier call has taken, if the
+    /// host still has the same identity.
     mutating func saveOrRestoreImage(of host: Int) {
         guard host < plan.memberCount else { return }
         if let image = hosts[host].diskImage, image.node == hosts[host].node {

@@ -52,6 +52,7 @@ extension World {
         else { return }
         let areEqual = idInA == idInB
         hosts[host].hasDamagedRecordCopy = true
+        // One in six of these faults destroys the record, if the plan allows that.
         if areEqual, faultPRNG.one(in: 6), mayLoseDisk(host) {
             for side in RecordSide.allCases { hosts[host].disk.flipRandomBit(in: side, &faultPRNG) }
             return log(.bothCopiesRot, on: host, "BOTH COPIES ROT")

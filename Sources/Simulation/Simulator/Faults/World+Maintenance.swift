@@ -43,7 +43,8 @@ extension World {
         }
     }
 
-    /// Gives a member so many labels that the decree is full, or lacks only a few bytes.
+    /// Gives a member so many labels that the decree is full, or lacks only a few bytes. It does nothing
+    /// if the free room is outside `fillableRoom`.
     private mutating func fillDecree(
         _ state: ClusterState,
         withLabelsOf member: MemberEntry,

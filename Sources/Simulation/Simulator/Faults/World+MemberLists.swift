@@ -26,7 +26,7 @@ extension World {
             member.addresses = host.member.addresses
             members.append(member)
         }
-        // Some lists make a second change at once.
+        // A quarter of the lists also remove a member, as a second change at once.
         if faultPRNG.one(in: 4), members.count > 2 {
             members.remove(at: faultPRNG.below(members.count))
         }

@@ -14,6 +14,7 @@ extension World {
         case setLabels, setAddresses, changeSettings
     }
 
+    /// Submits either a whole list of members or a command. Half of the commands are forced.
     mutating func submitRandomRequest() {
         if faultPRNG.flipCoin() { return submitRandomMemberList() }
         submit(drawCommand(), force: faultPRNG.flipCoin())
@@ -31,6 +32,7 @@ extension World {
             let name = drawName()
             return .set(name: name, MemberChange(role: faultPRNG.pick(from: VotingRole.allCases)))
         case .setPriority:
+            // A third of these commands forbid the member to lead, and the others make it preferred.
             let raised = MemberEntry.defaultPriority * 3 / 2
             return .set(name: drawName(), MemberChange(priority: faultPRNG.one(in: 3) ? 0 : raised))
         case .replace: return .replace(name: drawName(), by: drawName())
@@ -84,10 +86,12 @@ extension World {
         let heartbeatsPerLease: UInt32 = faultPRNG.pick(3...8)
         change[.heartbeat] = lease / heartbeatsPerLease
         if faultPRNG.one(in: 3) {
-            // The setting is never lower than planned, because the clocks do not get any better.
+            // A third of the changes also set the drift. It is never lower than planned, because the
+            // clocks do not get any better.
             let allowed = Int64(plan.settings.driftPPM)...Plan.clockPPMMax
             change[.drift] = UInt32(faultPRNG.pickLogUniform(allowed))
         }
+        // A quarter of the changes switch each automatic rule off, or make joins wait for approval.
         change[.autoPromote] = SettingValue.flag(!faultPRNG.one(in: 4))
         change[.autoReplace] = SettingValue.flag(!faultPRNG.one(in: 4))
         change[.admission] = (faultPRNG.one(in: 4) ? Admission.approve : .open).number
@@ -97,6 +101,7 @@ extension World {
         if plan.has(.upgrade) {
             change[.protocolVersion] = UInt32(faultPRNG.pick(1...Self.newestProtocolVersion))
         }
+        // A quarter of the changes let a preferred host take over after two leases.
         change[.preemptAfter] = faultPRNG.one(in: 4) ? lease * 2 : SettingValue.off
         return change
     }

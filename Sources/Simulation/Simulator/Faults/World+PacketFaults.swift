@@ -9,8 +9,8 @@ extension World {
     /// How many datagrams the attacker of the fault `replay` keeps.
     private static let captureCapacity = 64
 
-    /// Sends a packet on its way. If it is duplicated, each copy is delayed or damaged
-    /// independently.
+    /// Sends a packet, unless it is lost. If it is duplicated, each of its two or three copies is delayed
+    /// or damaged independently.
     mutating func transmitWithFaults(_ packet: Packet) {
         if networkPRNG.chance(ppm: plan.lossPPM), tryInject(.loss, into: packet) { return }
         var copyCount = 1
@@ -77,7 +77,7 @@ extension World {
             tryInject(.replay, on: packet.from, "a recorded datagram is sent again")
         else { return }
         var replayed = networkPRNG.pick(from: capturedPackets)
-        // Sometimes the attacker also forges the source address.
+        // In a quarter of the replays, the attacker also forges the source address.
         if networkPRNG.one(in: 4) {
             replayed = Packet(
                 from: networkPRNG.below(plan.hostCount),

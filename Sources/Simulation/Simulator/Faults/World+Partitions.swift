@@ -36,7 +36,7 @@ extension World {
         }
     }
 
-    /// Cuts the paths for the given time, or until the faults end.
+    /// Cuts the paths for the given time, or until the faults end. After that it does nothing.
     mutating func cut(_ paths: [NetworkPath], for duration: Span) {
         guard injectsFaults else { return }
         for path in paths { cuts.add(path) }

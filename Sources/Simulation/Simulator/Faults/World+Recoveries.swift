@@ -22,6 +22,8 @@ extension World {
     private static let wallClockErrorUnit = Span.milliseconds(1 << 21)
     private static let wallClockErrorUnitsMax = 1 << 15
 
+    /// Recovers the host, if it is fit for that. In half of the cases the majority is really lost first,
+    /// and otherwise the operator is mistaken.
     mutating func recoverSurvivor(_ host: Int) {
         let isUsable =
             host < plan.memberCount && !hosts[host].isStarting && !hosts[host].staysDown
@@ -46,6 +48,8 @@ extension World {
     }
 
     /// Does what `electctl recover` does: it stops the daemon, and writes a root decree into its record.
+    /// The decree keeps a random half of the other members. The daemon starts again even if the command
+    /// fails.
     mutating func runRecoverCommand(on host: Int) {
         crash(host, losingPower: false)
         scheduleStart(of: host, within: plan.lease * 2)
@@ -108,7 +112,7 @@ extension World {
         registers.append(FencedRegister())
     }
 
-    /// The operator sets up most of the kept hosts again, and neglects the others.
+    /// The operator sets up three in four of the kept hosts again, and neglects the others.
     private mutating func scheduleJoins(of names: [String]) {
         for host in hosts.indices
         where names.contains(hosts[host].node.name) && !faultPRNG.one(in: 4) {

@@ -19,7 +19,8 @@ extension World {
         }
     }
 
-    /// Sends SIGTERM, upon which a leader ends its job and hands over.
+    /// Sends SIGTERM, upon which a leader ends its job and hands over. A daemon that is unresponsive or
+    /// already stopping is left alone.
     mutating func stopDaemon(on host: Int) {
         guard let process = hosts[host].process, process.isResponsive, !process.isStopping else {
             return

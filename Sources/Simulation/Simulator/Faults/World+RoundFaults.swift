@@ -30,8 +30,8 @@ extension World {
         if plan.has(.midRound) { tryInterruptRound(of: host, after: kind) }
     }
 
-    /// Usually adds a buffer that holds back a random kind of message from most senders. In half of
-    /// the cases a single other message releases it, which swaps the two.
+    /// In two of three calls, adds a buffer that holds back a random kind of message from three in four
+    /// senders. In half of the cases a single other message releases it, which swaps the two.
     private mutating func tryAddReorderBuffer(at host: Int) {
         let injected = faultFilter.next(.overtake)
         var prng = PRNG(seed: plan.seed, for: injected)
@@ -81,7 +81,7 @@ extension World {
         }
     }
 
-    /// Sometimes kills the sender of a message, or cuts it off from most of its peers.
+    /// Sometimes kills the sender of a message, or cuts it off from three in four of its peers.
     private mutating func tryInterruptRound(of host: Int, after kind: CriticalMessageKind) {
         let injected = faultFilter.next(.midRound)
         var prng = PRNG(seed: plan.seed, for: injected)

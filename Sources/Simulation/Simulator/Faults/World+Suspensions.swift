@@ -46,6 +46,7 @@ extension World {
         }
     }
 
+    /// Polls until a host leads, and reports a violation if none does by the deadline.
     private mutating func awaitLeaderAfterResume(until deadline: Moment) {
         if leader != nil {
             schedule(.undoSuspensions(.inspect), after: electionBound)
@@ -56,6 +57,7 @@ extension World {
         }
     }
 
+    /// Polls until the job has ended on every host, and reports a violation if it outlasts the deadline.
     private mutating func switchJobOnOnceEnded(by deadline: Moment) {
         guard let host = hosts.indices.first(where: { runsJob($0) }) else {
             submit(.settings([.jobs: SettingValue.on]), to: leader)
@@ -68,7 +70,8 @@ extension World {
         }
     }
 
-    /// Undoes the pause first, and then `jobs=off`. Once nothing is left, the world watches the job.
+    /// Undoes the pause first, and then `jobs=off`. Once nothing is left to undo, or if the majority is
+    /// lost, the world watches the job.
     private mutating func undoNextSuspension() {
         // A command from the time of the faults can still be waiting behind a hand-over.
         let hasOpenCommands = hosts.contains { $0.process?.inspect { $0.hasOpenCommands } == true }
@@ -91,8 +94,8 @@ extension World {
         }
     }
 
-    /// Submits `resume` to a host that may lead. If the other hosts are a majority, the leader dies
-    /// first, so that the command must work without a leader.
+    /// Submits `resume` to a host that may lead. If the other hosts are a majority, the leader loses
+    /// power for good first, so that the command must work without a leader.
     private mutating func resumeElections(pausedIn state: ClusterState) {
         if let leader {
             hosts[leader].staysDown = true

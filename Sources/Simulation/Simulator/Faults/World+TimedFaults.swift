@@ -21,8 +21,8 @@ extension World {
         schedule(.fault(fault), after: faultPRNG.pickLogUniform(interval))
     }
 
-    /// Lets a fault strike with a PRNG of its own, so that it makes the same choices even if other faults
-    /// are left out.
+    /// Schedules the next fault of this kind, and lets this one strike unless it is filtered out. It gets
+    /// a PRNG of its own, so that it makes the same choices even if other faults are left out.
     mutating func injectTimed(_ fault: Fault) {
         let injected = faultFilter.next(fault)
         faultPRNG = PRNG(seed: plan.seed, for: injected)
@@ -47,7 +47,7 @@ extension World {
         case .transfer: submit(.transfer(to: faultPRNG.flipCoin() ? drawName() : nil))
         case .stop: stopOrRestartDaemon(on: host)
         case .membership: submitRandomRequest()
-        case .turnover: takeHostAway(host)
+        case .turnover: turnOverHost(host)
         case .upkeep: submitMaintenanceCommand()
         case .helper, .unit, .systemd, .fullRun, .check: injectJobFault(fault, on: host)
         case .ripple: injectTolerableFault()
@@ -68,7 +68,7 @@ extension World {
         }
     }
 
-    /// Returns any host, but in half of the cases the leader, because its faults matter most.
+    /// Returns a random host. In half of the cases it prefers the leader, whose faults matter most.
     mutating func drawVictim() -> Int {
         let anyHost = faultPRNG.below(plan.hostCount)
         return faultPRNG.flipCoin() ? leader ?? anyHost : anyHost

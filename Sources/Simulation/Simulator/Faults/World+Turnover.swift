@@ -31,8 +31,9 @@ extension World {
         hosts[host].member.labels = [Label(key: ForgetAfter.label, value: forgetAfter.timeSpan)]
     }
 
-    /// Takes a host away, for a while or for good. A removed host is replaced at once.
-    mutating func takeHostAway(_ host: Int) {
+    /// Takes a running host down, either for a while or until a new host replaces it. A host that was
+    /// removed from the cluster is replaced at once.
+    mutating func turnOverHost(_ host: Int) {
         if hosts[host].isRemoved { return replaceHost(host, keepsName: false) }
         guard let process = hosts[host].process, process.isStarted, !hosts[host].staysDown else {
             return
@@ -47,11 +48,11 @@ extension World {
             log(.absence, on: host, "GOES AWAY")
         }
         if stopsCleanly { stopDaemon(on: host) } else { crash(host, losingPower: true) }
-        let absence = faultPRNG.pickLogUniform(plan.lease / 4...plan.lease * 16)
-        guard isForGood else { return schedule(.startDaemon(host: host), after: absence) }
-        // The replacement of an ephemeral member has the same name less often.
+        let downtime = faultPRNG.pickLogUniform(plan.lease / 4...plan.lease * 16)
+        guard isForGood else { return schedule(.startDaemon(host: host), after: downtime) }
+        // A quarter of the replacements keep an ephemeral member's name, and half keep a permanent one's.
         let keepsName = faultPRNG.one(in: hosts[host].member.isEphemeral ? 4 : 2)
-        schedule(.replaceHost(host: host, keepsName: keepsName), after: absence)
+        schedule(.replaceHost(host: host, keepsName: keepsName), after: downtime)
     }
 
     /// Whether the cluster can do without the host, both according to the leader's status and in

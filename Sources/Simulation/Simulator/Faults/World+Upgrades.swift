@@ -21,7 +21,8 @@ extension World {
         }
     }
 
-    /// Restarts the host's daemon with a release that supports one more version.
+    /// Restarts the host's daemon with a release that supports one more version, unless the daemon is down
+    /// or already has the newest release.
     mutating func upgrade(_ host: Int) {
         let oldest = hosts[host].protocolVersions.lowerBound
         let newest = hosts[host].protocolVersions.upperBound + 1
@@ -36,8 +37,9 @@ extension World {
         crashAndRestart(host, losingPower: false)
     }
 
-    /// Whether the host's daemon comes from a release that has no `Abilities`. In a world with upgrades,
-    /// that is true of every third process, so that restarts both upgrade and downgrade hosts.
+    /// Whether the host's daemon comes from a release that has no `Abilities`. Some hosts of the profile
+    /// `slewed` always run one. In a world with upgrades, a random third of the processes do, so that
+    /// restarts both upgrade and downgrade hosts.
     func runsOlderRelease(_ host: Int) -> Bool {
         hosts[host].runsFirstRelease
             || (plan.has(.upgrade) && hosts[host].process?.run.isMultiple(of: 3) == true)

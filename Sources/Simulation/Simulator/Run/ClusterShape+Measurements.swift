@@ -52,7 +52,8 @@ extension ClusterShape {
         return world
     }
 
-    /// Cuts the power of the leader this many times, and boots it again after each failover.
+    /// Cuts the power of the leader this many times, and boots it again after each failover. A turn
+    /// in which no host leads is skipped.
     package func measureFailovers(count: Int) -> FailoverOutcome {
         guard var world = warmedUpWorld() else { return FailoverOutcome(times: [nil]) }
         var outcome = FailoverOutcome()
@@ -79,7 +80,8 @@ extension ClusterShape {
         return outcome
     }
 
-    /// Watches the job through the leader's network outages. Returns nil if there never is a leader.
+    /// Watches the job through the leader's network outages, while `downCount` followers are down.
+    /// Returns nil if there never is a leader.
     package func watchJob(for duration: Span) -> JobOutcome? {
         guard var world = warmedUpWorld() else { return nil }
         for host in world.hosts.indices.filter({ !world.leads($0) }).suffix(downCount) {

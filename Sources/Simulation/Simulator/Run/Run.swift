@@ -19,7 +19,7 @@ package struct Run: Sendable {
     /// How often a job was ended although its host stayed the leader.
     package let jobRestartCount: Int
 
-    /// The time from the last fault until all hosts agreed; nil if they did not have to.
+    /// The time from the end of the faults until all hosts agreed; nil if they did not have to.
     package let electionTime: Span?
     package let electionBound: Span
     /// The longest outage of the job after the faults.

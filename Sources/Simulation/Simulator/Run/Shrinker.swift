@@ -73,7 +73,7 @@ package struct Shrinker {
             previous = plan.overrides
             leaveOutKindsOfFault()
             leaveOutHosts()
-            leaveOutSingleFaults()
+            leaveOutChunksOfFaults()
             shortenFaultPhase()
         } while plan.overrides != previous && tries < triesMax
     }
@@ -105,7 +105,7 @@ package struct Shrinker {
 
     /// Removes ever shorter chunks of faults. The latest faults are tried first, because leaving them
     /// out does not change the earlier part of the run.
-    private mutating func leaveOutSingleFaults() {
+    private mutating func leaveOutChunksOfFaults() {
         var chunkLength = max(failure.faults.count / 2, 1)
         while chunkLength > 0 {
             var end = failure.faults.count

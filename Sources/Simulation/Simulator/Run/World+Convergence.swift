@@ -10,7 +10,8 @@ extension World {
     /// Real sessions are checked only once a second, so a dead session lingers after a peer's restart.
     private static let sessionSettlingTime = Span.seconds(3)
 
-    /// Heals the network, gets the daemons and their disks going again, and begins the convergence.
+    /// Heals the network, gets the daemons and their disks going again, and begins the convergence. A
+    /// minority may stay down. The world then waits for an agreement, or in the profile `jobs` for the job.
     mutating func endFaults() {
         timeline.beginConvergence(at: now)
         log(.faultsEnd, "THE FAULTS ARE OVER")
@@ -35,7 +36,8 @@ extension World {
         }
     }
 
-    /// In half of the worlds a minority of the voters stays down, because a majority must be enough.
+    /// Powers off as many random hosts as the quorum can spare, because a majority must be enough. This
+    /// happens in half of the worlds that have no spares, lost disks or recoveries.
     private mutating func keepMinorityDown() {
         guard plan.spareCount == 0, !hasLostDisks, !plan.has(.recovery), faultPRNG.flipCoin(),
             let quorum = history.newest?.quorum
@@ -70,7 +72,8 @@ extension World {
     }
 
     /// Ends a world whose hosts have not agreed in time, which is a violation unless agreement was
-    /// impossible. A host that is about to give way to a recovered cluster gets more time.
+    /// impossible. A host that is about to give way to a recovered cluster gets more time. A world with
+    /// copied disks always ends here, and must only have noticed its copies.
     mutating func handleAgreementDeadline() {
         if waive(.copies, if: hasCopiedDisks) {
             isOver = true

@@ -13,7 +13,8 @@ extension World {
     /// The last fault strikes at one in so many polls, so the job first runs for about three seconds.
     private static let lastFaultOdds = 30
 
-    /// Ends the random faults of the job, adds the lasting ones, and begins to watch the job.
+    /// Ends the random faults of the job, adds the lasting ones unless all faults must be tolerable, and
+    /// begins to watch the job.
     mutating func beginWatchingJob() {
         for host in hosts.indices { endJobFaults(on: host) }
         beginOutage()
@@ -52,6 +53,7 @@ extension World {
         }
     }
 
+    /// Lets the last fault strike if it is due. Otherwise the world ends once the job has settled.
     private mutating func watchRunningJob(on host: Int, since: Moment) {
         lostUnitsReturn(on: host)
         if jobHistory.progress.isLastFaultDue {

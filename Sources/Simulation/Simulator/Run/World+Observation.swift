@@ -20,8 +20,8 @@ extension World {
 
     /// Begins the observation, or puts it off while the hosts still have work to do.
     mutating func beginObservation() {
-        // A leader that restarts before a new address is written does not find that member, and may
-        // lose its lease.
+        // A leader that restarts before a new address is in the decree does not find that member, and
+        // may lose its lease.
         let addressDeadline = timeline.faultsEndedAt + Self.newAddressTimeout
         if !hostsAgree, !areAddressesInDecree, canElect, now < addressDeadline {
             waive(.newAddress)
@@ -38,7 +38,8 @@ extension World {
         schedule(.endObservation, after: observationTime)
     }
 
-    /// Makes the last checks, or puts them off while the hosts have a good reason to need more time.
+    /// Makes the last checks, or puts them off while the hosts have a good reason to need more time. The
+    /// checks are waived if the majority is lost; otherwise a recovery trial may follow them.
     mutating func endObservation() {
         if canElect, let waiver = reasonToExtendObservation() {
             waive(waiver)
@@ -67,7 +68,7 @@ extension World {
             return .newDecree
         }
         guard now < timeline.settledAt + settlingTimeout else { return nil }
-        // New addresses are written after some seconds, and a removed host asks ever less often.
+        // New addresses reach the decree after some seconds, and a removed host asks ever less often.
         if !areAddressesInDecree { return .newAddress }
         if lingeringHost != nil { return .removal }
         guard !hostsAgree else { return nil }

@@ -88,7 +88,8 @@ struct RunCommand: ParsableCommand {
         return (tally, trapCount: expectedCount - finishedCount)
     }
 
-    /// Starts a worker for each core, and waits for them. Returns how many should have finished.
+    /// Starts a worker for each core, and waits for them. Returns how many should have finished, which
+    /// includes any that could not be started.
     private func runWorkers(reportingTo report: (WorkerMessage) -> Void) -> Int {
         let coreCount = max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN)))
         let arguments = CommandLine.arguments.dropFirst() + ["--worker-count", "\(coreCount)"]

@@ -35,7 +35,8 @@ extension ShapeCommand {
         )
     }
 
-    /// Prints how long a network outage may last before it ends the job.
+    /// Prints how long a network outage may last before it ends the job, and the lease in force if it is
+    /// longer than the one that is set.
     func reportMargin(of shape: ClusterShape) {
         let margin = shape.margin
         printRow(

@@ -56,9 +56,9 @@ struct Tally {
     }
 
     /// Everything but the situations, with the totals last.
-    var lines: [String] { excuseLines + outageLines + failoverLines + [totalLine] }
+    var lines: [String] { excuseAndWaiverLines + outageLines + failoverLines + [totalLine] }
 
-    private var excuseLines: [String] {
+    private var excuseAndWaiverLines: [String] {
         var lines: [String] = []
         for excuse in Excuse.allCases {
             if let count = excuseCounts[excuse] {

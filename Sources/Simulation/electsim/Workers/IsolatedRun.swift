@@ -5,7 +5,7 @@ import Simulator
 /// A run in a process of its own, so that its trace survives even if a failed assertion ends that process.
 struct IsolatedRun {
     private(set) var trace: [TraceLine] = []
-    /// True unless the worker reports that it has finished.
+    /// True unless the worker reports that it has finished, and so also if it could not be started.
     private(set) var hasTrapped = true
 
     /// Starts `electsim replay` as a worker, and waits for it.
@@ -30,6 +30,7 @@ struct IsolatedRun {
     /// The trap as a failure that can be shrunk; nil if the run has reached its end.
     var trap: Shrinker.Failure? {
         guard hasTrapped else { return nil }
+        // The time of the trap is not known here, so the shrinker will not shorten the fault phase.
         return Shrinker.Failure(
             cause: .trap,
             faults: trace.compactMap(\.fault),

@@ -35,7 +35,8 @@ extension World {
         jobHistory.progress.badRelease = BadRelease(rollbackAt: now + duration)
     }
 
-    /// Counts the moves of the last minute, and rolls the release back when that is due.
+    /// Rolls the release back when that is due, after checking that the job has seldom moved in the last
+    /// minute.
     mutating func watch(_ release: BadRelease) {
         guard now >= release.rollbackAt - .minutes(1) else { return }
         let epochBeforeLastMinute = release.epochBeforeLastMinute ?? history.epoch
@@ -48,7 +49,8 @@ extension World {
         beginOutage()
     }
 
-    /// Repairs one host. The others stay broken, so the last fault finds only broken standbys.
+    /// Repairs one host that may lead, if there is any, and arms the last fault. The other hosts stay
+    /// broken, so that fault finds only broken standbys.
     private mutating func rollBackService() {
         let candidates = possibleLeaders
         guard !candidates.isEmpty else { return }
@@ -56,8 +58,8 @@ extension World {
         jobHistory.progress.isLastFaultDue = true
     }
 
-    /// Repairs all hosts but the leader, so that the job has to move. If no other host may lead, it
-    /// repairs the leader too.
+    /// Repairs all hosts but the leader, so that the job has to move. If no healthy host may lead then,
+    /// it repairs the leader too.
     private mutating func rollBackCommand() {
         for host in hosts.indices where host != leader { hosts[host].jobRuntime.defect = nil }
         if healthyCandidates.isEmpty, let leader { hosts[leader].jobRuntime.defect = nil }

@@ -13,7 +13,8 @@ extension World {
         case endJob, stopDaemon, crashDaemon, deafLeader, transfer
     }
 
-    /// Ends everything that the random faults have left behind on the host.
+    /// Ends what the random faults have left behind on the host: failing checks, a full /run, dead or
+    /// stalled processes, hanging units, a failing dependency and a manual stop.
     mutating func endJobFaults(on host: Int) {
         let runtime = hosts[host].jobRuntime
         let justNow = now - .nanosecond
@@ -35,7 +36,8 @@ extension World {
         wakeAllProcesses(on: host)
     }
 
-    /// Installs a bad release, or else gives one host a defect in three of four worlds.
+    /// Installs a bad release, if the job has that feature. Otherwise a second check may fail on all
+    /// hosts, and in three of four worlds one host gets a defect, unless that host is unsuitable.
     mutating func addLastingFaults() {
         if jobSetup.has(.badRelease) { return installBadRelease() }
         if jobSetup.has(.twoChecks), !jobSetup.ready.isStrict, faultPRNG.flipCoin() {
@@ -50,6 +52,7 @@ extension World {
         add(defect, to: host)
     }
 
+    /// Breaks the host for good, and arms the last fault.
     private mutating func add(_ defect: JobRuntime.Defect, to host: Int) {
         let runtime = hosts[host].jobRuntime
         log(.defect, on: host, "stays broken: \(defect)")
@@ -67,8 +70,8 @@ extension World {
         }
     }
 
-    /// Ends the job on the leader in one of several ways. If the chosen way does not apply to this
-    /// world, a transfer takes its place.
+    /// Forces the job to start again, by striking it or its leader. If the chosen fault does not apply to
+    /// this world, a transfer takes its place.
     mutating func injectLastFault(on leader: Int) {
         log(.jobChange, on: leader, "THE LAST FAULT")
         jobHistory.progress.isLastFaultDue = false
@@ -86,6 +89,7 @@ extension World {
             for peer in otherHosts(than: leader) {
                 cuts.set(NetworkPath(from: peer, to: leader), isCut: true)
             }
+            // The daemon keeps running, but the checks must no longer count on this host.
             hosts[leader].staysDown = true
         default: submit(.transfer(to: nil), to: leader)
         }

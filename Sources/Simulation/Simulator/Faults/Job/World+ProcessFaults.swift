@@ -5,7 +5,8 @@ import JobHost
 import JobRules
 import Paxos
 
-// The faults `helper`, `halfAction` and `systemd`: the processes around the job die or stall.
+// The processes around the job die or stall: at random times by the faults `helper` and `systemd`, and
+// between two actions by `halfAction` and `halfStep`. A process is absent while it is dead or stalled.
 
 extension World {
     /// The range of time for which a fault of the job lasts.
@@ -14,8 +15,9 @@ extension World {
     /// systemd kills electd-switch or the guard if it stalls for longer.
     private static let watchdogTimeout = Span.seconds(2)
 
-    /// The fault `helper`: stops, stalls or kills one of the job's processes, other than the daemon
-    /// and systemd.
+    /// The fault `helper`. It stops, stalls or kills one of the job's processes on this host, other than
+    /// the daemon and systemd. If the job has a program, the fault may instead be a deployment, which
+    /// restarts the program on every standby.
     mutating func disturbJobProcess(on host: Int, for duration: Span) {
         if jobSetup.has(.livenessProbe), faultPRNG.flipCoin() { return terminateProgram(on: host) }
         if jobSetup.has(.program), faultPRNG.flipCoin() { return deployProgram() }
@@ -24,10 +26,11 @@ extension World {
         )
         guard mayFail(process, on: host) else { return }
         if process == .electdSwitch, faultPRNG.one(in: 4) {
-            // An administrator runs `systemctl stop electd-switch`.
+            // In a quarter of its faults, an administrator runs `systemctl stop electd-switch`.
             hosts[host].jobRuntime.electdSwitch.observation.isSwitchTerminating = true
             wake(process, on: host)
         } else if process != .program, faultPRNG.one(in: 3) {
+            // A third of the remaining faults are stalls, and the others are deaths.
             stall(process, on: host, for: min(duration, Self.watchdogTimeout))
         } else {
             if process == .program { abandonVirtualIP(on: host) }
@@ -35,6 +38,7 @@ extension World {
         }
     }
 
+    /// The fault `systemd`. It spares a host whose guard is absent; see `mayFail`.
     mutating func hangSystemd(on host: Int, for duration: Span) {
         if jobSetup.usesUnits, mayFail(.systemd, on: host) {
             stall(.systemd, on: host, for: duration)
@@ -57,8 +61,8 @@ extension World {
         }
     }
 
-    /// Lets a process die or stall before its next action, and returns whether it did. For the daemon,
-    /// the caller carries out the crash.
+    /// Sometimes lets a process die or stall before its next action, and returns whether the fault has
+    /// struck. The daemon is left untouched, because the caller carries out its crash.
     mutating func tryInterrupt(_ process: JobProcess, on host: Int, by fault: Fault) -> Bool {
         guard injectsFaults, plan.profile == .jobs, plan.has(fault) else { return false }
         guard jobPRNG.one(in: FaultOdds.interruptedAction), mayFail(process, on: host),
@@ -76,8 +80,13 @@ extension World {
         return true
     }
 
-    /// Keeps a process from running for a while, without closing its connections.
+    /// Keeps a process from running for a while. Its memory and its connections stay as they are.
     mutating func stall(_ process: JobProcess, on host: Int, for duration: Span) {
+        makeAbsent(process, on: host, for: duration)
+    }
+
+    /// Lets a dead or stalled process run again only after this time. An absence is never shortened.
+    private mutating func makeAbsent(_ process: JobProcess, on host: Int, for duration: Span) {
         let runtime = hosts[host].jobRuntime
         log(
             .processStalls,
@@ -94,7 +103,7 @@ extension World {
         let runtime = hosts[host].jobRuntime
         log(.processDies, on: host, detail: process.rawValue, "the \(process) DIES")
         runtime[process].isDead = true
-        stall(process, on: host, for: downtime)
+        makeAbsent(process, on: host, for: downtime)
         switch process {
         case .program: exitProgram(on: host)
         case .sidecar:

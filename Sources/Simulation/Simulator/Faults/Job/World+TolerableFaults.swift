@@ -10,7 +10,8 @@ import Paxos
 
 extension World {
     private enum TolerableFault: CaseIterable {
-        case networkOutage, stalledHost, daemonCrash, silentSystemd, lostCarrier, helperCrash
+        case networkOutage, stalledHost, daemonCrash, silentSystemd, lostCarrier,
+            supportingProcessCrash
     }
 
     /// How long a host needs to settle, after its start or after a disturbance.
@@ -26,6 +27,7 @@ extension World {
         JobMargin(lease: plan.lease, heartbeat: plan.heartbeat, roundTrip: roundTrip).silence
     }
 
+    /// Disturbs the leader, provided that its job is up and the world has had time to settle.
     mutating func injectTolerableFault() {
         guard let host = leader, isJobUp(host), let process = hosts[host].process,
             now.elapsed > Self.settlingTime
@@ -43,10 +45,12 @@ extension World {
             schedule(.startDaemon(host: host), after: min(duration / 4, Self.processRestartDelay))
         case .silentSystemd where jobSetup.usesUnits: stall(.systemd, on: host, for: duration)
         case .lostCarrier: loseCarrier(on: host, process, for: duration)
-        case .helperCrash, .silentSystemd: killHelper(on: host)
+        // This also takes the place of a stall of systemd if the job has no units.
+        case .supportingProcessCrash, .silentSystemd: killSupportingProcess(on: host)
         }
     }
 
+    /// Stalls the daemon and all processes of the job at once, as in a stalled virtual machine.
     private mutating func stallHost(_ host: Int, _ daemon: DaemonProcess, for duration: Span) {
         daemon.isPaused = true
         schedule(.resumeDaemon(host: host, run: daemon.run), after: duration)
@@ -68,11 +72,11 @@ extension World {
         wake(.daemon, on: host)
     }
 
-    private mutating func killHelper(on host: Int) {
-        let helpers = jobSetup.processes.filter {
+    private mutating func killSupportingProcess(on host: Int) {
+        let candidates = jobSetup.processes.filter {
             [.electdSwitch, .guardian, .checker].contains($0)
         }
-        guard !helpers.isEmpty else { return }
-        kill(faultPRNG.pick(from: helpers), on: host, for: Self.processRestartDelay)
+        guard !candidates.isEmpty else { return }
+        kill(faultPRNG.pick(from: candidates), on: host, for: Self.processRestartDelay)
     }
 }

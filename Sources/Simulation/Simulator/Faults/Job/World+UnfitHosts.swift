@@ -14,8 +14,9 @@ extension World {
         hosts[host].jobRuntime.files.fullUntil = now + duration
     }
 
-    /// Lets a readiness check begin or cease to fail. The first check always recovers at its next turn,
-    /// but fails only at every other turn on average, so it passes most of the time.
+    /// Lets a readiness check begin or cease to fail. A second check, if the job has one, is toggled in half
+    /// of the calls. The first check always recovers when it is chosen, but begins to fail only half of
+    /// the time, so it mostly passes.
     mutating func toggleCheck(on host: Int) {
         let runtime = hosts[host].jobRuntime
         if jobSetup.has(.twoChecks), faultPRNG.flipCoin() {

@@ -17,6 +17,7 @@ extension World {
 
     mutating func disturbUnits(on host: Int) {
         guard jobSetup.usesUnits else { return }
+        // Where hosts may lack the job, a quarter of the faults install or uninstall it.
         if installation.mayLackJob, faultPRNG.one(in: 4) { return toggleInstallation(on: host) }
         let systemd = hosts[host].jobRuntime.systemd
         let promotion = systemd[JobSetup.promotion]
@@ -36,6 +37,7 @@ extension World {
         }
     }
 
+    /// Starts a random leader unit or follower unit, whether or not the host leads.
     private mutating func startAnyUnit(on host: Int) {
         let unit = faultPRNG.pick(from: jobSetup.units.leader.units + jobSetup.units.follower.units)
         if unit == JobSetup.service { hosts[host].jobRuntime.systemd.isStoppedManually = false }
@@ -76,7 +78,7 @@ extension World {
         request(.stop, of: JobSetup.service, on: host)
     }
 
-    /// Undoes `stopManually`, provided that the gate lets the service start.
+    /// Undoes `stopManually`, provided that the job is installed and the gate lets the service start.
     mutating func startManually(on host: Int) {
         let systemd = hosts[host].jobRuntime.systemd
         guard systemd.awaitsManualStart, hosts[host].jobRuntime.files.isLeaderGateOpen, hasJob(host)

@@ -33,14 +33,15 @@ extension Plan {
     init(seed: UInt64, profile: Profile, overrides: Overrides) {
         var prng = PRNG(seed: seed, stream: .plan)
         var detailPRNG = PRNG(seed: seed, stream: .profileDetails)
-        // Half of the clusters have three founders.
+        // Each number of founders has a weight, so that half of the clusters have three.
         let usualCount = prng.pick(weighted: [1: 1, 2: 1, 3: 6, 4: 1, 5: 2, 7: 1])
         self.init(seed: seed, profile: profile, faults: profile.drawFaults(&prng))
         self.overrides = overrides
         drawFounders(usualCount: usualCount, &detailPRNG)
         if profile == .clones { copyCount = 2 }
         if profile == .jobs { jobFeatures = JobFeature.random(seed: seed) }
-        // With all faults at once, half of the worlds would otherwise end without a majority.
+        // With all faults at once, half of the worlds would end without a majority, so four in five
+        // protect it.
         keepsMajority = profile == .storm && !detailPRNG.one(in: 5)
 
         // A mistake in the arithmetic of clocks shows only if the lease is long, the clocks are bad
@@ -67,7 +68,8 @@ extension Plan {
     }
 
     private mutating func drawFounders(usualCount: Int, _ prng: inout PRNG) {
-        // The longest possible decree needs the most founders, each with the most labels.
+        // A tenth of the narrow worlds have the longest possible decree, which needs the most founders,
+        // each with the most labels.
         let hasLongestDecree = profile == .narrow && prng.one(in: 10)
         var count = usualCount
         if profile == .narrow || profile == .sick {
@@ -90,14 +92,16 @@ extension Plan {
     {
         var member = MemberEntry(id: .nobody)
         guard profile != .sick else { return member }
-        // The first host can always lead.
+        // The first host can always lead. A few others are witnesses or observers, or must not lead.
         if !isFirst {
             if prng.one(in: 8) { member.role = .witness }
             if prng.one(in: 10) { member.role = .observer }
             if prng.one(in: 10) { member.priority = 0 }
         }
+        // A quarter of the founders with a priority are preferred as leaders.
         if prng.one(in: 4), member.priority > 0 { member.priority = MemberEntry.highPriority }
-        // Labels make decrees so long that real sessions need several datagrams for them.
+        // Labels make decrees so long that real sessions need several datagrams for them. Outside the
+        // profile `narrow`, a third of the founders in such worlds get some.
         if profile == .narrow {
             member.labels = (0..<narrowLabelCount).map {
                 .filler(number: $0, length: Label.fillerLengthMax)
@@ -112,7 +116,8 @@ extension Plan {
     }
 
     private mutating func drawSettings(stressesClocks: Bool, _ prng: inout PRNG) {
-        // The job's rules have fixed timeouts, which fit only the leases of real clusters.
+        // The job's rules have fixed timeouts, which fit only the leases of real clusters. A value
+        // that is listed several times is drawn more often.
         let leaseMilliseconds =
             profile == .jobs ? [500, 2000, 2000, 2000, 10_000] : [20, 50, 100, 500, 500]
         let needsLongLease = stressesClocks || profile == .narrow || profile == .passing
@@ -149,7 +154,8 @@ extension Plan {
         syncTime = drawRange(from: .microseconds(50))
     }
 
-    /// Gives half of the worlds limits that are so small that their few hosts reach them.
+    /// Draws `max-voters` and the time for which a name stays reserved. Half of the worlds also get
+    /// limits that are so small that their few hosts reach them.
     private mutating func drawLimits(_ prng: inout PRNG) {
         settings.maxVoters = prng.pick(from: [3, 5, 5, 7])
         let leasesReserved: Int = prng.pick(2...9)

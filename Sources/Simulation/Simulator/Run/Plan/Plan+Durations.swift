@@ -7,7 +7,7 @@ import Paxos
 // that a fault has the same effect in a world with a short lease as in one with a long lease.
 
 extension Plan {
-    /// The heartbeat is this fraction of the lease, as in electd's default settings.
+    /// A lease lasts this many heartbeats, as in electd's default settings.
     static let heartbeatsPerLease = 5
 
     /// The shortest time for which a fault holds up a daemon or a packet, which is too short to matter.

@@ -70,6 +70,7 @@ package struct Plan: Sendable {
     func has(_ fault: Fault) -> Bool { hasFault[fault.rawValue] }
 
     package var founderCount: Int { founderEntries.count }
+    /// The founders and the spares, whether or not they have joined.
     var memberCount: Int { founderCount + spareCount }
     package var hostCount: Int { memberCount + copyCount }
 
@@ -107,8 +108,9 @@ package struct Plan: Sendable {
     /// Whether the fault `recovery` does nothing, so that the world ends with a `RecoveryTrial`.
     var leavesRecoveryToTrial: Bool { seed.isMultiple(of: 3) }
 
-    /// A fifth of those trials pauses the majority, and another fifth also stops its clocks.
+    /// Whether that trial pauses the majority, which a fifth of them do.
     var pausesMajorityInTrial: Bool { seed % 5 == 1 }
+    /// Whether that trial both pauses the majority and stops its clocks, which another fifth do.
     var stopsClocksInTrial: Bool { seed % 5 == 2 }
 
     /// Returns the same plan with fewer founders, fewer faults or less time for them.

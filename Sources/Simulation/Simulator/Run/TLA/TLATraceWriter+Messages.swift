@@ -64,7 +64,8 @@ extension TLATraceWriter {
     /// Remembers the message, and returns whether it is sent for the first time.
     private func isNew(_ message: SentMessage) -> Bool { sentMessages.insert(message).inserted }
 
-    /// Adds a lease to those that the module declares, and returns its field.
+    /// Adds a lease to those that the module declares, and returns its field. A lease that is too long
+    /// for TLC ends the trace instead.
     private func declare(_ lease: Span) -> TLAStep.Field {
         if lease > Self.longestSpan {
             endTrace(because: "a lease is longer than TLC can count")

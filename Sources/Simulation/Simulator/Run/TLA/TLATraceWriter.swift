@@ -158,7 +158,8 @@ package final class TLATraceWriter {
         if advances.contains(where: { $0 > .zero }) { steps.append(.tick(advances)) }
     }
 
-    /// A daemon starts either with the host's previous identity, or with a new one.
+    /// Records a `restart` if the daemon has the host's previous identity, and a `wipe` if it has a new
+    /// one. The first start of a host usually needs no action.
     private func recordStart(of host: Int, with record: Record) {
         if let previous = nodes[host], previous.id == record.node {
             return recordRestart(of: host, from: previous, with: record)
@@ -174,7 +175,8 @@ package final class TLATraceWriter {
         nodes[host] = NodeState(id: record.node, number: number, syncedRecord: record)
     }
 
-    /// The new process has found either the synced record, or one of the unfinished writes.
+    /// The new process has found either the synced record, or one of the unfinished writes. Any other
+    /// record is an older image, which ends the trace.
     private func recordRestart(of host: Int, from previous: NodeState, with record: Record) {
         if !previous.syncedRecord.isSameInModel(as: record) {
             guard
