@@ -7,7 +7,7 @@ import Election
 struct Diagram {
     /// What one row shows.
     enum Entry: Hashable {
-        /// A message, in the row of its arrival.
+        /// A message, in the row of its arrival, or of the moment when it is lost or held back.
         case arrow(from: Int, label: String, Fate)
         /// An event on a host.
         case mark(Mark, String)

@@ -8,7 +8,7 @@ struct DiagramRenderer {
     private static let shortestLabelWidth = 10
     /// What an arrow needs beside its label: its head, some strokes, and a space on each side.
     private static let arrowOverhead = 7
-    /// The width of the left margin with and without the times.
+    /// The width of the left margin, with and without a column for the times.
     private static let timeMargin = 12
     private static let plainMargin = 4
     /// The distance between a host's line and whatever is written next to it.

@@ -16,7 +16,7 @@ extension Stage {
             step(host, .asked(.restart(grace: try words.nextSpan())))
         case .setDiskState:
             host.diskState = try words.next("good, slow or failing")
-            // A sync that has hung until now takes its usual time from here on.
+            // A sync that is under way, even one that has hung, takes its usual time from here on.
             if host.diskState != .slow { host.pendingWrite?.syncsAt = now + syncTime }
         case .installUnits: installUnits(words.rest(), on: host)
         case .reportPeerAddress:
@@ -77,6 +77,8 @@ extension Stage {
         reportUnits(of: host)
     }
 
+    /// Lets programs take the leadership or end. Either way, the leases read so far no longer
+    /// count.
     private func setHeld(_ isHeld: Bool, on host: Host) {
         host.isHeld = isHeld
         host.programsRunUntil = .zero

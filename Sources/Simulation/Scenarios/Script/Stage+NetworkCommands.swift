@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The commands of a script that show, hold back, repeat or lose packets.
+// The commands of a script that show or hide packets, hold them back, repeat them or lose them.
 
 extension Stage {
     func play(_ verb: NetworkVerb, _ words: inout ScriptWords) throws(ScriptError) {

@@ -7,7 +7,8 @@ import Paxos
 // The commands `members`, `status` and `record` of a script, which write a host's state into the story.
 
 extension Stage {
-    /// Lists the members according to the newest decree on the host's disk.
+    /// Lists the members, the hosts that may join and any pause, from the newest decree on the
+    /// disk.
     func logMembers(of host: Host) {
         guard let decree = host.record.decided else { return log("\(host.label) has no decree") }
         let members = decree.state.members.map(Self.describe).joined(separator: ", ")
@@ -18,7 +19,8 @@ extension Stage {
         if let pause = decree.state.pause { log("  paused for \(pause.span)") }
     }
 
-    /// Describes a member by its name and role, and by whatever differs from the defaults.
+    /// Describes a member by its name and role, followed by any priority other than the default,
+    /// the role that it is waiting for, its state and its addresses.
     private static func describe(_ member: MemberEntry) -> String {
         let defaultPriority = MemberEntry(id: member.id).priority
         var text = "\(member.id):\(member.role)"

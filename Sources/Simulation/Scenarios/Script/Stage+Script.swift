@@ -9,7 +9,7 @@ import Paxos
 extension Stage {
     private static let notePrefix = "# "
 
-    /// Plays these commands as a preparation, and then begins the diagram.
+    /// Plays these commands as a preparation, which neither the diagram nor the log shows.
     convenience init(_ commands: String...) {
         self.init()
         // A diagram is easier to read without these, unless the preparation asks for them with `show`.
@@ -26,7 +26,7 @@ extension Stage {
         }
     }
 
-    /// Plays one line. A line that begins with `#` is a sentence for the diagram.
+    /// Plays one line. A line that begins with `# ` is a sentence for the diagram.
     func play(_ line: String) throws(ScriptError) {
         if line.first == Self.notePrefix.first {
             return drawNote(String(line.dropFirst(Self.notePrefix.count)))

@@ -58,7 +58,8 @@ extension Stage {
         return HostDescription(label: label, member: member)
     }
 
-    /// Reads the founders, and an optional setting such as `lease=100ms`.
+    /// Adds the founders that the words describe. A word such as `lease=100ms` sets the lease
+    /// instead.
     private func addFounders(_ words: [String]) throws(ScriptError) {
         var founders: [HostDescription] = []
         for word in words {
@@ -72,6 +73,7 @@ extension Stage {
         for founder in founders { addBlankHost(founder, origin: .bootstrap(list)) }
     }
 
+    /// Sets the lease, and the heartbeat in proportion to it.
     private func setLease(_ lease: Span) {
         settings.leaseMilliseconds = UInt32(lease.millisecondsUp)
         settings.heartbeatMilliseconds = settings.leaseMilliseconds / Self.heartbeatsPerLease

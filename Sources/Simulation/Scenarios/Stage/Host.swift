@@ -25,7 +25,7 @@ final class Host {
 
     // The daemon.
     var replica: Replica<StoryDigest, JobPolicy>?
-    /// The number of the present or the last process.
+    /// The run of the present or the last process; see `Stage.runCount`.
     var run: UInt64 = 0
     var isPaused = false
     /// The messages that have arrived during a pause.
@@ -53,7 +53,8 @@ final class Host {
     var jobMemory: JobMemory?
 
     // The job.
-    /// Whether it has units for the leader; nil in a story without a job, or for an older release.
+    /// Whether it has units for the leader. With nil, it reports nothing about a job, as in a story
+    /// without one or under an older release.
     var hasJob: Bool?
     /// The names of its units, if the story gives them.
     var units: [Inventory.Item] = []
@@ -87,7 +88,8 @@ final class Host {
     /// A member according to the newest decree on its disk.
     func member(named name: String) -> MemberEntry? { record.decided?.state.member(named: name) }
 
-    /// Ends the daemon, and loses its unfinished write. The lease page stays, because it is a file.
+    /// Ends the daemon, and loses its unfinished write and its unread messages. The lease page
+    /// stays, because it is a file.
     func endProcess() {
         replica = nil
         pendingWrite = nil

@@ -7,9 +7,9 @@ import Paxos
 struct Packet: CustomStringConvertible {
     let from: Host
     let to: Host
-    /// The number of the process that has sent the message.
+    /// The run of the process that has sent the message.
     let senderRun: UInt64
-    /// The number of the process for which the message was sent; nil if the receiver was down.
+    /// The run of the process for which the message was sent; nil if the receiver was down.
     let receiverRun: UInt64?
     /// When the session of the two processes began, on the receiver's clock.
     let sessionStart: Instant

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Selects the packets that a script holds back or loses. Nil stands for any host, or any kind.
+/// Selects the packets that a command of a script acts on. Nil stands for any host, or any kind.
 struct PacketFilter {
     var from: String?
     var to: String?

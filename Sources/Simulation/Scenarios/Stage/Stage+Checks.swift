@@ -7,7 +7,8 @@ import Paxos
 // out in the recorded lines of a story.
 
 extension Stage {
-    /// Checks that no other host leads or runs the job. Call this whenever a host's page says that it leads.
+    /// Checks that no other host leads, or has programs that may still run. Call this whenever a
+    /// host publishes a page that says that it leads.
     func checkLease(of leader: Host) {
         let others = hosts.filter { $0 !== leader }
         for other in others where other.leads(now) {

@@ -13,7 +13,7 @@ extension Stage {
         claim(summary, run(until: condition()))
     }
 
-    /// Ends the story with the two claims that every story makes.
+    /// Ends the act with the two claims of safety that every act on a `Stage` makes.
     func finishAct(_ title: String? = nil) -> Act {
         claim(
             "at no moment did two hosts lead, and no epoch had two leaders",

@@ -52,7 +52,9 @@ extension Stage {
         return recovered
     }
 
-    /// Gives the replica one input, and carries out its effects. A host that is down ignores the input.
+    /// Gives the replica one input, and carries out its effects. Then the process ends if it was
+    /// waiting to restart and may do so, or else the job reacts. A host that is down ignores the
+    /// input.
     func step(_ host: Host, _ input: Input) {
         let time = host.clock(now)
         guard let effects = host.replica?.step(input, at: time) else { return }
@@ -107,6 +109,7 @@ extension Stage {
         }
     }
 
+    /// Ends the write that is under way, and tells the replica whether the disk has stored it.
     func finishSync(on host: Host) {
         guard let record = host.pendingWrite.take()?.record else { return }
         guard host.diskState != .failing else { return step(host, .storageFailed) }
@@ -134,7 +137,7 @@ extension Stage {
         for packet in inbox { deliver(packet) }
     }
 
-    /// Destroys the disk. The process ends, and the next one has a new identity.
+    /// Destroys the disk. The process ends, and the next one asks to join under a new identity.
     func wipe(_ host: Host) {
         if host.replica != nil { crash(host) }
         log(host, .trouble, "loses its disk")

@@ -29,7 +29,8 @@ extension Stage {
         noteHandover(on: host)
     }
 
-    /// Logs when the replica begins or ceases to ask the programs that hold its leadership to end.
+    /// Notes whether the replica asks the programs that hold its leadership to end. A change is
+    /// logged only while they still hold it.
     private func noteHandover(on host: Host) {
         let isAsked = host.isHeld && host.replica?.handsOver == true
         guard isAsked != host.isAskedToLetGo else { return }
@@ -39,12 +40,12 @@ extension Stage {
         }
     }
 
-    /// Returns nil for a host that is down, or that reports nothing about a job.
+    /// The state of the job on this host; nil if the host is down, or reports nothing about a job.
     private func jobState(on host: Host) -> JobState.Kind? {
         guard let hasJob = host.hasJob, let replica = host.replica else { return nil }
         let lacksService = host.job.hasJob == true && replica.placement.lacksServiceHere
         if host.isHeld || (hasJob && !lacksService) { return .running }
-        // The job is absent if only other hosts have it.
+        // `absent` means that the cluster has a job which this host cannot run.
         return replica.jobExists ? .absent : JobState.Kind.none
     }
 }

@@ -16,8 +16,8 @@ extension Stage {
         }
     }
 
-    /// Puts a message on the network. If a disk was copied, several hosts have the receiver's identity,
-    /// and each of them gets the message.
+    /// Puts a message on the network, unless the script cuts its path or holds it back. If a disk
+    /// was copied, several hosts have the receiver's identity, and each of them gets the message.
     func send(_ envelope: Envelope, from sender: Host) {
         for receiver in hosts where receiver.member.id == envelope.to && receiver !== sender {
             let packet = Packet(
@@ -40,8 +40,9 @@ extension Stage {
         }
     }
 
-    /// Hands a packet to its receiver. The packet is lost if the receiver has restarted meanwhile, because
-    /// only the process for which it was sent could decrypt it.
+    /// Hands a packet to its receiver, or keeps it while the receiver is paused. The packet is lost
+    /// if the receiver is down or has restarted, because only the intended process could decrypt
+    /// it.
     func deliver(_ packet: Packet) {
         let receiver = packet.to
         guard receiver.replica != nil, receiver.run == packet.receiverRun else {

@@ -11,6 +11,10 @@ extension Stage {
         return host
     }
 
+    /// The decree that any host has learned for this slot. Slot 1 bootstraps the cluster, so the
+    /// first command or election after that takes slot 2.
+    func decree(inSlot slot: Slot) -> Decree? { decrees[slot] }
+
     /// The leader according to the lease pages; nil if there is none, or more than one.
     var leader: String? {
         let leaders = hosts.filter { $0.leads(now) }
@@ -23,7 +27,7 @@ extension Stage {
         return host.replica?.answer(at: host.clock(now)).standing ?? .unsure
     }
 
-    /// The leader that every other running host follows; nil if there is none.
+    /// The leader, provided that every other running host follows it; otherwise nil.
     var commonLeader: String? {
         guard let leader else { return nil }
         let others = hosts.filter { $0.replica != nil && $0.label != leader }
@@ -51,6 +55,8 @@ extension Stage {
         }
     }
 
+    /// Whether the host has stopped leading at any time since the preparation, even if it leads
+    /// again.
     func hasCeasedToLead(_ label: String) -> Bool {
         events.contains { host, event in
             guard case .ceased = event else { return false }

@@ -33,7 +33,8 @@ extension Stage {
         return true
     }
 
-    /// Lets time pass until no message and no sync is under way, apart from syncs that hang.
+    /// Lets time pass until no message and no sync is under way, apart from messages that are held
+    /// back and syncs that hang. After a minute it gives up, and logs that.
     func settle() {
         let hasSettled = run(until: isSettled)
         if !hasSettled { log("DOES NOT SETTLE") }
@@ -43,7 +44,8 @@ extension Stage {
         inFlight.isEmpty && hosts.allSatisfy { syncEnd(on: $0) == .never }
     }
 
-    /// Moves the time to the next occurrence, and handles it. Returns false if there is none until `end`.
+    /// Moves the time to the next occurrence, and handles it. Returns false if none is due by
+    /// `end`.
     private func handleNextOccurrence(until end: Instant) -> Bool {
         // Of several occurrences at the same time, the first in the list wins.
         guard let next = upcomingOccurrences.min(by: { $0.time < $1.time }), next.time <= end else {

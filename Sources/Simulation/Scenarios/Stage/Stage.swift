@@ -21,7 +21,7 @@ final class Stage {
     var packetDelay = Span.milliseconds(1)
     /// How long a sync to disk takes, unless the script says otherwise.
     var syncTime = Span.microseconds(500)
-    /// How many processes have started. A *run* is one process, and has its place in this count as its number.
+    /// How many processes have started. A *run* is one process, and runs are numbered from 1.
     var runCount: UInt64 = 0
     /// How many commands operators have submitted.
     var requestCount: UInt64 = 0
@@ -30,9 +30,9 @@ final class Stage {
     var inFlight: [Packet] = []
     /// The packets that wait until the script delivers or drops them.
     var heldBack: [Packet] = []
-    /// Select the packets that are held back from now on.
+    /// The filters for packets that are held back from now on.
     var holds: [PacketFilter] = []
-    /// Select the packets that are lost from now on.
+    /// The filters for packets that are lost from now on.
     var cuts: [PacketFilter] = []
     /// When the newest session between each pair of runs began.
     var sessionStarts: [Set<UInt64>: Instant] = [:]

@@ -51,8 +51,8 @@ struct PaxosNode: UntimedNode {
         self.quorum = quorum
     }
 
-    /// Takes a ballot above all that the node has seen, and asks for promises. It will propose the given
-    /// value unless a promise reports another.
+    /// Takes a ballot above the one that the node has promised, and asks for promises. It will
+    /// propose the given value unless a promise reports another.
     mutating func propose(_ value: String) -> [Outgoing<Message>] {
         let ballot = Ballot(round: acceptor.promised.round + 1, owner: id)
         candidacy = (Proposer(ballot: ballot), value)

@@ -14,7 +14,7 @@ struct UntimedStage<Node: UntimedNode> {
     private let names: [String]
     private(set) var nodes: [Node]
     private var inFlight: [Packet] = []
-    /// Advances with each step of the script, because only events of one step may share a row.
+    /// Advances with each step that is drawn, because only events of one step may share a row.
     private var time = Span.zero
     private var diagram: Diagram
     private var claims: [Claim] = []
@@ -97,7 +97,8 @@ struct UntimedStage<Node: UntimedNode> {
         claims.append(Claim(summary: summary, holds: holds))
     }
 
-    /// Ends the story.
+    /// Ends the act. It adds no claims of safety, because some protocols here are meant to be
+    /// unsafe.
     consuming func finishAct(_ title: String? = nil) -> Act {
         Act(title: title, diagram: diagram, claims: claims)
     }

@@ -3,9 +3,9 @@
 import Election
 import Paxos
 
-// This is the only story in which nothing goes wrong, so it is the one to read first. Note that the
-// lease does not begin with the decree, but with the first heartbeat that a majority answers
-// (R15, heartbeats and grants).
+// Nothing goes wrong in this story, so it is the one to read first. Note that the lease does not
+// begin with the decree, but with the first heartbeat that a majority answers (R15, heartbeats and
+// grants).
 
 extension Scenario {
     static let everythingWorks = Scenario(
@@ -18,7 +18,7 @@ extension Scenario {
         stage.claim("n1 leads, n2 and n3 follow it", soon: stage.commonLeader == "n1")
         stage.claim(
             "all three hold the same decree 1 on disk",
-            stage.hosts.allSatisfy { $0.slot == 1 && $0.record.decided == stage.decrees[1] }
+            stage.hosts.allSatisfy { $0.slot == 1 && $0.record.decided == stage.decree(inSlot: 1) }
         )
         stage.claim("the epoch is 1", stage["n1"].epoch == 1)
         return [stage.finishAct()]

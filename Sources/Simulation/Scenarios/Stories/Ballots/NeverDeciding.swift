@@ -30,7 +30,8 @@ extension Scenario {
         }
         stage.claim(
             "after \(rounds) ballots, each above the one before, nothing is chosen",
-            ballots == ballots.sorted() && Set(ballots).count == rounds && stage.decrees[2] == nil
+            ballots == ballots.sorted() && Set(ballots).count == rounds
+                && stage.decree(inSlot: 2) == nil
         )
         stage.claim("no host led in this time", stage.ledEpochs.isEmpty)
         stage.run("# the adversary stops: from here on every message comes in time", "unhold")

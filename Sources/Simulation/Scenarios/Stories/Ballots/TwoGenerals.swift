@@ -41,7 +41,8 @@ extension Scenario {
         return [stage.finishAct()]
     }
 
-    /// Plays a command up to the message with this number, delivers or loses it, and returns its sender.
+    /// Plays a command, delivering whatever is sent, up to the delivery with this number, which may
+    /// be lost instead. Returns the sender of its first message.
     private static func sender(ofMessage number: Int, isLost: Bool) -> Host? {
         let stage = Stage("cluster n1 n2", "hold *>*", "ask n1 set n2 address=n2:9999")
         for _ in 1..<number {

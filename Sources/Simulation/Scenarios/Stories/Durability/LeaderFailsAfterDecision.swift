@@ -21,6 +21,7 @@ extension Scenario {
             soon: stage.results(on: "n1") == [.done(slot: 2)]
         )
         stage.run("crash n1", "heal")
+        // These are the newest slots of n1, n2 and n3.
         stage.claim("only n1 had the decree", stage.hosts.map(\.slot) == [2, 1, 1])
         let confirmed = stage["n1"].record.decided
         stage.run(until: stage.commonLeader == "n2")

@@ -29,7 +29,10 @@ extension Scenario {
         stage.run("crash", "heal", "advance 100ms")
         stage.run("# n2 and n3 come back, n1 does not", "start n2 n3")
         stage.run(until: stage.commonLeader != nil)
-        stage.claim("slot 2 still has the decree that was chosen", stage.decrees[2] == chosen)
+        stage.claim(
+            "slot 2 still has the decree that was chosen",
+            stage.decree(inSlot: 2) == chosen
+        )
         stage.claim(
             "the new leader's decree has the change that was asked for",
             stage["n2"].slot == 3 && stage["n2"].member(named: "n3")?.addresses == ["n3:9999"]

@@ -18,7 +18,7 @@ extension Scenario {
         stage.run(until: stage.standing("n1") == .unsure)
         stage.claim(
             "when n1's lease has ended, no host leads yet",
-            stage.leader == nil && stage.decrees[2] == nil
+            stage.leader == nil && stage.decree(inSlot: 2) == nil
         )
         stage.run(until: stage.leader == "n2" && stage.standing("n3") == .follower)
         stage.claim(

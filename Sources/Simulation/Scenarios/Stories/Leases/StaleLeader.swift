@@ -91,7 +91,7 @@ extension Scenario {
         let cutTime = stage.now
         var oldLeaseEnd = Span.zero
         var newLeaseStart = Span.zero
-        // A failover takes far less, so this limit only ends a story that has gone wrong.
+        // A failover takes less, so this limit only ends a story that has gone wrong.
         let timeout = stage.settings.lease * 4
         while newLeaseStart == .zero, stage.now - cutTime < timeout {
             stage.run("advance 1ms")

@@ -22,7 +22,7 @@ extension Scenario {
         stage.run(until: stage["n1"].slot == 2)
         stage.claim(
             "the decree that removes n1 names n2 as the leader, in epoch 2",
-            stage.decrees[2]?.leader.name == "n2" && stage["n1"].epoch == 2
+            stage.decree(inSlot: 2)?.leader.name == "n2" && stage["n1"].epoch == 2
                 && stage["n1"].member(named: "n1") == nil
         )
         stage.claim(

@@ -54,7 +54,8 @@ extension World {
         step(host, .asked(membersRequest ?? .command(ask, retriesIfPostponed: retries)))
     }
 
-    /// Lets a second operator submit a command within a lease of the first command.
+    /// Lets a second operator submit a command within a lease of the first command. Where the world
+    /// has cuts and crashes, this may also hide the first result; see `hideResult`.
     private mutating func scheduleOverlappingCommand(firstSubmittedTo host: Int, _ prng: inout PRNG)
     {
         let id = RequestID(prng.next())
@@ -67,8 +68,9 @@ extension World {
         }
     }
 
-    /// Keeps all packets from a host for one lease. Meanwhile the leader gets a second command and then
-    /// restarts, so that it forgets the first result. Random faults almost never give this sequence.
+    /// Cuts all paths to a host for one lease. Meanwhile the leader gets a second command and then
+    /// restarts, so that it forgets the first result. Random faults almost never give this
+    /// sequence.
     private mutating func hideResult(from host: Int, behind id: RequestID, on leader: Int) {
         let timeToSecondCommand = plan.lease / 4
         let timeToKill = plan.lease / 2
@@ -86,6 +88,8 @@ extension World {
         }
     }
 
+    /// Abandons a request that has no result yet. If the daemon is paused, the caller tries again
+    /// later.
     private mutating func giveUp(_ id: RequestID, on host: Int) {
         guard let process = hosts[host].process, process.isStarted, commands[id]?.result == nil
         else { return }
@@ -96,7 +100,8 @@ extension World {
         }
     }
 
-    /// The label's key and value are arbitrary, and short so that the decree hardly grows.
+    /// Changes a label, unless the faults have ended. Its key and value are arbitrary, and short so
+    /// that the decree hardly grows.
     private mutating func submitOverlappingCommand(_ id: RequestID, to host: Int) {
         guard injectsFaults else { return }
         let lastDigit = id.number % 10

@@ -2,7 +2,7 @@
 
 import RecordFormat
 
-/// A write and its sync. A daemon has only one of these under way at a time.
+/// A sync, usually after a write. A daemon has only one of these under way at a time.
 struct DiskOperation {
     enum Kind {
         /// A starting daemon syncs what it has found, and then writes both copies again.

@@ -32,7 +32,8 @@ struct SimulatedDisk {
 
     init(_ record: Record) { overwrite(with: record) }
 
-    /// Puts the record into both copies at once, without any chance of a fault.
+    /// Puts the record into both copies at once, without any chance of a fault, and discards
+    /// unsynced writes.
     mutating func overwrite(with record: Record) {
         // `RecordSlots` encodes a record only as the successor of what both copies hold.
         let previous = RecordID(record.id.number - 1)

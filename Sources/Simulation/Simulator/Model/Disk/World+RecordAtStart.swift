@@ -31,6 +31,7 @@ extension World {
     }
 
     /// Makes the next write after each sync of a starting daemon, and finally starts its replica.
+    /// If the sync has failed, the daemon exits and is started again.
     mutating func continueStart(on host: Int, remainingWrites: [RecordWrite], syncFailed: Bool) {
         if syncFailed {
             log(.startFailed, on: host, "cannot start: the state directory cannot be written")

@@ -23,7 +23,8 @@ extension World {
         }
     }
 
-    /// Does nothing if the disk is busy, or if a newer record has been stored in the meantime.
+    /// Repeats a stored record in the other copy, unless the process has ended, the disk is busy,
+    /// or a newer record has been stored in the meantime. A paused daemon tries again later.
     mutating func writeSecondCopy(of id: RecordID, on host: Int, run: UInt64) {
         guard let process = hosts[host].process, process.run == run, process.diskOperation == nil,
             process.recordSlots.stored == id
@@ -38,7 +39,8 @@ extension World {
         }
     }
 
-    /// Writes to the cache and schedules the end of the sync, unless a fault makes the sync hang.
+    /// Puts the write, if there is one, into the cache. Then it schedules the end of the sync,
+    /// unless a fault makes the sync hang.
     mutating func beginDiskOperation(
         _ kind: DiskOperation.Kind,
         writing write: RecordWrite?,
@@ -76,8 +78,8 @@ extension World {
         }
     }
 
-    /// After a first copy, the replica learns that its record is stored. After a second copy, the disk
-    /// is free for a record that has had to wait.
+    /// After a first copy, the second copy is scheduled, and the replica learns that its record is
+    /// stored. After a second copy, the disk is free for a record that has had to wait.
     private mutating func finishWrite(
         _ write: RecordWrite,
         as kind: DiskOperation.Kind,

@@ -59,7 +59,8 @@ struct Host {
     var syncedRecordID = RecordID(1)
     /// Whether a copy of the record was damaged since both were last written.
     var hasDamagedRecordCopy = false
-    /// Whether a sync has failed, after which the disk may hold anything.
+    /// Whether a sync has failed since both copies were last renewed, so that the disk may hold
+    /// anything.
     var hasFailedSync = false
 
     // The daemon's other files.
@@ -73,7 +74,7 @@ struct Host {
     // What faults and the checks note about the host.
     /// Whether the host was removed from the cluster, so that its daemon does not start again.
     var isRemoved = false
-    /// Whether the daemon must not start again, although the host was not removed.
+    /// Whether the daemon must not start again for another reason, such as a lasting fault.
     var staysDown = false
     /// False while the fault `readiness` makes the host unready.
     var isReady = true

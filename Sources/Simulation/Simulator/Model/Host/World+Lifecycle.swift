@@ -93,7 +93,8 @@ extension World {
         disconnectJob(on: host)
     }
 
-    /// Kills the daemon. Its page and its unsynced writes stay, unless the host loses power too.
+    /// Kills the daemon, if it runs. Its page and its unsynced writes stay, unless the host loses
+    /// power too. This does not schedule another start.
     mutating func crash(_ host: Int, losingPower: Bool) {
         if hosts[host].process != nil {
             if losingPower {
@@ -110,7 +111,8 @@ extension World {
         if losingPower { reboot(host) }
     }
 
-    /// Discards everything that the host had only in memory.
+    /// Discards everything that the host had only in memory, including its job, and gives it a new
+    /// clock.
     private mutating func reboot(_ host: Int) {
         hosts[host].bootCount += 1
         diskPRNG = diskPRNGByHost.next(for: host)

@@ -34,6 +34,6 @@ extension World {
         return record
     }
 
-    /// Whether any host has had to become a new node.
+    /// Whether any host has become a new node, because it has lost its record or must not use it.
     var hasLostDisks: Bool { hosts.contains { $0.incarnation > 0 } }
 }

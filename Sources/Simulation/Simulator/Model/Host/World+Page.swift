@@ -7,6 +7,7 @@ import Paxos
 
 extension World {
     /// Writes the replica's answer of this very moment to the lease page (R16, no cached answer).
+    /// If the page changes, the daemon also updates the addresses and contacts of its peers.
     mutating func publishPage(on host: Int) {
         guard let answer = hosts[host].process?.answer(at: localTime(on: host)) else { return }
         let page = Page(
@@ -15,7 +16,7 @@ extension World {
             validUntil: answer.validUntil,
             bootCount: hosts[host].bootCount
         )
-        prepareJob(for: page, on: host)
+        announceToJob(page, on: host)
         guard page != hosts[host].page else { return }
         let previousDecree = hosts[host].page.decree
         hosts[host].page = page

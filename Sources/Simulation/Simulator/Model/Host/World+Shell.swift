@@ -13,7 +13,9 @@ extension World {
     /// The longest time for which a daemon stays down after an orderly stop. It allows for an election.
     private var longestPlannedDowntime: Span { plan.lease * 3 }
 
-    /// Gives one input to a host's replica, carries out the effects, and checks the result.
+    /// Gives one input to a host's replica, carries out the effects, and checks the result. Unless
+    /// a fault interrupts the step or the daemon ends, its timer and its job are then brought up to
+    /// date.
     mutating func step(_ host: Int, _ input: Input) {
         stepCount += 1
         stepPRNG = stepPRNGByHost.next(for: host)

@@ -26,9 +26,12 @@ struct Installation {
         let hosts = 0..<plan.hostCount
         if mayLackJob { hostsWithoutJob = Set(hosts.filter { _ in prng.one(in: 3) }) }
         for host in hosts {
+            // Half of the hosts have all units, a third lack the virtual IP, and a sixth the
+            // service.
             switch prng.pick(weighted: [MissingUnit.virtualIP: 2, .service: 1, .none: 3]) {
             case .virtualIP: hostsWithoutVirtualIP.insert(host)
-            // The service must be installed somewhere, so the first host always keeps it.
+            // The service must be installed somewhere, so the first host always keeps it. In a
+            // world whose hosts may lack the whole job, all hosts keep it.
             case .service: if host != hosts.first, !mayLackJob { hostsWithoutService.insert(host) }
             case .none: break
             }
@@ -58,7 +61,7 @@ extension World {
         unitSet(of: host).leader.members.count == jobSetup.leaderUnits.count
     }
 
-    /// Units that do not belong to the leader exist on every host.
+    /// Whether the host has the unit. Units that do not belong to the leader exist on every host.
     func isInstalled(_ unit: UnitName, on host: Int) -> Bool {
         !jobSetup.units.leader.units.contains(unit)
             || (hasJob(host) && unitSet(of: host).leader.units.contains(unit))
@@ -72,7 +75,8 @@ extension World {
         return lacksVirtualIP ? jobSetup.unitsWithoutVirtualIP : jobSetup.units
     }
 
-    /// Installs or removes the job, unless electd-switch is acting for a leader on that host.
+    /// Installs or removes the job, unless electd-switch is acting on that host, or the start of
+    /// one of the leader's units is queued.
     mutating func toggleInstallation(on host: Int) {
         let runtime = hosts[host].jobRuntime
         let isSwitchIdle =

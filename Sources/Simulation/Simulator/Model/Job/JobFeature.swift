@@ -28,7 +28,9 @@ enum JobFeature: CaseIterable {
     /// last for half an hour, so it is rare.
     case livenessProbe
 
-    /// Draws the features of a world. The odds are only plausible choices, which keep most worlds simple.
+    /// Draws the features of a world: what its job consists of, and then its circumstances. The
+    /// odds are only plausible choices, which keep most worlds simple. Each is drawn even if its
+    /// feature does not fit, since seeds depend on the number of draws.
     static func random(seed: UInt64) -> [JobFeature] {
         var features = randomComposition(seed: seed)
         let isProgram = features.contains(.program)
@@ -40,7 +42,8 @@ enum JobFeature: CaseIterable {
         return features
     }
 
-    /// Draws what the job consists of. Half of the worlds keep the plain job.
+    /// Draws what the job consists of. Half of the worlds keep the plain job, a quarter have
+    /// different units, and a quarter a program. Each option of those two is then drawn by itself.
     private static func randomComposition(seed: UInt64) -> [JobFeature] {
         var prng = PRNG(seed: seed, stream: .jobComposition)
         if prng.flipCoin() { return [] }

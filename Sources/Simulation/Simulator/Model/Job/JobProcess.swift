@@ -9,7 +9,7 @@ enum JobProcess: Int, CaseIterable {
     case electdSwitch
     /// The guard, which ends the job if electd-switch does not.
     case guardian
-    /// Runs the readiness checks.
+    /// The part of the daemon that runs the readiness checks.
     case checker
     case systemd
     /// A second program that reports its readiness, but holds no leadership.
@@ -19,7 +19,7 @@ enum JobProcess: Int, CaseIterable {
     struct State {
         /// When the process runs next; nil if it waits for nothing.
         var wakesAt: Moment?
-        /// The process is dead or stalled until this moment.
+        /// The process is *absent*, which means dead or stalled, until this moment.
         var absentUntil = Moment.zero
         /// Whether the process must be started again, rather than continue after a stall.
         var isDead = false

@@ -48,11 +48,13 @@ struct JobSetup {
         guard plan.profile == .jobs else { return }
         var prng = PRNG(seed: plan.seed, stream: .jobSetup)
         features = plan.jobFeatures
+        // The keys are seconds, and the values their weights.
         holdLimit = .seconds(prng.pick(weighted: [0: 1, 2: 1, 5: 2, 20: 1]))
         if prng.flipCoin() {
             ready.conditions = [Self.check]
             ready.isStrict = prng.flipCoin()
         }
+        // Most jobs consist of units, because those exercise more processes.
         let isCommand = prng.one(in: 6) || has(.program)
         if !isCommand { drawUnits(&prng) }
         applyFeatures()
@@ -78,6 +80,8 @@ struct JobSetup {
     /// Whether a job that keeps failing moves to another host, which needs `MoveAfter=` or `Program=`.
     var movesFailingJob: Bool { usesUnits ? moveAfter > .zero : has(.program) }
 
+    /// Draws the units and their settings. In a quarter of the worlds a failing job never moves,
+    /// and in a third the service has a dependency.
     private mutating func drawUnits(_ prng: inout PRNG) {
         leaderUnits = [Self.service] + [Self.mount, Self.promotion].filter { _ in prng.flipCoin() }
         if has(.differentUnits) { leaderUnits.append(Self.virtualIP) }
@@ -92,6 +96,8 @@ struct JobSetup {
         defineUnits(hasFollowerService: hasFollowerService, hasFence: hasFence)
     }
 
+    /// Adjusts the drawn job to the features, and drops `badRelease` if a failing job would not
+    /// move.
     private mutating func applyFeatures() {
         if has(.createdSettings) {
             // The values that `electctl create` writes.
@@ -108,7 +114,8 @@ struct JobSetup {
         }
     }
 
-    /// Builds what electd-switch finds on a host with the whole job, and on hosts that lack a part.
+    /// Makes this a job of units: chooses its processes, and builds what electd-switch finds on a
+    /// host with the whole job and on hosts that lack a part.
     private mutating func defineUnits(hasFollowerService: Bool, hasFence: Bool) {
         processes = [.daemon, .electdSwitch, .guardian, .systemd]
         let leaderTarget = Side.leader.target

@@ -11,7 +11,8 @@ struct JobStart {
 }
 
 extension World {
-    /// Must be called whenever the command or one of the leader's units starts.
+    /// Records and checks a start. It must be called whenever the command starts, and whenever one
+    /// of the leader's units starts while a part of the job runs.
     mutating func recordJobStart(on host: Int) {
         let runtime = hosts[host].jobRuntime
         guard let decree = hosts[host].page.decree ?? runtime.jobDecree else { return }
@@ -22,7 +23,8 @@ extension World {
         jobsNeverOverlap(startingOn: host)
     }
 
-    /// Must be called whenever the command gets SIGTERM, or the leader's gate is closed.
+    /// Logs and checks a stop. It must be called whenever the command gets SIGTERM, or the leader's
+    /// gate is closed.
     func recordJobStop(on host: Int) {
         log(.jobStop, on: host, "the job is asked to stop")
         jobSurvivesRipples(stoppingOn: host)

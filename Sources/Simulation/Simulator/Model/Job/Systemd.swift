@@ -41,7 +41,8 @@ final class Systemd {
     // The dependency.
     /// How many more starts of the dependency will fail.
     var dependencyFailuresLeft = 0
-    /// Whether the queued start of the service has already tried to start the dependency.
+    /// Whether the start of the service is waiting for a job of the dependency, and so must not
+    /// start the dependency again.
     var hasPulledDependency = false
     /// Identifies, by its `startAttemptedAt`, a run of the service that its dependency has stopped while
     /// electd-switch was dead. systemd keeps no record of a finished job, so the cause is lost.

@@ -10,7 +10,8 @@ extension World {
     /// How often a waiting start of the service polls the dependency's queued job.
     private static let dependencyPollInterval = Span.milliseconds(50)
 
-    /// Must be called when a job is queued for the dependency, and when it restarts automatically.
+    /// Passes a stop or a restart of the dependency on to the service, if their relation demands
+    /// that. It must be called whenever the dependency gets a job or restarts automatically.
     mutating func propagateToService(_ job: QueuedJob, on host: Int) {
         guard jobSetup.definition.relation?.propagatesStops == true else { return }
         let service = hosts[host].jobRuntime.systemd[JobSetup.service]
@@ -29,7 +30,7 @@ extension World {
     }
 
     /// Notes if the dependency takes the service down while no electd-switch is there to see it.
-    func recordStopOfDependency(on host: Int) {
+    func recordMissedStop(on host: Int) {
         let runtime = hosts[host].jobRuntime
         let service = runtime.systemd[JobSetup.service]
         guard service.queuedJob == .stop, runtime.electdSwitch.supervisor == nil else { return }
@@ -46,6 +47,8 @@ extension World {
         }
         let dependency = systemd[JobSetup.dependency]
         let isDependencyBusy = dependency.queuedJob != nil
+        // Once the dependency's job has ended, the flag is cleared for the next start of the
+        // service.
         systemd.hasPulledDependency = isDependencyBusy
         let isSatisfied = dependency.active == .active || !relation.needsDependency
         if !isDependencyBusy, isSatisfied { return true }

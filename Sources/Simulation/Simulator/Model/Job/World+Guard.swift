@@ -59,7 +59,8 @@ extension World {
         }
     }
 
-    /// Returns whether systemd has taken the requests.
+    /// Asks systemd to stop the units, unless it is silent or the leader's gate is open. Returns
+    /// whether it has asked.
     private mutating func stopIfGateIsClosed(_ units: [UnitName], on host: Int) -> Bool {
         guard isSystemdResponsive(on: host), !hosts[host].jobRuntime.files.isLeaderGateOpen else {
             return false
@@ -77,7 +78,8 @@ extension World {
         }
     }
 
-    /// Stops the listed units, and tells the daemon through a file how far the stop has come.
+    /// Stops the listed units if the gate is closed, and tells the daemon through a file how far
+    /// the stop has come.
     private mutating func stopInPlaceOfSwitch(on host: Int) {
         let files = hosts[host].jobRuntime.files
         let units = files.switchState.listed ?? []

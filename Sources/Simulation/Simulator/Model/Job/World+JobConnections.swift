@@ -19,7 +19,9 @@ enum JobConnection {
 }
 
 extension World {
-    /// Returns the replies to the holder's call of `Hold`, and makes a new call if none is open.
+    /// Takes the replies to the holder's call of `Hold`. If no call is open or the leadership is
+    /// lost, it makes a new call, upon which a program that `Program=` names also reports that it
+    /// is ready.
     mutating func readHoldUpdates(on host: Int) -> [HoldUpdate] {
         let runtime = hosts[host].jobRuntime
         let updates = runtime.unreadHoldUpdates
@@ -44,7 +46,7 @@ extension World {
         wake(.daemon, on: host)
     }
 
-    /// Closes all connections, because the daemon has ended.
+    /// Closes all connections because the daemon has ended, and wakes the holder and the guard.
     mutating func disconnectJob(on host: Int) {
         let runtime = hosts[host].jobRuntime
         runtime.isHoldOpen = false

@@ -60,7 +60,8 @@ extension World {
         )
     }
 
-    /// Steps the rules and carries out their effects, until they have no more.
+    /// Steps the rules and carries out their effects, until they have no more. The fault `halfStep`
+    /// may kill the daemon before any effect.
     mutating func stepJobControl(on host: Int) {
         guard plan.hasJobs, let process = hosts[host].process, process.isStarted,
             !process.isSteppingJob

@@ -8,9 +8,10 @@ import Paxos
 // The lease page as the job's processes see it. They work out from the page when the job must end.
 
 extension World {
-    /// Must be called before a page is published. As in the daemon, a renewal counts as a write even
-    /// if the contents of the page stay the same.
-    mutating func prepareJob(for page: Page, on host: Int) {
+    /// Tells the job's rules and processes about a page, and must be called before it is published.
+    /// As in the daemon, a renewal counts as a write even if the contents of the page stay the
+    /// same.
+    mutating func announceToJob(_ page: Page, on host: Int) {
         guard plan.hasJobs, let process = hosts[host].process else { return }
         let files = hosts[host].jobRuntime.files
         let previous = hosts[host].page

@@ -13,8 +13,9 @@ extension World {
     /// How long systemd waits before it restarts one of these processes.
     static let processRestartDelay = Span.milliseconds(200)
 
-    /// Lets the process run at the given moment, or else as soon as it can react. A wake-up that is
-    /// already set for an earlier moment is kept. A dead or stalled process runs only when it is back.
+    /// Lets the process run at the given moment, or else as soon as it can react, if the job has
+    /// such a process. A wake-up that is already set for an earlier moment is kept. An absent
+    /// process runs only once its absence has ended.
     mutating func wake(_ process: JobProcess, on host: Int, at requested: Moment? = nil) {
         guard plan.hasJobs, jobSetup.processes.contains(process) else { return }
         let runtime = hosts[host].jobRuntime
@@ -40,6 +41,7 @@ extension World {
     }
 
     /// Runs the process if this is still the moment of its wake-up, and restarts it if it was dead.
+    /// If it is still absent or cannot start, it gets a later wake-up instead.
     mutating func run(_ process: JobProcess, on host: Int) {
         let runtime = hosts[host].jobRuntime
         guard runtime[process].wakesAt == now else { return }

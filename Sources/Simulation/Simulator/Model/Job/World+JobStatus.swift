@@ -33,7 +33,8 @@ extension World {
         hosts[host].process?.job.control.readiness.reasons.isEmpty == false
     }
 
-    /// The hosts that may lead and have the job, even if it is broken there.
+    /// The hosts that may lead, do not stay down, and have the job's command or service, even if it
+    /// is broken there.
     var possibleLeaders: [Host] {
         hosts.filter { host in
             let canRunJob = hasService(host.index) || !jobSetup.usesUnits

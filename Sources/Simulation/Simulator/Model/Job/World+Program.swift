@@ -49,6 +49,7 @@ extension World {
     }
 
     /// Starts the command if necessary, and sleeps until the deadline or until the command crashes.
+    /// If the job is blocked on this host, the program exits instead of starting the command.
     private mutating func keepCommandRunning(on host: Int, until deadline: Instant) {
         let program = hosts[host].jobRuntime.program
         if !program.isCommandRunning {
@@ -76,6 +77,7 @@ extension World {
             program.exitsAt = ignoresSIGTERM ? .never : time + timeToExit
             if plan.jobSubmitsCommandWhenStopping { submitLastRequest(on: host) }
         }
+        // The command does not exit while it waits for the result of its request.
         if awaitsLastRequest(on: host) { program.exitsAt = time + timeToExit }
         scheduleCrashOfBadRelease(on: host)
         let end = min(killAt, program.exitsAt ?? time, program.crashesAt)

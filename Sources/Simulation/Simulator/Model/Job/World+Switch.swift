@@ -82,7 +82,8 @@ extension World {
         return [.follower: decree.leader.name]
     }
 
-    /// Sleeps until the next poll, or until the job must be stopped or killed if that is earlier.
+    /// Reports to the daemon, and sleeps until the next poll, or until the job must be stopped or
+    /// killed if that is earlier. electd-switch exits if it cannot write its report.
     private mutating func reportAndSleep(on host: Int) {
         let electdSwitch = hosts[host].jobRuntime.electdSwitch
         let time = localTime(on: host)

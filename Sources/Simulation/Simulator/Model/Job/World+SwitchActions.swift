@@ -75,6 +75,7 @@ extension World {
         wake(.guardian, on: host)
     }
 
+    /// Also cancels an opening that was only prepared, and forgets a stop by an administrator.
     func closeLeaderGate(on host: Int) {
         let runtime = hosts[host].jobRuntime
         runtime.files.switchState.opening = nil
@@ -84,7 +85,8 @@ extension World {
         }
     }
 
-    /// Removes the traces of a failed demotion. After a fence, that includes the promotion's marker.
+    /// Removes the traces of a failed demotion, and the guard's verdicts. After a fence, it removes
+    /// all markers too.
     private func clearDemotion(in files: RunDirectory) {
         if files.switchState.isFenced { files.switchState.markers = [:] }
         files.switchState.isFenced = false
@@ -92,7 +94,7 @@ extension World {
         files.verdicts = [:]
     }
 
-    /// Kills the units that `Fence=` names, which ends a primary without its demotion.
+    /// Imitates killing the units that `Fence=` names, which ends a primary without its demotion.
     func fence(_ host: Int) {
         let runtime = hosts[host].jobRuntime
         guard jobSetup.hasFence, !runtime.files.switchState.isFenced else { return }

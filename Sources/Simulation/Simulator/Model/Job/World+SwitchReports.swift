@@ -51,8 +51,8 @@ extension World {
         return report
     }
 
-    /// Updates the file with the states of the units. Returns false if the report has changed, but
-    /// /run is too full to take it.
+    /// Updates the file with the states of the units, unless systemd is silent. Returns false if
+    /// the report has changed, but /run is too full to take it.
     mutating func writeUnitReport(on host: Int) -> Bool {
         let runtime = hosts[host].jobRuntime
         let observation = runtime.electdSwitch.observation

@@ -28,7 +28,8 @@ extension World {
         wake(.systemd, on: host)
     }
 
-    /// Queues a job for one unit. If the unit is in the middle of a step, the job waits for that step.
+    /// Queues a job for one unit, unless there is nothing to do. If the unit is in the middle of a
+    /// step, the job waits for that step. A job of the dependency may propagate to the service.
     private mutating func enqueue(_ job: QueuedJob, for unit: UnitName, on host: Int) {
         let systemd = hosts[host].jobRuntime.systemd
         let state = systemd[unit]
@@ -37,7 +38,7 @@ extension World {
         systemd.enqueue(job, for: unit)
         if unit == JobSetup.dependency {
             propagateToService(job, on: host)
-            if job == .stop { recordStopOfDependency(on: host) }
+            if job == .stop { recordMissedStop(on: host) }
         }
         let isBusy = state.active == .deactivating || (job == .start && !state.isDown)
         if !isBusy || systemd.nextStepAt[unit] == nil { scheduleNextStep(of: unit, on: host) }
@@ -61,7 +62,7 @@ extension World {
         if let next = systemd.nextStepAt.values.min() { wake(.systemd, on: host, at: next) }
     }
 
-    /// Updates the timestamps of a unit after a step, and sends the signals for it.
+    /// Updates a unit's timestamps and its `lastStart` after a step, and sends the signals for it.
     private func announceChange(of unit: UnitName, from previous: UnitState, on host: Int) {
         let systemd = hosts[host].jobRuntime.systemd
         let state = systemd[unit]

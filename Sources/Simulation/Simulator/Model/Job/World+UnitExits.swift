@@ -41,7 +41,8 @@ extension World {
         }
     }
 
-    /// Takes down a unit whose processes have ended by themselves or were killed.
+    /// Handles a unit whose processes have ended by themselves or were killed, or whose start has
+    /// failed. Apart from an init script, the unit goes down, and may then be restarted.
     mutating func handleExit(of unit: UnitName, on host: Int) {
         let systemd = hosts[host].jobRuntime.systemd
         let state = systemd[unit]
@@ -61,7 +62,8 @@ extension World {
         applyRestartPolicy(to: unit, after: state, on: host)
     }
 
-    /// Schedules an automatic restart if `Restart=` asks for one after such an exit.
+    /// Schedules an automatic restart if `Restart=` asks for one after such an exit. Otherwise it
+    /// notes for the checks whether the service is meant to stay down.
     private func applyRestartPolicy(to unit: UnitName, after state: UnitState, on host: Int) {
         let systemd = hosts[host].jobRuntime.systemd
         let policy = unit == JobSetup.dependency ? .onFailure : jobSetup.units[unit].restart

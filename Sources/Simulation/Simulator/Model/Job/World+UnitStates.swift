@@ -60,7 +60,8 @@ extension World {
 
     // Starting.
 
-    /// Skips the start if the unit's gate is closed, as its `ConditionPathExists=` would.
+    /// Runs the unit's start command, unless its gate is closed. As with `ConditionPathExists=`,
+    /// the start is then skipped, which leaves a unit failed if it was restarting automatically.
     private mutating func beginStart(of unit: UnitName, on host: Int) {
         let systemd = hosts[host].jobRuntime.systemd
         let files = hosts[host].jobRuntime.files

@@ -31,7 +31,8 @@ extension World {
         hosts[host].process?.job.control.holdAddress(nil, on: JobConnection.virtualIP)
     }
 
-    /// The holder is killed, so its connection closes although the address is still in use.
+    /// The holder is killed, so its connection closes although the address is still in use. This is
+    /// modelled only if the command is not stopping, the page shows a lease, and the daemon runs.
     mutating func abandonVirtualIP(on host: Int) {
         let program = hosts[host].jobRuntime.program
         let isStopping = program.exitsAt != nil

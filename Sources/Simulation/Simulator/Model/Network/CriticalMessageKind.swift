@@ -26,7 +26,7 @@ enum CriticalMessageKind: CaseIterable {
 }
 
 extension Message.Body {
-    /// Whether the message gives a vote or a grant, or asks for one.
+    /// Whether the message gives a promise, a vote or a grant, or asks for one.
     var takesPartInVoting: Bool {
         switch self {
         case .promise, .accepted, .ack, .prepare, .accept, .heartbeat: true

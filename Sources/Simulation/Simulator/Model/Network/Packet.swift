@@ -36,7 +36,8 @@ struct Packet: CustomStringConvertible {
 
     var sourceAddress: HostAddress { HostAddress(host: from, number: sourceAddressNumber) }
 
-    /// The replica's message in this packet; nil for a handshake, a fragment or a patch.
+    /// The replica's message in this packet; nil for a handshake, a fragment, a patch, or bytes
+    /// that cannot be decoded.
     var message: Message? {
         let bytes: [UInt8]? =
             switch content {

@@ -19,7 +19,8 @@ extension World {
             || isPresentAddress(of: peer, in: hosts[host].page.decree)
     }
 
-    /// Whether a host has the present address of its peer on disk, and so keeps it over a restart.
+    /// Whether the decree on a host's disk lists the present address of its peer, so that the host
+    /// still knows the address after a restart.
     func hasStoredAddress(of peer: Int, on host: Int) -> Bool {
         isPresentAddress(of: peer, in: hosts[host].record?.decided)
     }

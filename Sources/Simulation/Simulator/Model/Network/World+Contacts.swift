@@ -8,7 +8,8 @@ import Session
 // With whom a daemon keeps real sessions. The product's `Contact.all` decides that from the decree.
 
 extension World {
-    /// Connects to the contacts that the host needs now, and gives up those that it no longer needs.
+    /// Connects to the contacts that the host needs now, and gives up those that it no longer
+    /// needs. It also tells the sessions the length of the lease.
     mutating func updateContacts(of host: Int) {
         guard let process = hosts[host].process, let previous = process.sessionLayer?.contacts,
             let origin = process.recordAtStart?.origin

@@ -14,7 +14,8 @@ extension World {
     /// The least time between two handshakes that `suspectSession` begins with the same peer.
     private static let shortestSuspicionInterval = Span.seconds(1)
 
-    /// Does nothing if a handshake with this peer is already under way, or if the sessions are real.
+    /// Begins a fake handshake, unless one with this peer is already under way, the replica has not
+    /// started, or the sessions are real.
     mutating func beginHandshake(from host: Int, to peer: Int) {
         guard let process = hosts[host].process, process.isStarted, !plan.usesRealSessions,
             process.peers[peer].openHandshake == nil
@@ -48,7 +49,8 @@ extension World {
         beginHandshake(from: host, to: peer)
     }
 
-    /// Sends the first message of a handshake that is still open, and schedules its repetition.
+    /// Sends the first message of a handshake that is still open, and schedules its repetition. A
+    /// paused daemon skips the attempt. After the last attempt, a new handshake begins.
     mutating func sendInitiation(of index: Int, attempt: Int) {
         let host = fakeSessions[index].initiator.host
         let peer = fakeSessions[index].responder.host

@@ -11,7 +11,7 @@ extension World {
     /// How many inputs can wait for a paused daemon before its socket drops further packets.
     private static let socketBufferCapacity = 200
 
-    /// Sends a packet to one of its receiver's addresses.
+    /// Sends a packet to one of its receiver's addresses, unless a cut or another fault loses it.
     mutating func transmit(_ packet: Packet, toAddress number: Int) {
         var packet = packet
         packet.sourceAddressNumber = hosts[packet.from].addressNumber
@@ -40,7 +40,9 @@ extension World {
         return narrowLinks[index].enqueue(byteCount: datagram.bytes.count, at: now)
     }
 
-    /// Hands the packet to the daemon, or keeps it in the socket's buffer while the daemon is paused.
+    /// Hands the packet to the daemon, or keeps it in the socket's buffer while the daemon is
+    /// paused. It is lost if the host has another address by now, the daemon is down or still
+    /// starting, or the buffer is full.
     mutating func arrive(_ packet: Packet) {
         let host = packet.to
         guard packet.targetAddressNumber == hosts[host].addressNumber else {
@@ -56,14 +58,16 @@ extension World {
         }
     }
 
-    /// Whether a fault has delayed the packet beyond the end of the faults. Such a packet is
-    /// dropped, because the checks of progress assume that the faults are over.
+    /// Whether the packet was sent during the faults, and arrives more than an ordinary delay after
+    /// their end. Such a packet is dropped, because the checks of progress assume that the faults
+    /// are over.
     private func isDelayedBeyondFaults(_ packet: Packet) -> Bool {
         !injectsFaults && packet.sentAt < timeline.faultsEndedAt
             && now > timeline.faultsEndedAt + plan.packetDelay.upperBound
     }
 
-    /// With the fault `hint`, the kernel of a host without a daemon may answer by ICMP.
+    /// The kernel of a host without a daemon may answer by ICMP "port unreachable". The fault is
+    /// called `hint`, because the reply suggests to the sender that its peer is down.
     private mutating func replyPortUnreachable(to packet: Packet) {
         guard plan.has(.hint) else { return }
         let canHearReply =

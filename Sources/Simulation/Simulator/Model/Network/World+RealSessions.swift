@@ -47,12 +47,12 @@ extension World {
         for datagram in sealed?.outgoing ?? [] {
             send(datagram, from: host, plaintext: isFragmented ? nil : bytes)
         }
-        renewSession(for: envelope, on: host, process)
+        beginHandshakeIfNeeded(for: envelope, on: host, process)
         setSessionTimer(on: host)
     }
 
     /// Begins a handshake if the session may be dead, or if the receiver is connected only on demand.
-    private mutating func renewSession(
+    private mutating func beginHandshakeIfNeeded(
         for envelope: Envelope,
         on host: Int,
         _ process: DaemonProcess

@@ -23,7 +23,8 @@ extension World {
         queue.schedule(.sessionTimer(host: host, run: process.run), at: moment)
     }
 
-    /// Wakes the sessions. A timer that an earlier timer has replaced is ignored.
+    /// Wakes the sessions, or tries again later if the daemon is paused. A timer that an earlier
+    /// timer has replaced is ignored.
     mutating func fireSessionTimer(on host: Int, run: UInt64) {
         guard let process = hosts[host].process, process.run == run,
             process.sessionLayer?.timerAt == now

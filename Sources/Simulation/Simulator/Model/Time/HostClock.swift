@@ -29,7 +29,8 @@ struct HostClock {
         return anchorReading + (elapsed + error)
     }
 
-    /// Returns the first moment at which the clock shows `instant` or a later time.
+    /// Returns the first moment at which the clock shows `instant` or a later time, but none before
+    /// the last change of its rate, and none beyond `horizon`.
     func moment(of instant: Instant) -> Moment {
         guard instant > anchorReading else { return anchor }
         let distance = min(instant - anchorReading, Self.horizon)

@@ -16,8 +16,8 @@ extension World {
         hosts[host].clock = HostClock(at: now, reading: .zero + uptime, ppm: drawClockRate())
     }
 
-    /// Returns an error of a clock's rate that the protocol allows, in parts per million. Half of the
-    /// results are at an end of the range, where mistakes in the arithmetic show.
+    /// Returns an error of a clock's rate within the plan's limit, in parts per million. Half of
+    /// the results are at an end of the range, where mistakes in the arithmetic show.
     mutating func drawClockRate() -> Int64 {
         let limit = plan.clockPPM
         let ppm = faultPRNG.pick(-limit...limit)

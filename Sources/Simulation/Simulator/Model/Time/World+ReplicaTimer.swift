@@ -14,7 +14,8 @@ extension World {
         if let deadline = hosts[host].process?.deadline { setReplicaTimer(on: host, to: deadline) }
     }
 
-    /// Leaves an earlier timer as it is, because the deadline is read again when that timer fires.
+    /// Sets the timer, which the fault `lateTimer` may delay. An earlier timer stays as it is,
+    /// because the deadline is read again when that timer fires.
     private mutating func setReplicaTimer(on host: Int, to deadline: Instant) {
         guard let process = hosts[host].process else { return }
         var moment = max(now, hosts[host].clock.moment(of: deadline))
@@ -28,7 +29,9 @@ extension World {
         queue.schedule(.replicaTimer(host: host, run: process.run), at: moment)
     }
 
-    /// Steps the replica if its deadline has come. A timer that an earlier timer has replaced is ignored.
+    /// Steps the replica if its deadline has come, and otherwise sets the timer again. A paused
+    /// daemon notices the timer when it resumes. A timer that an earlier timer has replaced is
+    /// ignored.
     mutating func fireReplicaTimer(on host: Int, run: UInt64) {
         guard let process = hosts[host].process, process.run == run, process.timerAt == now else {
             return
