@@ -183,16 +183,16 @@ import Testing
         for host in 0..<3 { _ = start(host) }
         var other = world.detached()
         world.hosts[0].addressNumber = 1
-        world.movedHostsAreWrittenDown()
+        world.checkNewAddressesAreInDecree()
         #expect(world.violation?.property == .movedHostsAreWrittenDown, "the leader, too")
         other.hosts[1].addressNumber = 2
-        other.movedHostsAreWrittenDown()
+        other.checkNewAddressesAreInDecree()
         #expect(other.violation?.property == .movedHostsAreWrittenDown)
         var alone = World(Plan(seed: 1, founderCount: 1, profile: .storm))
         alone.choose(alone.decree(slot: 1, epoch: 1, leader: 0))
         _ = alone.start(0)
         alone.hosts[0].addressNumber = 1
-        alone.movedHostsAreWrittenDown()
+        alone.checkNewAddressesAreInDecree()
         #expect(alone.violation == nil, "a host that is alone cannot learn its address")
     }
 
@@ -402,7 +402,7 @@ extension CheckerTests {
                 message: Message(cluster: root.id, slot: 2, body: .ack(ack))
             )
         ]
-        world.otherClustersGetNoWord(from: 0, effects)
+        world.checkOtherClustersGetNoReply(from: 0, effects)
         #expect(world.violation?.property == .otherClustersGetNoWord)
     }
 }

@@ -14,7 +14,7 @@ extension World {
         // itself.
         guard let transcript = process.replica.transcript else { return }
         checkNewProposal(of: host, in: transcript)
-        otherClustersGetNoWord(from: host, transcript)
+        checkOtherClustersGetNoReply(from: host, transcript)
         copiesAreNotCounted(by: host, transcript)
         checkProofClauses(on: host, process, input, transcript)
     }

@@ -39,7 +39,7 @@ extension World {
     /// Powers off as many random hosts as the quorum can spare, because a majority must be enough. This
     /// happens in half of the worlds that have no spares, lost disks or recoveries.
     private mutating func keepMinorityDown() {
-        guard plan.spareCount == 0, !hasLostDisks, !plan.has(.recovery), faultPRNG.flipCoin(),
+        guard plan.spareCount == 0, !hasNewIdentities, !plan.has(.recovery), faultPRNG.flipCoin(),
             let quorum = history.newest?.quorum
         else { return }
         let minorityCount = quorum.voters.count - quorum.needed

@@ -53,7 +53,7 @@ extension World {
 
     private mutating func makeLastChecks() {
         waive(.lostCluster, if: !histories.indices.allSatisfy { canElect(in: $0) })
-        movedHostsAreWrittenDown()
+        checkNewAddressesAreInDecree()
         leadershipIsStable()
         if !hostsAgree { violate(.leadershipIsStable, "all hosts agreed, and no longer do") }
         removedHostsLeave()

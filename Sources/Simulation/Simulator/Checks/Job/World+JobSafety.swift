@@ -69,7 +69,7 @@ extension World {
 
     /// No disturbance within the outage tolerance ends the job. A *ripple* is such a short
     /// disturbance, and the fault of that name causes it.
-    func jobSurvivesRipples(stoppingOn host: Int) {
+    func checkJobSurvivesShortDisturbance(stoppingOn host: Int) {
         guard jobHistory.protectedHost == host else { return }
         violate(.jobSurvivesRipples, "\(hosts[host].node) ends the job after a short disturbance")
     }

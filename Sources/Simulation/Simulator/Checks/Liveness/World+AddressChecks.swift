@@ -19,7 +19,7 @@ extension World {
     /// By the end of a world, the new address of each member that has moved is in the newest
     /// decree. That is what "written down" means in the name of this property, and "unwritten" in
     /// the name of its waiver.
-    func movedHostsAreWrittenDown() {
+    func checkNewAddressesAreInDecree() {
         let moved = hosts.filter { !$0.hasFirstAddress }
         waive(.unwrittenAddress, if: !moved.isEmpty && !firstClusterHasRoomForAddress)
         guard !areAddressesInDecree else { return }

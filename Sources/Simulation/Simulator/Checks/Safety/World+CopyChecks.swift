@@ -38,7 +38,7 @@ extension World {
             // A founder that has been out of touch may have been removed, or left out by a
             // recovery.
             case .foundedBefore: plan.spareCount == 0 && !hasSeveralClusters
-            case .notBlank: !hasLostDisks
+            case .notBlank: !hasNewIdentities
             default: false
             }
         if isFalseAlarm { violate(.noFalseAlarm, "\(hosts[host].node): \(event)") }

@@ -39,7 +39,7 @@ extension World {
 
     /// A host of another cluster gets "no word": no promise, vote or grant, and no answer to its
     /// canvass or its request to join.
-    func otherClustersGetNoWord(from host: Int, _ transcript: Effects) {
+    func checkOtherClustersGetNoReply(from host: Int, _ transcript: Effects) {
         guard let stranger = foreignSender.take() else { return }
         for envelope in transcript.messages where envelope.to == stranger {
             switch envelope.message.body {

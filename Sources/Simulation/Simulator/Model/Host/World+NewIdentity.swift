@@ -35,5 +35,5 @@ extension World {
     }
 
     /// Whether any host has become a new node, because it has lost its record or must not use it.
-    var hasLostDisks: Bool { hosts.contains { $0.incarnation > 0 } }
+    var hasNewIdentities: Bool { hosts.contains { $0.incarnation > 0 } }
 }

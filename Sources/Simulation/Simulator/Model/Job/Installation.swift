@@ -30,8 +30,8 @@ struct Installation {
             // service.
             switch prng.pick(weighted: [MissingUnit.virtualIP: 2, .service: 1, .none: 3]) {
             case .virtualIP: hostsWithoutVirtualIP.insert(host)
-            // The service must be installed somewhere, so the first host always keeps it. In a
-            // world whose hosts may lack the whole job, all hosts keep it.
+            // The service must be installed somewhere, so the first host never lacks only the
+            // service. Neither does any host of a world in which hosts may lack the whole job.
             case .service: if host != hosts.first, !mayLackJob { hostsWithoutService.insert(host) }
             case .none: break
             }

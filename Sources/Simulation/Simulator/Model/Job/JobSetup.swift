@@ -100,7 +100,7 @@ struct JobSetup {
     /// move.
     private mutating func applyFeatures() {
         if has(.createdSettings) {
-            // The values that `electctl create` writes.
+            // The default of `HoldLimit=`, and the `MoveAfter=` that `electctl create` writes.
             holdLimit = .seconds(120)
             moveAfter = .seconds(30)
         }

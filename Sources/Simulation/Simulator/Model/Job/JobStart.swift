@@ -27,6 +27,6 @@ extension World {
     /// gate is closed.
     func recordJobStop(on host: Int) {
         log(.jobStop, on: host, "the job is asked to stop")
-        jobSurvivesRipples(stoppingOn: host)
+        checkJobSurvivesShortDisturbance(stoppingOn: host)
     }
 }
