@@ -26,7 +26,7 @@ struct ReplicaWorld: Sendable {
     let start: Start
     /// How many ticks of half a lease may pass.
     let ticks: UInt8
-    /// How many times a host may die. It may start again at any time.
+    /// How many crashes all hosts together may have. A host may start again at any time.
     var crashes: UInt8 = 0
     /// The command that the leader may receive once. With `commandDone` and `commandAccepted`, it
     /// has received the command before the start.

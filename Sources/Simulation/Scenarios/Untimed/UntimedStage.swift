@@ -14,6 +14,7 @@ struct UntimedStage<Node: UntimedNode> {
     private let names: [String]
     private(set) var nodes: [Node]
     private var inFlight: [Packet] = []
+    private var crashed: [String] = []
     /// Advances with each step that is drawn, because only events of one step may share a row.
     private var time = Span.zero
     private var diagram: Diagram
@@ -47,6 +48,8 @@ struct UntimedStage<Node: UntimedNode> {
     }
 
     /// Delivers the oldest matching message from the sender to each receiver, all at the same moment.
+    ///
+    /// - Parameter late: Whether the diagram draws the message as one that was delayed.
     mutating func deliver(
         from sender: String,
         to receivers: String...,
@@ -78,6 +81,7 @@ struct UntimedStage<Node: UntimedNode> {
     /// Crashes a node. The messages that it has sent stay under way.
     mutating func crash(_ name: String) {
         annotate(name, .crash, "crashes")
+        crashed.append(name)
         diagram.states[column(of: name)] = .down
     }
 
@@ -153,7 +157,7 @@ struct UntimedStage<Node: UntimedNode> {
         diagram.add(arrow, on: column(of: packet.to), at: time)
     }
 
-    private func isDown(_ name: String) -> Bool { diagram.states[column(of: name)] == .down }
+    private func isDown(_ name: String) -> Bool { crashed.contains(name) }
 
     private func column(of name: String) -> Int {
         guard let index = names.firstIndex(of: name) else {

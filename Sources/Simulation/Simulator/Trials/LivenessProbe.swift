@@ -23,7 +23,8 @@ extension World {
     /// Two stops count as planned (`PlannedStops`). A broken host then gets one turn because the
     /// job has run there before (`TrackRecord`), and another in the `Rotation`.
     private static let stopsPerBrokenHost = 4
-    /// A little more than the longest time for which a repaired host still counts as unready.
+    /// A little more than the longest `Backoff.recovery`, during which a repaired host still counts
+    /// as unready.
     private static let timeToRegainReadiness = Span.seconds(70)
     /// The time that the job gets to move after each stop.
     private static let timeToMove = Span.minutes(1)
@@ -31,6 +32,10 @@ extension World {
     private static let remedyDelay = Span.seconds(1)
     /// In one of this many trials, the priorities also pull the job back to a broken host.
     private static let probePreemptionOdds = 3
+    /// The cluster's `preempt-after` in those trials, which is shorter than most runs of the program.
+    private static let probePreemptAfter = Span.seconds(10)
+    /// From a probe that fails at once to one that is slow enough for the host to look healthy.
+    private static let probeDelays: ClosedRange<Span> = Span.seconds(1)...Span.minutes(5)
 
     /// Repairs all hosts, lets the probe fail on some of them, and moves the job to one of those.
     /// The trial is waived unless at least two hosts can lead.
@@ -45,11 +50,14 @@ extension World {
         // The first candidate stays healthy.
         let probe = LivenessProbe(
             brokenHosts: Array(candidates.dropFirst().prefix(Self.brokenHostsMax)),
-            delay: prng.pick(Span.seconds(1)...Span.minutes(5)),
+            delay: prng.pick(Self.probeDelays),
             remedy: prng.pick(from: LivenessProbe.Remedy.allCases)
         )
         if prng.one(in: Self.probePreemptionOdds) {
-            submit(.settings([.preemptAfter: SettingValue.duration(.seconds(10))]), to: leader)
+            submit(
+                .settings([.preemptAfter: SettingValue.duration(Self.probePreemptAfter)]),
+                to: leader
+            )
         }
         moveJob(toPreferred: probe.brokenHosts)
         jobEscapesProbe(probe)
@@ -67,8 +75,8 @@ extension World {
         advance(by: electionBound + Self.timeToRegainReadiness)
     }
 
-    /// Sets up the worst case: the job is on a broken host, and all healthy ones have a lower
-    /// priority.
+    /// Sets up the worst case: the job is on a broken host, and all healthy ones have the lowest
+    /// priority that still lets them lead.
     mutating func moveJob(toPreferred brokenHosts: [Int]) {
         for host in possibleLeaders where !brokenHosts.contains(host.index) {
             submit(.set(name: host.node.name, MemberChange(priority: 1)), to: leader)

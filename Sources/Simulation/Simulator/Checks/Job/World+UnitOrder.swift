@@ -5,9 +5,9 @@ import Election
 import JobRules
 import Paxos
 
-// electd-switch keeps three kinds of file: the gates that let units start, the list of running
-// units, and a marker for each promotion. The guard and a hand-over rely on the order in which
-// these files change. All checks in this file report the property `unitsKeepTheirOrder`.
+// The guard and a hand-over rely on the order in which electd-switch changes three kinds of its
+// files: the gates that let units start, the list of running units, and a marker for each
+// promotion. All checks in this file report the property `unitsKeepTheirOrder`.
 
 extension World {
     /// Checks that an action of electd-switch is safe now. Must be called before each action.
@@ -49,6 +49,7 @@ extension World {
         let isPlannedHandover =
             observation.hold == .letGo && observation.lease != nil
             && !observation.isSwitchTerminating
+        // The leader's environment file names the epoch in which the units were started.
         let isSameEpoch =
             observation.environments[.leader] == runtime.files.switchState.environments[.leader]
         if isPlannedHandover, isSameEpoch {
@@ -60,7 +61,7 @@ extension World {
     private func checkBeforeOpeningGate(of side: Side, on host: Int) {
         let state = hosts[host].jobRuntime.files.switchState
         let systemd = hosts[host].jobRuntime.systemd
-        // If the guard has removed the prepared file, the leader's gate does not open after all.
+        // If the guard has removed the file `opening`, the leader's gate does not open after all.
         guard side == .follower || state.opening != nil else { return }
         if !state.gates.isEmpty { violateUnitOrder(on: host, "both gates are open") }
         let services = [JobSetup.service, JobSetup.timedService, JobSetup.followerService]
