@@ -117,7 +117,12 @@ def sets_and_transfers():
     db2.does("electctl is-leader")
     last = db2.does(example("electctl history ")).splitlines()[-1]
     assert "db2" in last and "transfer" in last, last
-    assert db1.does("electctl transfer --wait --to db1").startswith("db1 leads now, under epoch ")
+
+    def transfer_back():
+        exit_status, said = db1.run("electctl transfer --wait --to db1")
+        return exit_status == 0 and said
+
+    assert eventually("db1 is up to date", transfer_back).startswith("db1 leads now, under epoch ")
     db1.does("electctl is-leader")
 
 
