@@ -115,28 +115,28 @@ def gap(is_cut):
 
 def measure(package, memory, span):
     print(f"{package.name}, {package.stat().st_size / 1e6:.1f} MB, {memory}", flush=True)
-    with fresh_hosts(package):
-        for machine in fleet.machines:
-            for unit in ("electd", "electd-guard"):
-                machine.write(f"/etc/systemd/system/{unit}.service.d/memory.conf", f"[Service]\n{MEMORY[memory]}\n")
-            machine.write("/etc/keepalived/keepalived.conf", KEEPALIVED)
-        everywhere("systemctl daemon-reload; systemctl stop keepalived || true")
-        follow_readme(any_release=True)
-        everywhere("printf '[Ready]\\nUnit=systemd-journald\\n' >>/etc/electd/electd.conf; systemctl reload electd")
-        if os.environ.get("KEEPALIVED"):
-            everywhere("systemctl restart keepalived")
-        idle(span)
-        for name, is_cut in (("hand-over", False), ("cut cable", True)):
-            gaps = [1000 * gap(is_cut) for _ in range(7)]
-            print(f"  {name}: no answer for {statistics.median(gaps):.0f} ms ({min(gaps):.0f} to {max(gaps):.0f})")
-        print(" without a job")
-        everywhere(f"systemctl disable --now {' '.join(UNITS)}")
-        everywhere("sed -i '/^Unit=/d' /etc/electd/electd.conf; systemctl reload electd")
-        idle(span)
-        print(" the daemon alone")
-        everywhere("systemctl stop electd-switch electd-guard; systemctl mask electd-switch electd-guard")
-        idle(span)
-        everywhere("systemctl unmask electd-switch electd-guard")
+    fleet.restore("bare")
+    fresh_hosts(package)
+    for machine in fleet.machines:
+        for unit in ("electd", "electd-guard"):
+            machine.write(f"/etc/systemd/system/{unit}.service.d/memory.conf", f"[Service]\n{MEMORY[memory]}\n")
+        machine.write("/etc/keepalived/keepalived.conf", KEEPALIVED)
+    everywhere("systemctl daemon-reload; systemctl stop keepalived || true")
+    follow_readme(any_release=True)
+    everywhere("printf '[Ready]\\nUnit=systemd-journald\\n' >>/etc/electd/electd.conf; systemctl reload electd")
+    if os.environ.get("KEEPALIVED"):
+        everywhere("systemctl restart keepalived")
+    idle(span)
+    for name, is_cut in (("hand-over", False), ("cut cable", True)):
+        gaps = [1000 * gap(is_cut) for _ in range(7)]
+        print(f"  {name}: no answer for {statistics.median(gaps):.0f} ms ({min(gaps):.0f} to {max(gaps):.0f})")
+    print(" without a job")
+    everywhere(f"systemctl disable --now {' '.join(UNITS)}")
+    everywhere("sed -i '/^Unit=/d' /etc/electd/electd.conf; systemctl reload electd")
+    idle(span)
+    print(" the daemon alone")
+    everywhere("systemctl stop electd-switch electd-guard; systemctl mask electd-switch electd-guard")
+    idle(span)
 
 
 if __name__ == "__main__":

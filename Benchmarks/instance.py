@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Measures the memory and the idle processor time of a named instance's daemon, electd-switch and guard.
 
-  make bench NAME=instance
+make bench NAME=instance
 """
 
 import pathlib
@@ -9,8 +9,9 @@ import re
 import time
 
 from harness.systemd.fleet import everywhere, fleet
-from harness.systemd.instances import INSTALL, SLEEPS, create, instances
+from harness.systemd.instances import INSTALL, SLEEPS, create
 from harness.systemd.jobs import runs_on
+from harness.systemd.units import write
 
 
 def total(machine, file, pattern):
@@ -24,7 +25,9 @@ def processor_time(machine):
 
 
 if __name__ == "__main__":
-    with fleet, instances({"web.service": SLEEPS + INSTALL}):
+    with fleet:
+        fleet.ready()
+        write({"web.service": SLEEPS + INSTALL})
         create()
         everywhere("systemctl enable web")
         runs_on(fleet.machines[0], "web")

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Measures the outage when HAProxy fails, while electd and keepalived follow the same health check.
 
-  make bench NAME=keepalived ROUNDS=7
+make bench NAME=keepalived ROUNDS=7
 """
 
+import contextlib
 import random
 import statistics
 import sys
@@ -11,7 +12,7 @@ import time
 
 from harness.systemd.fleet import everywhere, fleet
 from harness.systemd.haproxy import FAULTS, haproxy_pair, outages
-from harness.systemd.readiness import ADDRESS, afresh, service_network
+from harness.systemd.readiness import ADDRESS, add_service_network, afresh
 
 VRRP_ADDRESS = "10.0.0.101"
 VRRP = """vrrp_script haproxy {{
@@ -37,7 +38,9 @@ vrrp_instance web {{
 
 if __name__ == "__main__":
     fleet.packages = ("haproxy", "keepalived", "curl")
-    with fleet, service_network(), haproxy_pair() as pair:
+    with fleet, contextlib.ExitStack() as stack:
+        add_service_network()
+        pair = stack.enter_context(haproxy_pair())
         for fault in FAULTS:
             rounds = []
             for _ in range(int(sys.argv[1])):

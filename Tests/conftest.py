@@ -42,8 +42,7 @@ def pytest_pycollect_makeitem(collector, name, obj):
 def place(item):
     """Cases run in the order of their definitions, and those that share a lab run together."""
     lab = item.get_closest_marker("services")
-    order = item.get_closest_marker("order")
-    return "own_namespaces" in item.fixturenames, lab.kwargs["lab"] if lab else "", order.args[0] if order else 0
+    return "own_namespaces" in item.fixturenames, lab.kwargs["lab"] if lab else ""
 
 
 @pytest.hookimpl(trylast=True)

@@ -194,6 +194,7 @@ def record(case):
                 strace.terminate()
         lines.extend(lines_of(trace.read_text(), gate, origin, wall_origin, duration))
 
+    fleet.restore()
     check_outcome(tuple(case.split()), tracing)
     print(f"{case}: {len(lines)} lines", flush=True)
     return lines
@@ -203,8 +204,8 @@ def main():
     # strace slows electd-switch down.
     fleet.lease = "3s"
     with fleet:
-        fleet.client.cut()
         version = fleet.machines[0].run("systemctl", "--version").stdout.splitlines()[0]
+        fleet.take_snapshots()
         lines = [line for case in CASES.strip().splitlines() for line in record(case)]
     file = ROOT / f"Tests/Unit/ElectdSwitchTests/testdata/systemd-{version.split()[1]}.txt"
     file.write_text(HEADER.format(version=version) + "\n".join(lines) + "\n")

@@ -12,8 +12,6 @@ from harness.systemd.fleet import fleet, page
 from harness.systemd.network_watch import Answers
 from harness.waiting import eventually
 
-pytestmark = pytest.mark.order(30)
-
 UNIT_V6 = "electd-address@fd88::100-64.service"
 
 # A job of the leader that needs the address from its start to its end.

@@ -15,11 +15,10 @@ from harness.clients import installing
 from harness.paths import PROGRAMS, ROOT, TEST_PROGRAMS
 from harness.systemd.fleet import everywhere, fleet
 from harness.systemd.lab import command
-from harness.systemd.setting_up import purge
 from harness.waiting import eventually
 
 ROUNDS = int(os.environ.get("ROUNDS", 2))
-pytestmark = [pytest.mark.order(130), pytest.mark.timeout(600 + 20 * ROUNDS)]
+pytestmark = [pytest.mark.machines("installed"), pytest.mark.timeout(600 + 20 * ROUNDS)]
 
 # The last release whose libraries end at any refusal of the socket.
 RELEASE = "14e8521f"
@@ -31,22 +30,17 @@ WAIT = f"sh -c 'while electctl wait-leader; do {UNTIL_STOPPED}; echo unknown; do
 RUN = """electctl run --forever -- sh -c 'trap "echo stopped; exit" TERM; echo working; sleep infinity & wait'"""
 # On a busy host, the socket listens for a while before its unit changes the owner. This makes that certain.
 SLOW_CHOWN = '#!/bin/sh\nsleep .2\ntouch /opt/apps/chown-was-slow\nexec /bin/chown "$@"\n'
+OLD_TMPFILES = (ROOT / "Packaging/systemd/electd.tmpfiles").read_text().replace("2755", "0755")
 
 
 @pytest.fixture
 def machine():
     """A cluster of one host, which therefore leads after each start."""
-    machine = fleet.client
-    fleet.install(machine)
-    try:
-        machine.run("electctl", "create", "apps", check=True)
-        machine.file("/opt/apps").mkdir()
-        machine.write("/usr/local/bin/chown", SLOW_CHOWN, mode=0o755)
-        yield machine
-    finally:
-        machine.run("systemctl", "stop", "app-*")
-        everywhere("rm -rf /opt/apps /usr/local/bin/chown /etc/systemd/system/app-*", [machine])
-        purge(machine)
+    machine = fleet.machines[0]
+    machine.run("electctl", "create", "apps", check=True)
+    machine.file("/opt/apps").mkdir()
+    machine.write("/usr/local/bin/chown", SLOW_CHOWN, mode=0o755)
+    return machine
 
 
 def for_each_user(readers, workers):
@@ -104,20 +98,20 @@ def commands_survive_starts(machine):
 
 
 @pytest.mark.case
-def socket_owner_with_local_settings(machine):
-    """the socket also gets its owner with an old copy of the tmpfiles file, and keeps an operator's SocketGroup="""
-    old = (ROOT / "Packaging/systemd/electd.tmpfiles").read_text().replace("2755", "0755")
-    for path, text, expected in (
-        ("/etc/tmpfiles.d/electd.conf", old, "electd:electd 660"),
+@pytest.mark.parametrize(
+    ("path", "text", "expected"),
+    [
+        ("/etc/tmpfiles.d/electd.conf", OLD_TMPFILES, "electd:electd 660"),
         ("/etc/systemd/system/electd.socket.d/group.conf", "[Socket]\nSocketGroup=daemon\n", "root:daemon 660"),
-    ):
-        machine.write(path, text)
-        try:
-            machine.run("systemctl", "daemon-reload", check=True)
-            everywhere("systemctl stop electd electd.socket; systemctl start electd", [machine])
-            assert socket_access(machine) == expected
-        finally:
-            machine.file(path).unlink()
+    ],
+    ids=["tmpfiles", "SocketGroup"],
+)
+def socket_owner_with_local_settings(machine, path, text, expected):
+    """the socket also gets its owner with an old copy of the tmpfiles file, and keeps an operator's SocketGroup="""
+    machine.write(path, text)
+    machine.run("systemctl", "daemon-reload", check=True)
+    everywhere("systemctl stop electd electd.socket; systemctl start electd", [machine])
+    assert socket_access(machine) == expected
 
 
 def install(machine, program, clients, label):

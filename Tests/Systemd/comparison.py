@@ -12,8 +12,6 @@ from harness.systemd.fleet import fleet
 from harness.systemd.units import UNITS, transferred
 from harness.waiting import eventually
 
-pytestmark = pytest.mark.order(190)
-
 PREPARE = """
     mkdir -p /srv/jail/usr /srv/there; ln -sfn usr/lib /srv/jail/lib; ln -sfn usr/lib64 /srv/jail/lib64
     echo A=b >/srv/there/file
@@ -129,26 +127,25 @@ def compare(leader, bodies):
     plain, members = ([f"{kind}-{n}.service" for n in range(len(bodies))] for kind in ("plain", "member"))
     files = {unit: f"[Service]\nRestart=no\n{body}\n" for unit, body in zip(plain + members, bodies * 2, strict=True)}
     files["electd-leader.target.d/members.conf"] = f"[Unit]\nWants={' '.join(members)}\n"
-    try:
-        leader.run("sh", "-ec", PREPARE, check=True)
-        for name, text in files.items():
-            leader.write(f"{UNITS}/{name}", text)
-        leader.run("systemctl", "daemon-reload", check=True)
-        leader.run("systemctl", "start", *plain)
+    leader.run("sh", "-ec", PREPARE, check=True)
+    for name, text in files.items():
+        leader.write(f"{UNITS}/{name}", text)
+    leader.run("systemctl", "daemon-reload", check=True)
+    leader.run("systemctl", "start", *plain)
 
-        def differences():
-            rows = zip(bodies, outcomes(leader, plain), outcomes(leader, members), strict=True)
-            return [row for row in rows if row[1] != row[2]]
+    def differences():
+        rows = zip(bodies, outcomes(leader, plain), outcomes(leader, members), strict=True)
+        return [row for row in rows if row[1] != row[2]]
 
-        # A program that has just started may fail in the next moment.
-        assert not differences() or not differences(), "\n\n".join("\n--\n".join(r) for r in differences())
-        started = sum("ActiveState=active" in one for one in outcomes(leader, members))
-        # A promotion whose demotion is not recognised would call this off.
-        transferred(leader)
-        return started
-    finally:
-        leader.run("systemctl", "stop", *plain, *members)
-        leader.run("sh", "-c", f"cd {UNITS}; rm -r {' '.join(files)}; systemctl daemon-reload; systemctl reset-failed")
+    # A program that has just started may fail in the next moment.
+    assert not differences() or not differences(), "\n\n".join("\n--\n".join(r) for r in differences())
+    started = sum("ActiveState=active" in one for one in outcomes(leader, members))
+    # A promotion whose demotion is not recognised would call this off.
+    transferred(leader)
+    # The next batch has the same names.
+    leader.run("systemctl", "stop", *plain, *members)
+    leader.run("sh", "-c", f"cd {UNITS}; rm -r {' '.join(files)}; systemctl daemon-reload; systemctl reset-failed")
+    return started
 
 
 @pytest.mark.case

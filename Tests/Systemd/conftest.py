@@ -1,13 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Boots the machines that the cases share. The marker `services` selects machines with further packages."""
-
-import contextlib
+"""Restores the machines before each case. The marker `machines` selects their state, and `services` their packages."""
 
 import pytest
 
 from harness.systemd import named
 from harness.systemd.fleet import everywhere, fleet
-from harness.systemd.readiness import service_network
+from harness.systemd.readiness import add_service_network
 
 PACKAGES = {
     "plain": (),
@@ -32,32 +30,26 @@ def pytest_generate_tests(metafunc):
 
 @pytest.fixture(scope="session", autouse=True)
 def lab(request):
-    """pytest keeps the machines until a case asks for another lab."""
+    """pytest keeps the snapshots until a case asks for another lab."""
     fleet.packages = PACKAGES[request.param]
-    with fleet, contextlib.ExitStack() as extras:
-        if request.param in ("services", "crashes"):
-            fleet.client.cut()
+    with fleet:
         if request.param == "recipes":
-            extras.enter_context(service_network())
             # Debian starts it at boot, on the port that HAProxy needs.
-            everywhere("systemctl disable --now nginx")
+            everywhere("systemctl disable nginx")
+        fleet.take_snapshots()
         yield fleet
 
 
 @pytest.fixture(autouse=True)
-def forget_missed_renewals(lab):
-    """Restarts each daemon that the case has disconnected, because it remembers a missed renewal for ten minutes.
-
-    Otherwise a single stall of the test machine would make that host hand over its leadership in a later case."""
-    yield
-    for machine in lab.machines:
-        if machine.was_pulled_out:
-            machine.was_pulled_out = False
-            machine.run("systemctl", "try-restart", "electd.service")
+def restored(request, lab):
+    marker = request.node.get_closest_marker("machines")
+    lab.restore(marker.args[0] if marker else "configured")
+    if lab.packages == PACKAGES["recipes"]:
+        add_service_network()
 
 
 @pytest.fixture(autouse=bool(named.INSTANCE))
-def bystander(request, lab):
+def bystander(request, lab, restored):
     """Checks that a case in a named instance leaves the default cluster's job alone."""
     if request.node.name in named.SKIPPED:
         pytest.skip("is about the default cluster")

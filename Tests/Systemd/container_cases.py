@@ -1,18 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """The recipes for a container as the job, with the real Podman. They run as part of recipes.py."""
 
-import contextlib
-
 import pytest
 
 from harness.lease_page import boottime
 from harness.systemd import ticks
 from harness.systemd.fleet import everywhere, fleet, page
 from harness.systemd.following import follow
-from harness.systemd.readiness import afresh
 from harness.waiting import eventually
 
-pytestmark = [pytest.mark.services(lab="recipes"), pytest.mark.order(20)]
+pytestmark = pytest.mark.services(lab="recipes")
 
 
 # The worst case: as process 1 without a handler, this job ignores SIGTERM. It logs in the format of ticks.py.
@@ -25,8 +22,7 @@ while read -r now rest </proc/uptime; do
 done
 """
 
-IMAGE = """podman image exists localhost/app && exit
-cp /bin/busybox /root/image
+IMAGE = """cp /bin/busybox /root/image
 tar -C /root/image -c . | podman import -q --change 'CMD ["/busybox", "sh", "/job"]' - localhost/app
 ln -s /var/log /srv/app
 """
@@ -41,24 +37,13 @@ def nested(recipe):
     return recipe.replace("--env ELECTD_EPOCH", "--env ELECTD_EPOCH --privileged")
 
 
-@contextlib.contextmanager
-def container(title, adapt=nested):
-    fleet.ready()
+def start_container(title, adapt=nested):
     for machine in fleet.machines:
         machine.write("/etc/containers/containers.conf", ENGINE)
         machine.write("/etc/containers/storage.conf", STORAGE)
         machine.write("/root/image/job", JOB)
     everywhere(IMAGE)
-    try:
-        follow(title, fleet.machines, adapt)
-        yield
-    finally:
-        files = "/etc/systemd/system/app.service /etc/containers/systemd/app.container"
-        everywhere(f"systemctl disable app || :; systemctl stop app; rm -f {files}; systemctl daemon-reload")
-        # The first attempt of Podman 5 fails if the monitor of the container was killed.
-        everywhere("podman rm -af -t0 || podman rm -af -t0")
-        fleet.ready()
-        afresh()
+    follow(title, fleet.machines, adapt)
 
 
 def works_on(leader):
@@ -91,8 +76,8 @@ def survives_the_faults():
 @pytest.mark.example("electd-recipes.7", "# /etc/systemd/system/app.service", "mkdir -p /srv/app\nsystemctl enable ")
 def container_as_the_job():
     """a container that ignores SIGTERM never runs on two hosts, in a transfer or after a cut, and can return"""
-    with container("A container as the job"):
-        survives_the_faults()
+    start_container("A container as the job")
+    survives_the_faults()
 
 
 @pytest.mark.case
@@ -105,8 +90,8 @@ def quadlet_as_the_job():
     """the same holds for a container that a quadlet defines"""
     if not (fleet.client.root / "usr/libexec/podman/quadlet").exists():
         pytest.skip(f"Podman of {fleet.suite} has no quadlets")
-    with container("A quadlet as the job"):
-        survives_the_faults()
+    start_container("A quadlet as the job")
+    survives_the_faults()
 
 
 def wrapped(recipe):
@@ -119,31 +104,31 @@ def wrapped(recipe):
 @pytest.mark.case
 def plain_podman_is_a_fault():
     """without --cgroups=split, doctor and journal warn even behind a wrapper, and the container ends with its unit"""
-    with container("A container as the job", wrapped):
-        began, old = boottime(), works_on(fleet.agreed())
-        eventually("a finding", lambda: "leave its control group (libpod-" in old.run("electctl", "doctor").stdout)
-        assert "--cgroups=split" in old.journal("-u", "electd-switch"), "the journal does not name the safe form"
-        # The container of another owner must survive.
-        old.run(
-            "systemd-run",
-            "-u",
-            "other",
-            "podman",
-            "run",
-            "--privileged",
-            "--network=none",
-            "localhost/app",
-            "/busybox",
-            "sleep",
-            "77",
-        )
-        eventually("the other container", lambda: old.run("pgrep", "-fx", "/busybox sleep 77").stdout, within=60)
-        old.pull_out()
-        new = works_on(fleet.agreed(fleet.others(old), above=page(old).epoch))
-        old.run("pgrep", "-fx", "/busybox sleep 77", check=True)
-        new.run("electctl", "transfer", "--timeout", "60s", check=True)
-        works_on(fleet.others(old, new)[0])
-        ticks.never_at_once(fleet.machines, began)
+    start_container("A container as the job", wrapped)
+    began, old = boottime(), works_on(fleet.agreed())
+    eventually("a finding", lambda: "leave its control group (libpod-" in old.run("electctl", "doctor").stdout)
+    assert "--cgroups=split" in old.journal("-u", "electd-switch"), "the journal does not name the safe form"
+    # The container of another owner must survive.
+    old.run(
+        "systemd-run",
+        "-u",
+        "other",
+        "podman",
+        "run",
+        "--privileged",
+        "--network=none",
+        "localhost/app",
+        "/busybox",
+        "sleep",
+        "77",
+    )
+    eventually("the other container", lambda: old.run("pgrep", "-fx", "/busybox sleep 77").stdout, within=60)
+    old.pull_out()
+    new = works_on(fleet.agreed(fleet.others(old), above=page(old).epoch))
+    old.run("pgrep", "-fx", "/busybox sleep 77", check=True)
+    new.run("electctl", "transfer", "--timeout", "60s", check=True)
+    works_on(fleet.others(old, new)[0])
+    ticks.never_at_once(fleet.machines, began)
 
 
 @pytest.mark.case
@@ -155,9 +140,9 @@ def detached_container_is_a_fault():
         return wrapped(recipe).replace("engine run", "engine --remote run --detach").replace("Delegate=yes", lines)
 
     everywhere("systemctl start podman.socket")
-    with container("A container as the job", detached):
-        leader = works_on(fleet.agreed())
-        eventually("a finding", lambda: "which began during its start" in leader.run("electctl", "doctor").stdout)
+    start_container("A container as the job", detached)
+    leader = works_on(fleet.agreed())
+    eventually("a finding", lambda: "which began during its start" in leader.run("electctl", "doctor").stdout)
 
 
 @pytest.mark.case
@@ -169,8 +154,8 @@ def podman_start_is_a_fault():
         recipe = nested(recipe).replace("ExecStart=podman run --cgroups=split", create)
         return recipe.replace("Delegate=yes", "ExecStart=podman start --attach app")
 
-    with container("A container as the job", started):
-        leader = works_on(fleet.agreed())
-        group = leader.run("sh", "-c", "cat /proc/$(podman inspect -f {{.State.Pid}} app)/cgroup", check=True).stdout
-        assert "app.service" not in group, f"the container has stayed in its unit: {group}"
-        eventually("a finding", lambda: "(podman start)" in leader.run("electctl", "doctor").stdout)
+    start_container("A container as the job", started)
+    leader = works_on(fleet.agreed())
+    group = leader.run("sh", "-c", "cat /proc/$(podman inspect -f {{.State.Pid}} app)/cgroup", check=True).stdout
+    assert "app.service" not in group, f"the container has stayed in its unit: {group}"
+    eventually("a finding", lambda: "(podman start)" in leader.run("electctl", "doctor").stdout)

@@ -8,7 +8,8 @@ import pytest
 from harness.pages import example
 from harness.systemd import effects
 from harness.systemd.fleet import everywhere, fleet, page
-from harness.systemd.services import add, wait_until_all_on, write
+from harness.systemd.services import add, wait_until_all_on
+from harness.systemd.units import write
 from harness.waiting import eventually
 
 pytestmark = [pytest.mark.services(lab="crashes"), pytest.mark.timeout(1800)]
@@ -18,7 +19,6 @@ PROBES["postgres"] = effects.postgresql_write
 
 
 def set_up(move_after):
-    fleet.ready()
     write(
         {
             "/etc/default/isc-dhcp-server": "INTERFACESv4=eth0\n",
@@ -29,7 +29,7 @@ def set_up(move_after):
         }
     )
     everywhere("""
-        runuser -u postgres -- psql -c 'CREATE ROLE root SUPERUSER LOGIN' -c 'CREATE TABLE writes (n int)' || :
+        runuser -u postgres -- psql -c 'CREATE ROLE root SUPERUSER LOGIN' -c 'CREATE TABLE writes (n int)'
         systemctl restart electd-switch
     """)
     add("postgresql.service nginx.service")

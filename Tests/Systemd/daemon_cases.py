@@ -14,8 +14,6 @@ import pytest
 from harness.systemd.fleet import fleet, page, says_unreachable, status
 from harness.waiting import eventually
 
-pytestmark = pytest.mark.order(10)
-
 
 def starts_of(machine):
     return int(machine.show("electd.service", "NRestarts")["NRestarts"])
@@ -364,7 +362,7 @@ def removed():
     def refused():
         return leader.run("electctl", "remove", machine.name, "--force", "--yes").returncode
 
-    # The command is refused while too few members are heard, as right after the case before.
+    # The command is refused while too few members are heard, as right after a start.
     eventually(f"the removal of {machine.name}", lambda: refused() == 0)
     ended = {"ActiveState": "failed", "ExecMainStatus": "77"}
     eventually("the daemon has ended", lambda: machine.show("electd.service", *ended) == ended)
@@ -490,10 +488,10 @@ def reloaded_with_another_file():
         machine.run("sh", "-c", f"rm {drop_in} {other}; mv /root/cluster.key /etc/electd; {restart}", check=True)
 
 
-@pytest.mark.case
-def catalog_fits_the_journal():
-    """`journalctl -x` finds a value for each field that the catalog uses"""
-    fleet.ready()
+@pytest.fixture(autouse=True)
+def catalog_fits_the_journal(restored):
+    """After each case, `journalctl -x` finds a value for each field that the catalog uses for its events."""
+    yield
     for machine in fleet.machines:
         text = machine.run("journalctl", "-x", "-u", "electd", "--no-pager", check=True).stdout
         assert "Subject: " in text, f"{machine.name} shows no text of the catalog"

@@ -9,7 +9,7 @@ import pytest
 from harness.lease_page import boottime
 from harness.systemd import ticks
 from harness.systemd.fleet import everywhere, fleet, next_release, status
-from harness.systemd.setting_up import become, fresh_hosts
+from harness.systemd.setting_up import become, readme_hosts
 from harness.systemd.units import (
     UNITS,
     assert_silent,
@@ -22,7 +22,7 @@ from harness.systemd.units import (
 )
 from harness.waiting import eventually
 
-pytestmark = pytest.mark.order(45)
+pytestmark = pytest.mark.machines("installed")
 
 OPTION = "--daemon-only"
 DAEMON = ("electd", "electd")
@@ -38,26 +38,13 @@ print $reply;
 """
 
 
-@pytest.fixture(scope="module")
-def installed_hosts(lab):
-    with fresh_hosts() as machines:
-        yield machines
-
-
 @pytest.fixture
-def hosts(installed_hosts):
+def hosts():
     """Three hosts in no cluster, with a service `work` that belongs to no target."""
-    for machine in installed_hosts:
+    for machine in readme_hosts():
         machine.write(ticks.PROGRAM, ticks.SCRIPT)
         machine.write(f"{UNITS}/work.service", ticks.unit("work"))
-    yield installed_hosts
-    # This is much quicker than a purge and a new installation.
-    everywhere(f"""
-        systemctl stop work 'electd*'
-        rm -rf /etc/electd/* /etc/electd@* /var/lib/electd/* /var/lib/electd@* /run/electd*
-        cd {UNITS}
-        rm -rf work.service electd-switch* electd-guard* electd-leader* electd-follower* */electd@*
-        systemd-tmpfiles --create electd.conf; systemctl daemon-reload; systemctl reset-failed""")
+    return fleet.machines
 
 
 def set_up(options=(OPTION, OPTION, OPTION), create="create prod-db", join="join"):
@@ -241,12 +228,10 @@ def mixed_cluster_starts_a_unit_once(hosts):
     everywhere("systemctl start work")
     wait_until_ticking(db1, "work")
     db1.pull_out()
-    try:
-        eventually("another host leads", lambda: status(db2).get("leader") in ("db2", "db3"))
-        everywhere("systemctl start work", [db2, db3])
-        assert_silent(db1, "work")
-    finally:
-        db1.plug_in()
+    eventually("another host leads", lambda: status(db2).get("leader") in ("db2", "db3"))
+    everywhere("systemctl start work", [db2, db3])
+    assert_silent(db1, "work")
+    db1.plug_in()
     eventually("the unit returns", lambda: working() == [db1], within=120)
     assert {run.host for run in ticks.runs(hosts, began)} == {db1.name}
 

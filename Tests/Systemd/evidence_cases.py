@@ -10,7 +10,7 @@ from harness.lease_page import boottime
 from harness.systemd import ticks
 from harness.systemd.fleet import everywhere, fleet, page
 from harness.systemd.jobs import WANTED
-from harness.systemd.readiness import afresh, configured
+from harness.systemd.readiness import reconfigure
 from harness.systemd.units import (
     INSTALL,
     REPORT,
@@ -25,8 +25,6 @@ from harness.systemd.units import (
     wait_until_ticking,
 )
 from harness.waiting import eventually
-
-pytestmark = pytest.mark.order(177)
 
 
 @contextlib.contextmanager
@@ -124,7 +122,6 @@ def crash_returns_as_a_stop(other):
             leader.run("sh", "-ec", f"{stop}; sleep 2", check=True)
             assert_silent(leader, "app", seconds=6)
             leader.run("systemctl", "start", "app", other, check=True)
-    leader.run("systemctl", "start", "electd-leader.target", check=True)
 
 
 @pytest.mark.case
@@ -135,12 +132,9 @@ def withheld_events():
     with installed(files) as leader:
         wait_until_ticking(leader, "main")
         stall = "systemd-run -u stalled systemctl start slow; sleep 1; systemctl kill -s STOP stalled"
-        try:
-            leader.run("sh", "-ec", f"{stall}; for i in $(seq 700); do systemctl start other; done", check=True)
-            leader.run("sh", "-ec", "kill -KILL $(systemctl show -P MainPID db@main)", check=True)
-            wait_until_ticking(leader, "main")
-        finally:
-            leader.run("systemctl", "stop", "stalled")
+        leader.run("sh", "-ec", f"{stall}; for i in $(seq 700); do systemctl start other; done", check=True)
+        leader.run("sh", "-ec", "kill -KILL $(systemctl show -P MainPID db@main)", check=True)
+        wait_until_ticking(leader, "main")
 
 
 @pytest.mark.case
@@ -162,8 +156,8 @@ def slow_start_moves_nothing():
 def slow_reload_moves_nothing():
     """a Unit= check does not fail merely because systemd is busy with a daemon-reload"""
     generator = "/run/systemd/system-generators/slow"
-    fleet.ready()
-    with configured("[Ready]\nUnit=systemd-journald\n") as leader, keeps_leading(leader):
+    leader = reconfigure("[Ready]\nUnit=systemd-journald\n")
+    with keeps_leading(leader):
         leader.run("install", "-D", "/dev/stdin", generator, given="#!/bin/sh\nsleep 3\n", check=True)
         leader.run("sh", "-c", f"systemctl daemon-reload; rm {generator}", check=True)
         time.sleep(3)
@@ -192,18 +186,14 @@ def skipped_service(line):
     files = {"job.service.d/skip.conf": f"{line}\n", "app.service": ticks.unit("app", WANTED)}
     with installed(files, switch="MoveAfter=2s") as leader:
         skipper = fleet.others(leader)[0]
-        try:
-            skipper.run("touch", "/run/skip", check=True)
-            fleet.transfer(skipper)
-            epoch = page(skipper).epoch
-            with keeps_leading(skipper):
-                prints(skipper, REPORT, "idle job.service skipped")
-                time.sleep(4)
-            everywhere("systemctl disable --now app")
-            fleet.job_runs_on(fleet.agreed(above=epoch))
-        finally:
-            skipper.run("rm", "/run/skip")
-    afresh()
+        skipper.run("touch", "/run/skip", check=True)
+        fleet.transfer(skipper)
+        epoch = page(skipper).epoch
+        with keeps_leading(skipper):
+            prints(skipper, REPORT, "idle job.service skipped")
+            time.sleep(4)
+        everywhere("systemctl disable --now app")
+        fleet.job_runs_on(fleet.agreed(above=epoch))
 
 
 # The daemon leaves a child, as for a client that stays connected. A reload kills it, and starts another.
@@ -238,27 +228,23 @@ def script_loses_its_daemon(guess, death):
         "server.service.d/guess.conf": f"[Service]\nGuessMainPID={guess}\n",
         "other.service": ticks.unit("other", WANTED),
     }
-    fleet.ready()
     for machine in fleet.machines:
         for name in ("server", "nameless"):
             machine.write(f"/etc/init.d/{name}", FORKING_SCRIPT, mode=0o755)
     with installed(files) as leader:
-        try:
-            wait_until_ticking(leader, "server", "nameless")
-            doctor_says(leader, "unit-no-main-process: the main process of nameless.service")
-            eventually("the other daemon is known", lambda: "server.service" not in findings(leader), within=15)
-            # systemd's own guess does not survive this reload.
-            if guess == "no":
-                leader.run("systemctl", "reload", "server", check=True)
-            since = boottime()
-            time.sleep(6)
-            assert [run.name for run in ticks.runs([leader], since)].count("server") == 1, "the reload has ended it"
-            leader.run("sh", "-ec", f"{death}; sleep 1", check=True)
-            wait_until_ticking(leader, "server")
-            processes = leader.run("systemd-cgls", "--unit", "server.service").stdout
-            assert processes.count("sleep 999") == 1, f"an orphan is left: {processes}"
-        finally:
-            everywhere("systemctl stop server nameless; pkill -fx 'sleep 999' || :; cd /etc/init.d; rm server nameless")
+        wait_until_ticking(leader, "server", "nameless")
+        doctor_says(leader, "unit-no-main-process: the main process of nameless.service")
+        eventually("the other daemon is known", lambda: "server.service" not in findings(leader), within=15)
+        # systemd's own guess does not survive this reload.
+        if guess == "no":
+            leader.run("systemctl", "reload", "server", check=True)
+        since = boottime()
+        time.sleep(6)
+        assert [run.name for run in ticks.runs([leader], since)].count("server") == 1, "the reload has ended it"
+        leader.run("sh", "-ec", f"{death}; sleep 1", check=True)
+        wait_until_ticking(leader, "server")
+        processes = leader.run("systemd-cgls", "--unit", "server.service").stdout
+        assert processes.count("sleep 999") == 1, f"an orphan is left: {processes}"
 
 
 # Each script leaves evidence of an escape, of the size $1, and then creates the file $2.
@@ -278,18 +264,15 @@ def search_for_escapes_is_bounded():
         start = f"sh /usr/local/bin/{name.split('-')[1]} {size} /run/crowd/{name}"
         files[f"{name}.service"] = f"[Service]\nRuntimeDirectory=crowd\nExecStart={start}\n{INSTALL}"
     with installed(files) as leader:
-        try:
-            for name in sizes:
-                prints(leader, "ls /run/crowd", name)
-            # A scope is examined only once, and the running process may have seen it while it was small.
-            leader.run("systemctl", "restart", "electd-switch", check=True)
+        for name in sizes:
+            prints(leader, "ls /run/crowd", name)
+        # A scope is examined only once, and the running process may have seen it while it was small.
+        leader.run("systemctl", "restart", "electd-switch", check=True)
 
-            def reported():
-                found = findings(leader)
-                return {name for name in sizes if f"processes of {name}.service leave" in found}
+        def reported():
+            found = findings(leader)
+            return {name for name in sizes if f"processes of {name}.service leave" in found}
 
-            eventually(
-                "three are reported", lambda: reported() == {"small-scope", "small-line", "huge-container"}, within=15
-            )
-        finally:
-            leader.run("systemctl", "stop", "*crowd*.scope")
+        eventually(
+            "three are reported", lambda: reported() == {"small-scope", "small-line", "huge-container"}, within=15
+        )

@@ -11,8 +11,6 @@ from harness.systemd.fleet import fleet
 from harness.systemd.units import INSTALL, edit
 from harness.waiting import eventually
 
-pytestmark = pytest.mark.order(130)
-
 
 def does(machine, script):
     """Runs the lines of an example. Each has to succeed."""

@@ -12,32 +12,32 @@ import pytest
 
 from harness.paths import TEST_PROGRAMS
 from harness.systemd.fleet import everywhere, fleet, page
-from harness.systemd.following import follow, removed_afterwards
-from harness.systemd.readiness import all_ready, configured
+from harness.systemd.following import follow
+from harness.systemd.readiness import all_ready, reconfigure
 from harness.waiting import eventually
 
-pytestmark = [pytest.mark.services(lab="recipes"), pytest.mark.order(10)]
+pytestmark = pytest.mark.services(lab="recipes")
 
 
 @pytest.mark.case
 @pytest.mark.example("migrating", "# /etc/systemd/system/notify.service", "systemctl enable --now ")
 def notify_scripts_that_fail():
     """a leader that is not ready hands over although its notify scripts fail or hang"""
-    with removed_afterwards("notify"), configured("[Ready]\nCommand=test ! -e /run/broken\n"):
-        for machine in fleet.machines:
-            for name in ("master", "backup"):
-                script = f"#!/bin/sh\necho {name} >>/run/notified\n[ -e /run/hang ] && sleep inf\nexit 1\n"
-                machine.write(f"/etc/keepalived/{name}.sh", script, mode=0o755)
-        follow("Notify scripts", fleet.machines)
-        for files in ("/run/broken", "/run/broken /run/hang"):
-            old = all_ready()
-            eventually("the first script has run", lambda m=old: m.is_active("notify"))
-            everywhere(f"touch {files}", [old])
-            new = fleet.agreed(above=page(old).epoch)
-            eventually("it has run on the next leader", lambda m=new: m.is_active("notify"))
-            calls = old.run("cat", "/run/notified").stdout.split()
-            assert calls == ["master", "backup"], f"the old leader has called {calls}"
-            everywhere(f"rm {files} /run/notified", [old])
+    reconfigure("[Ready]\nCommand=test ! -e /run/broken\n")
+    for machine in fleet.machines:
+        for name in ("master", "backup"):
+            script = f"#!/bin/sh\necho {name} >>/run/notified\n[ -e /run/hang ] && sleep inf\nexit 1\n"
+            machine.write(f"/etc/keepalived/{name}.sh", script, mode=0o755)
+    follow("Notify scripts", fleet.machines)
+    for files in ("/run/broken", "/run/broken /run/hang"):
+        old = all_ready()
+        eventually("the first script has run", lambda m=old: m.is_active("notify"))
+        everywhere(f"touch {files}", [old])
+        new = fleet.agreed(above=page(old).epoch)
+        eventually("it has run on the next leader", lambda m=new: m.is_active("notify"))
+        calls = old.run("cat", "/run/notified").stdout.split()
+        assert calls == ["master", "backup"], f"the old leader has called {calls}"
+        everywhere(f"rm {files} /run/notified", [old])
 
 
 @contextlib.contextmanager
@@ -71,7 +71,7 @@ def cloud_address_is_corrected():
     def routed_to(machine):
         eventually(f"the address is on {machine.name}", lambda: lines("owners")[-1] == machine.name, within=30)
 
-    with cloud() as api, removed_afterwards("cloud-address"):
+    with cloud() as api:
         follow("A virtual IP in a cloud", fleet.machines)
         routed_to(fleet.agreed())
         slow = fleet.others(fleet.agreed())[0]
@@ -91,4 +91,3 @@ def cloud_address_is_corrected():
         time.sleep(6)
         assert lines("calls").count("refused") == 1, "the script does not back off"
         assert leader.show("cloud-address", "MainPID") == process, "an error of the API has ended the script"
-        slow.plug_in()

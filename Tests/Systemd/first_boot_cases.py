@@ -9,8 +9,6 @@ from harness.systemd.fleet import fleet, status
 from harness.systemd.units import own_processes
 from harness.waiting import eventually
 
-pytestmark = pytest.mark.order(35)
-
 # systemd.unit(5) recommends this ordering for a unit with ConditionFirstBoot=.
 ENROL = """[Unit]
 ConditionFirstBoot=yes
@@ -29,18 +27,12 @@ WantedBy=multi-user.target
 BINDING = "/var/lib/electd/machine"
 
 
-def erase(machine):
-    machine.remove()
-    shutil.rmtree(machine.directory)
-    machine.boot()
-
-
 @pytest.fixture
 def image():
     """The fleet's client, switched off. Its next boot is a first boot, and runs the script /root/enrol."""
     leader = fleet.ready()
     machine = fleet.client
-    erase(machine)
+    machine.switch_on()
     shutil.copy(fleet.package, machine.root / "root/electd.deb")
     machine.write("/root/token", leader.run("electctl", "token", check=True).stdout, mode=0o600)
     machine.write("/etc/systemd/system/enrol.service", ENROL)
@@ -49,10 +41,7 @@ def image():
     machine.run("systemctl", "mask", "systemd-firstboot.service", check=True)
     machine.cut()
     machine.write("/etc/machine-id", "uninitialized\n")
-    yield machine
-    erase(machine)
-    if any(member["name"] == machine.name for member in status(leader)["members"]):
-        leader.run("electctl", "remove", machine.name, check=True)
+    return machine
 
 
 def check_boot_and_clone(machine):

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """electd does no harm to a job that worked without it, and its gate holds without a command in the job."""
 
-import contextlib
 import os
 import re
 import signal
@@ -14,7 +13,7 @@ from harness.systemd import ticks
 from harness.systemd.addresses import there_alone
 from harness.systemd.fleet import everywhere, fleet, page, status
 from harness.systemd.jobs import WANTED, runs_on
-from harness.systemd.releases import earlier_release
+from harness.systemd.releases import install_release
 from harness.systemd.units import (
     INSTALL,
     ONESHOT,
@@ -32,22 +31,14 @@ from harness.systemd.units import (
 )
 from harness.waiting import eventually
 
-pytestmark = pytest.mark.order(180)
-
 MOUNT = f"[Mount]\nWhat=tmpfs\nWhere=/srv/data\nType=tmpfs\n{INSTALL}"
 
 
-@contextlib.contextmanager
-def without_switch(machine):
-    """Kills electd-switch, and keeps it away."""
-    drop_in = f"{UNITS}/electd-switch.service.d/away.conf"
-    machine.write(drop_in, "[Service]\nRestart=no\n")
-    try:
-        machine.run("sh", "-ec", "systemctl daemon-reload; systemctl kill -s KILL electd-switch", check=True)
-        eventually("electd-switch is gone", lambda: not machine.is_active("electd-switch"), within=15)
-        yield
-    finally:
-        machine.run("sh", "-ec", f"rm {drop_in}; systemctl daemon-reload; systemctl start electd-switch", check=True)
+def kill_switch(machine):
+    """Kills electd-switch, which stays away until it is started by hand."""
+    machine.write(f"{UNITS}/electd-switch.service.d/away.conf", "[Service]\nRestart=no\n")
+    machine.run("sh", "-ec", "systemctl daemon-reload; systemctl kill -s KILL electd-switch", check=True)
+    eventually("electd-switch is gone", lambda: not machine.is_active("electd-switch"), within=15)
 
 
 @pytest.mark.case
@@ -64,9 +55,14 @@ def no_way_to_root():
         runs_on(leader, "app.service")
         runs_on(transferred(leader), "app.service")
         users = re.findall(r"AT_EUID: +(\d+)", leader.run("cat", "/run/loaded").stdout)
-        everywhere("rm -f /run/loaded")
         assert users == ["1", "1"], f"programs ran as the users {users}"
-    # systemd would follow a link of the user electd to set these.
+
+
+@pytest.mark.case
+@pytest.mark.ci
+def socket_owner_is_not_set_by_systemd():
+    """the socket gets its owner without systemd, which would follow a link of the user electd as root"""
+    leader = fleet.ready()
     assert not any(leader.show("electd.socket", "SocketUser", "SocketGroup").values()), "systemd sets the owner"
     prints(leader, "stat -c %U:%G:%a /run/electd/electd.sock", "electd:electd:660")
 
@@ -88,18 +84,18 @@ def failed_start_is_repeated():
 def restart_behind_the_gate():
     """systemd restarts no service behind a closed gate, and the service starts when the gate opens again"""
     unit = ticks.unit("again", WANTED, service="Restart=always\nRestartSec=1ms\n")
-    with installed({"again.service": unit}) as leader, contextlib.ExitStack() as stack:
+    with installed({"again.service": unit}) as leader:
         wait_until_ticking(leader, "again")
         prints(leader, "cat /run/electd-switch/units", "again")
         # A leader with a closed gate hands over if electd-switch is away for four seconds.
         leader.run("electctl", "pause", "--for", "5min", check=True)
-        stack.callback(leader.run, "electctl", "resume")
-        with without_switch(leader):
-            script = "rm /run/electd-switch/permitted; systemctl kill -s KILL again"
-            leader.run("sh", "-ec", script, check=True)
-            prints(leader, "systemctl show -p NRestarts again", "=1")
-            time.sleep(0.5)
-            assert leader.show("again", "MainPID") == {"MainPID": "0"}, "the service has started again"
+        kill_switch(leader)
+        script = "rm /run/electd-switch/permitted; systemctl kill -s KILL again"
+        leader.run("sh", "-ec", script, check=True)
+        prints(leader, "systemctl show -p NRestarts again", "=1")
+        time.sleep(0.5)
+        assert leader.show("again", "MainPID") == {"MainPID": "0"}, "the service has started again"
+        leader.run("systemctl", "start", "electd-switch", check=True)
         wait_until_ticking(leader, "again")
 
 
@@ -115,13 +111,11 @@ def guard_waits_for_systemd():
     with installed(files) as leader:
         leader.run("systemctl", "restart", "electd-guard", check=True)
         prints(leader, "cat /run/electd-switch/units", "talk.socket")
-        with without_switch(leader):
-            os.kill(leader.pid(), signal.SIGSTOP)
-            try:
-                runs_on(cut_off(leader), "talk.socket", fleet.others(leader))
-            finally:
-                os.kill(leader.pid(), signal.SIGCONT)
-            eventually("the socket is closed", lambda: not leader.is_active("talk.socket"), within=15)
+        kill_switch(leader)
+        os.kill(leader.pid(), signal.SIGSTOP)
+        runs_on(cut_off(leader), "talk.socket", fleet.others(leader))
+        os.kill(leader.pid(), signal.SIGCONT)
+        eventually("the socket is closed", lambda: not leader.is_active("talk.socket"), within=15)
 
 
 @pytest.mark.case
@@ -130,12 +124,12 @@ def restarted_promotion_is_killed():
     start = f"ExecStart=/bin/sh -c '[ ! -e /run/slow ] || STOP=60 exec {TICKS} promoting'"
     with installed({"promote.service": f"{ONESHOT}{start}\nExecStop=/bin/true\n{INSTALL}"}) as leader:
         prints(leader, "cat /run/electd-switch/undo/*", "finished")
-        with without_switch(leader):
-            leader.run("sh", "-ec", "touch /run/slow; systemctl --no-block restart promote", check=True)
-            wait_until_ticking(leader, "promoting")
-            leader.run("rm", "/run/slow")
-            cut_off(leader)
-            assert leader.run("pgrep", "-f", "[t]icks.promoting").returncode == 1, "the promotion outlasts the lease"
+        kill_switch(leader)
+        leader.run("sh", "-ec", "touch /run/slow; systemctl --no-block restart promote", check=True)
+        wait_until_ticking(leader, "promoting")
+        leader.run("rm", "/run/slow")
+        cut_off(leader)
+        assert leader.run("pgrep", "-f", "[t]icks.promoting").returncode == 1, "the promotion outlasts the lease"
 
 
 @pytest.mark.case
@@ -154,11 +148,22 @@ def hidden_subgroup():
 
 
 @pytest.mark.case
-def upheld_and_bound():
-    """a unit that the target upholds follows the leader; the doctor names a bound unit, a socket and an idle fence"""
+def upheld_unit_follows_the_leader():
+    """a unit that the target upholds follows the leader"""
     files = {
         "electd-leader.target.d/more.conf": "[Unit]\nUpholds=upheld.service\n",
         "upheld.service": ticks.unit("upheld"),
+        "work.service": ticks.unit("work", WANTED),
+    }
+    with installed(files) as leader:
+        wait_until_ticking(leader, "upheld", "work")
+        wait_until_ticking(transferred(leader), "upheld", "work")
+
+
+@pytest.mark.case
+def doctor_names_risky_units():
+    """the doctor names a bound unit, a socket and an idle fence, none of which keeps the job from moving"""
+    files = {
         "bound.service": "[Service]\nExecStart=sleep 999\n",
         "work.service": ticks.unit("work", WANTED, more="BindsTo=bound.service\nAfter=bound.service"),
         "work.socket": "[Socket]\nListenStream=127.0.0.1:7001\n[Install]\nWantedBy=sockets.target\n",
@@ -167,11 +172,11 @@ def upheld_and_bound():
     # systemd refuses to start a socket whose service runs.
     files["work.socket"] = f"[Unit]\nConditionPathExists=/absent\n{files['work.socket']}"
     with installed(files, switch="Fence=db.service") as leader:
-        wait_until_ticking(leader, "upheld", "work")
+        wait_until_ticking(leader, "work")
         doctor_says(leader, "unit-outside: work.service needs bound.service")
         doctor_says(leader, "unit-trigger: work.socket")
         doctor_says(leader, "unit-bad-fence: Fence= never kills db.service")
-        wait_until_ticking(transferred(leader), "upheld", "work")
+        wait_until_ticking(transferred(leader), "work")
 
 
 @pytest.mark.case
@@ -198,6 +203,10 @@ def instances_share_a_gate():
         transferred(leader)
         leader.run("systemctl", "start", "task@9", check=True)
         assert "Finished task@9" not in leader.journal("-u", "task@9"), "an instance has run on a follower"
+    everywhere(f"""
+        systemctl disable --now srv-data.mount
+        rm {UNITS}/srv-data.mount {UNITS}/task@.service
+        systemctl daemon-reload""")
     eventually("the gate is gone", lambda: not list((leader.root / UNITS[1:]).glob("*/zz-electd.conf")), within=15)
 
 
@@ -215,7 +224,7 @@ def special_instance_is_free():
         leader.run("systemctl", "start", "task@0", check=True)
         prints(leader, "systemctl show -P DropInPaths task@0", "zz-electd.conf")
         transferred(leader)
-        everywhere("systemctl restart task@local; systemctl is-active task@local; systemctl stop task@local")
+        everywhere("systemctl restart task@local; systemctl is-active task@local")
 
 
 @pytest.mark.case
@@ -231,7 +240,7 @@ def data_on_a_mount():
     for machine in fleet.machines:
         helper = '#!/bin/sh\nsleep 1; [ ! -e /run/absent ] && exec mount -t tmpfs tmpfs "$2"\n'
         machine.write("/usr/sbin/mount.slow", helper, mode=0o755)
-    everywhere("rm -rf /srv/data; mkdir /srv/data")
+    everywhere("mkdir /srv/data")
     with installed(files) as leader:
         wait_until_ticking(leader, "db")
         assert "unit-mount-order: job.service can" in findings(leader), findings(leader)
@@ -245,7 +254,6 @@ def data_on_a_mount():
         leader.write(f"{UNITS}/{order}", "")
         leader.run("systemctl", "daemon-reload", check=True)
         doctor_says(leader, "unit-mount-order: db.service, job.service can start without srv-data.mount")
-        heir.run("systemctl", "stop", "srv-data.mount", check=True)
 
 
 @pytest.mark.case
@@ -284,7 +292,6 @@ def isolated():
             assert not leader.is_active("network-online.target"), "later units would not wait for the network"
             leader.run("systemctl", "isolate", "multi-user.target", check=True)
             leader = fleet.agreed()
-        leader.run("systemctl", "stop", address, check=True)
 
 
 @pytest.mark.case
@@ -294,17 +301,13 @@ def reboot_without_switch():
     with installed(files) as leader:
         # Even a guard that is stopped would wait for the end of a short lease.
         leader.run("electctl", "set", "lease=6s", check=True)
-        try:
-            wait_until_ticking(leader, "slow")
-            # A shutdown stops each unit that requires a mount.
-            leader.run("systemd-mount", "-t", "tmpfs", "tmpfs", "/var/tmp", check=True)
-            script = "systemctl mask --runtime electd electd-switch; systemctl kill -s KILL electd-switch electd"
-            leader.run("sh", "-c", script)
-            leader.reboot()
-            wait_until_ticking(fleet.agreed(), "slow")
-        finally:
-            everywhere("systemctl kill -s KILL slow || true")
-            fleet.agreed().run("electctl", "set", f"lease={fleet.lease}", check=True)
+        wait_until_ticking(leader, "slow")
+        # A shutdown stops each unit that requires a mount.
+        leader.run("systemd-mount", "-t", "tmpfs", "tmpfs", "/var/tmp", check=True)
+        script = "systemctl mask --runtime electd electd-switch; systemctl kill -s KILL electd-switch electd"
+        leader.run("sh", "-c", script)
+        leader.reboot()
+        wait_until_ticking(fleet.agreed(), "slow")
 
 
 @pytest.mark.case
@@ -322,7 +325,6 @@ def interface_in_a_drop_in():
         heir = transferred(leader)
         there_alone(heir, address="10.98.0.100")
         assert not status(heir).get("unready"), f"{status(heir)}"
-        heir.run("systemctl", "stop", unit, check=True)
 
 
 @pytest.mark.case
@@ -339,6 +341,7 @@ def guard_of_a_second_cluster():
 
 
 @pytest.mark.case
+@pytest.mark.machines("bare")
 def upgrade_removes_the_commands():
     """an upgrade takes the commands of 0.2.0 out of all gates, stops nothing, and keeps a promotion fenced"""
     files = {
@@ -353,7 +356,8 @@ def upgrade_removes_the_commands():
     def processes():
         return leader.run("systemctl", "show", "-P", "InvocationID", "promote", "user", "job", "store").stdout
 
-    with earlier_release("176cabd3"), installed(files, switch="Fence=store.service") as leader:
+    install_release("176cabd3")
+    with installed(files, switch="Fence=store.service") as leader:
         process = wait_until_promoted(leader)
         runs_on(leader, "user.service")
         prints(leader, f"cat {UNITS}/user.service.d/zz-electd.conf", "ExecCondition=+")

@@ -16,8 +16,6 @@ from harness.systemd.daemon import KEY, follower, moved, says
 from harness.systemd.fleet import fleet, status
 from harness.waiting import eventually
 
-pytestmark = pytest.mark.order(110)
-
 CONFIGURATION = "/etc/electd/electd.conf"
 
 

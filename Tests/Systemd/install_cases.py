@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The tar file and the RPM package are installed, upgraded and removed, also before and after the Debian package."""
 
-import contextlib
 import re
 import shutil
 
@@ -9,10 +8,10 @@ import pytest
 
 from harness.paths import ROOT
 from harness.systemd.fleet import DIST, fleet, package, status
-from harness.systemd.setting_up import UNITS, become, follow_readme, fresh_hosts, job_began_once, serves
+from harness.systemd.setting_up import become, follow_readme, fresh_hosts, job_began_once, readme_hosts, serves
 from harness.waiting import eventually
 
-pytestmark = pytest.mark.order(60)
+pytestmark = pytest.mark.machines("installed")
 
 HTTP_STAND_IN = "#!/bin/sh\nsystemd-notify --ready\nexec sleep 1d\n"
 NEEDRESTART = "/etc/needrestart/conf.d/electd.conf"
@@ -47,61 +46,59 @@ def add_http(machine):
 
 def whole_life(file, install, upgrade, remove):
     """Follows README.md, upgrades all hosts, removes electd from the leader, and installs it with masked helpers."""
-    with fresh_hosts(file, install) as (db1, db2, db3):
-        try:
-            follow_readme()
-            for machine in (db2, db3, db1):
-                daemon = machine.show("electd.service", "MainPID")
-                does(machine, upgrade)
-                assert machine.show("electd.service", "MainPID") != daemon, "the old daemon still runs"
-                serves([db1])
-            job_began_once(db1)
-            exception = db1.file(NEEDRESTART)
-            assert exception.read_text() == (ROOT / "Packaging/needrestart.conf").read_text()
+    db1, db2, db3 = fresh_hosts(file, install)
+    follow_readme()
+    for machine in (db2, db3, db1):
+        daemon = machine.show("electd.service", "MainPID")
+        does(machine, upgrade)
+        assert machine.show("electd.service", "MainPID") != daemon, "the old daemon still runs"
+        serves([db1])
+    job_began_once(db1)
+    exception = db1.file(NEEDRESTART)
+    assert exception.read_text() == (ROOT / "Packaging/needrestart.conf").read_text()
 
-            does(db1, remove)
-            serves([db2, db3])
-            left = does(db1, "find /usr /etc/systemd/system/multi-user.target.wants -name '*elect[cd]*'").stdout
-            assert not left, f"these files are left: {left}"
-            assert not exception.exists()
-            running = does(db1, "systemctl list-units --state=running,listening --no-legend 'electd*'").stdout
-            assert not running, f"these units still run: {running}"
-            db1.run("systemctl", "start", "one-job")
-            assert not db1.is_active("one-job"), "the job has lost its gate"
+    does(db1, remove)
+    serves([db2, db3])
+    left = does(db1, "find /usr /etc/systemd/system/multi-user.target.wants -name '*elect[cd]*'").stdout
+    assert not left, f"these files are left: {left}"
+    assert not exception.exists()
+    running = does(db1, "systemctl list-units --state=running,listening --no-legend 'electd*'").stdout
+    assert not running, f"these units still run: {running}"
+    db1.run("systemctl", "start", "one-job")
+    assert not db1.is_active("one-job"), "the job has lost its gate"
 
-            does(db1, "systemctl mask electd-switch electd-guard")
-            does(db1, f"{install}; systemctl is-enabled electd; systemctl start electd")
-            eventually("db1 is a member again", lambda: status(db1).get("role") == "follower")
-            if file.suffix == ".rpm":
-                add_http(db1)
-            does(db1, f"{upgrade}; {remove}")
-            assert not does(db1, "find /etc/systemd/system/multi-user.target.wants -name 'electd*'").stdout
-        finally:
-            does(db1, "systemctl unmask electd-switch electd-guard")
-            # Only the Debian package has a script that deletes the state.
-            purge = (ROOT / "Packaging/debian/electd.postrm").read_text()
-            for machine in fleet.machines:
-                machine.run("systemctl", "disable", "--now", *UNITS)
-                machine.run("sh", "-c", f"cd /root; {remove}")
-                machine.run("sh", "-s", "purge", given=purge)
+    does(db1, "systemctl mask electd-switch electd-guard")
+    does(db1, f"{install}; systemctl is-enabled electd; systemctl start electd")
+    eventually("db1 is a member again", lambda: status(db1).get("role") == "follower")
+    if file.suffix == ".rpm":
+        add_http(db1)
+    does(db1, f"{upgrade}; {remove}")
+    assert not does(db1, "find /etc/systemd/system/multi-user.target.wants -name 'electd*'").stdout
 
 
 @pytest.mark.case
 @pytest.mark.ci
+@pytest.mark.machines("bare")
 def installed_from_the_tar_file():
     """three hosts from the tar file follow README; an upgrade keeps the job, a removal keeps gates and state"""
     install = re.search(r"`\+(tar xf .*?)\+`", (ROOT / "man/electd-operations.7.adoc").read_text())[1]
     remove = "electd-*/install.sh --uninstall"
     whole_life(newest("electd-*.tar.gz", "tar"), install, install, remove)
 
+
+@pytest.mark.case
+@pytest.mark.ci
+def install_sh_spares_the_package():
+    """the script of the tar file refuses to overwrite an installed package"""
     machine = fleet.machines[0]
-    fleet.install(machine)
-    done = machine.run("sh", "-c", f"cd /root; {install}")
+    copy_files(machine, "tar")
+    done = machine.run("sh", "-c", f"cd /root; {KINDS['tar'][1]}")
     assert "use the package manager" in done.stderr, f"the script overwrites a package: {done}"
 
 
 @pytest.mark.case
 @pytest.mark.ci
+@pytest.mark.machines("bare")
 def installed_from_the_rpm():
     """three hosts from the RPM package follow README; an upgrade keeps the job, a removal keeps gates and state"""
     # The machines have Debian, so the database of rpm knows none of their libraries. Fedora demands signatures.
@@ -112,19 +109,10 @@ def installed_from_the_rpm():
     whole_life(newest("electd-[0-9]*.rpm", "rpm"), install, upgrade, "rpm --erase electd")
 
 
-@contextlib.contextmanager
-def also_installable(machine, *kinds):
-    """Copies the files of these kinds to a machine, and at the end removes what they have installed."""
+def copy_files(machine, *kinds):
+    """Copies the files of these kinds to a machine, for `install_from`."""
     for kind in kinds:
         shutil.copy(newest(KINDS[kind][0], kind), machine.root / "root")
-    try:
-        yield
-    finally:
-        machine.plug_in()
-        for kind in kinds:
-            machine.run("sh", "-c", f"cd /root; {KINDS[kind][2]}")
-        # The purge of `fresh_hosts` then deletes the state.
-        fleet.install(machine)
 
 
 def install_from(machine, kind):
@@ -166,56 +154,61 @@ def purge_spares_a_later_installation(kind):
     everything = """
         find /etc/electd /etc/systemd/system /var/lib/electd/identity /run/electd/lease /run/electd-switch/pid
         grep ^electd /etc/passwd /etc/group; systemctl show -P MainPID electd electd-switch electd-guard one-job"""
-    with fresh_hosts() as (db1, _, _), also_installable(db1, kind):
-        follow_readme()
-        replace_package(db1, kind)
-        before = does(db1, everything).stdout
-        assert "so they stay" in does(db1, "apt-get purge --yes '~c'").stdout
-        assert does(db1, everything).stdout == before
-        check_complete(db1)
-        check_failover_and_return(db1)
+    db1, _, _ = readme_hosts()
+    copy_files(db1, kind)
+    follow_readme()
+    replace_package(db1, kind)
+    before = does(db1, everything).stdout
+    assert "so they stay" in does(db1, "apt-get purge --yes '~c'").stdout
+    assert does(db1, everything).stdout == before
+    check_complete(db1)
+    check_failover_and_return(db1)
 
 
 @pytest.mark.case
+@pytest.mark.machines("bare")
 def old_purge_is_disarmed():
     """after the steps of UPGRADING.md, not even the purge of release 0.9.1 harms a later installation"""
     steps = re.search(r"`(rm /var/lib/dpkg/.*?)`", (ROOT / "UPGRADING.md").read_text())[1]
     old = package("electd", DIST / "old/01b08813", "old-release")
-    with fresh_hosts(old) as (db1, _, _), also_installable(db1, "tar"):
-        follow_readme(any_release=True)
-        replace_package(db1, "tar")
-        does(db1, steps)
-        install_from(db1, "tar")
-        check_complete(db1)
-        check_failover_and_return(db1)
+    db1, _, _ = fresh_hosts(old)
+    copy_files(db1, "tar")
+    follow_readme(any_release=True)
+    replace_package(db1, "tar")
+    does(db1, steps)
+    install_from(db1, "tar")
+    check_complete(db1)
+    check_failover_and_return(db1)
 
 
 @pytest.mark.case
 def package_returns_after_install_sh():
     """a removed package is complete again if install.sh has installed and uninstalled electd in the meantime"""
-    with fresh_hosts() as (db1, _, _), also_installable(db1, "tar"):
-        does(db1, "electctl create prod-db; apt-get remove --yes electd")
-        install_from(db1, "tar")
-        remove_from(db1, "tar")
-        fleet.install(db1)
-        check_complete(db1)
-        does(db1, "electctl wait-leader --timeout 1min")
+    db1, _, _ = readme_hosts()
+    copy_files(db1, "tar")
+    does(db1, "electctl create prod-db; apt-get remove --yes electd")
+    install_from(db1, "tar")
+    remove_from(db1, "tar")
+    fleet.install(db1)
+    check_complete(db1)
+    does(db1, "electctl wait-leader --timeout 1min")
 
 
 @pytest.mark.case
 @pytest.mark.parametrize("kind", ["deb", "rpm"])
 def package_replaces_install_sh(kind):
     """install.sh leaves a package alone that has replaced its files, and works again when that package is gone"""
-    with fresh_hosts() as (db1, _, _), also_installable(db1, kind, "tar"):
-        remove_from(db1, "deb")
-        for last_step in (install_from, remove_from):
-            install_from(db1, "tar")
-            install_from(db1, kind)
-            refusal = db1.run("sh", "-c", f"cd /root; {KINDS['tar'][2]}")
-            assert "use the package manager" in refusal.stderr, refusal
+    db1, _, _ = readme_hosts()
+    copy_files(db1, kind, "tar")
+    remove_from(db1, "deb")
+    for last_step in (install_from, remove_from):
+        install_from(db1, "tar")
+        install_from(db1, kind)
+        refusal = db1.run("sh", "-c", f"cd /root; {KINDS['tar'][2]}")
+        assert "use the package manager" in refusal.stderr, refusal
+        check_complete(db1)
+        remove_from(db1, kind)
+        last_step(db1, "tar")
+        if last_step is install_from:
             check_complete(db1)
-            remove_from(db1, kind)
-            last_step(db1, "tar")
-            if last_step is install_from:
-                check_complete(db1)
-        assert not does(db1, "find /usr -name '*elect[cd]*'").stdout
+    assert not does(db1, "find /usr -name '*elect[cd]*'").stdout

@@ -12,10 +12,8 @@ import pytest
 from harness.lease_page import boottime
 from harness.systemd import ticks
 from harness.systemd.fleet import fleet, page
-from harness.systemd.jobs import UNIT, WANTED, handing_over, hold_limit, job, runs_on
+from harness.systemd.jobs import UNIT, WANTED, handing_over, job, runs_on, set_hold_limit
 from harness.waiting import eventually
-
-pytestmark = pytest.mark.order(140)
 
 
 # The job runs only on the leader.
@@ -122,7 +120,8 @@ def slow_helpers():
 @pytest.mark.case
 def called_off():
     """a transfer that would wait longer than HoldLimit= is refused and names the unit, and the job runs again"""
-    with hold_limit("2s"), job(stop=5) as leader:
+    set_hold_limit("2s")
+    with job(stop=5) as leader:
         epoch = page(leader).epoch
         done = leader.run("electctl", "transfer")
         assert done.returncode == 5, f"electctl transfer exits with {done.returncode}"
@@ -134,7 +133,8 @@ def called_off():
 @pytest.mark.case
 def killed_at_the_limit():
     """`systemctl stop electd` kills a job that does not stop within HoldLimit=, and then another host leads"""
-    with hold_limit("2s"), job(stop=60, service="TimeoutStopSec=infinity\n") as leader:
+    set_hold_limit("2s")
+    with job(stop=60, service="TimeoutStopSec=infinity\n") as leader:
         epoch = page(leader).epoch
         leader.run("systemctl", "stop", "electd.service", check=True)
         runs_on(fleet.agreed(fleet.others(leader), above=epoch))
@@ -211,20 +211,20 @@ def bus_hangs():
 
 @pytest.mark.case
 @pytest.mark.ci
-def all_hang():
+@pytest.mark.parametrize("units", [["electd"], ["electd-switch"], ["electd", "electd-switch"]], ids="+".join)
+def all_hang(units):
     """the guard ends the job within the lease if electd, electd-switch or both hang"""
-    for units in (["electd"], ["electd-switch"], ["electd", "electd-switch"]):
-        with job(stop=60) as leader:
-            epoch = page(leader).epoch
-            leader.pull_out()
+    with job(stop=60) as leader:
+        epoch = page(leader).epoch
+        leader.pull_out()
+        for unit in units:
+            leader.run("systemctl", "kill", "-s", "STOP", unit, check=True)
+        try:
+            runs_on(fleet.agreed(fleet.others(leader), above=epoch))
+        finally:
+            leader.plug_in()
             for unit in units:
-                leader.run("systemctl", "kill", "-s", "STOP", unit, check=True)
-            try:
-                runs_on(fleet.agreed(fleet.others(leader), above=epoch))
-            finally:
-                leader.plug_in()
-                for unit in units:
-                    leader.run("systemctl", "kill", "-s", "CONT", unit)
+                leader.run("systemctl", "kill", "-s", "CONT", unit)
 
 
 @pytest.mark.case
@@ -242,15 +242,15 @@ def guard_hangs():
 
 
 @pytest.mark.case
-def disabled_while_it_runs():
+@pytest.mark.parametrize("words", [["systemctl", "disable", "ticking"], ["rm", UNIT]], ids=["disabled", "removed"])
+def disabled_while_it_runs(words):
     """a running job ends before a hand-over even if its unit was disabled or its file was removed"""
-    for words in (["systemctl", "disable", "ticking"], ["rm", UNIT]):
-        with job(stop=2) as leader:
-            leader.run(*words, check=True)
-            leader.run("systemctl", "daemon-reload", check=True)
-            heir = fleet.others(leader)[0]
-            fleet.transfer(heir)
-            runs_on(heir)
+    with job(stop=2) as leader:
+        leader.run(*words, check=True)
+        leader.run("systemctl", "daemon-reload", check=True)
+        heir = fleet.others(leader)[0]
+        fleet.transfer(heir)
+        runs_on(heir)
 
 
 @pytest.mark.case

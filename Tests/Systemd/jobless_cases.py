@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Hosts without leader or follower units, on which electd-switch sleeps or is turned off."""
 
-import contextlib
 import json
 import re
 import time
@@ -25,27 +24,16 @@ from harness.systemd.units import (
 )
 from harness.waiting import eventually
 
-pytestmark = pytest.mark.order(105)
-
 HELPERS = "electd-switch electd-guard"
 FOLLOWER_UNIT = "[Service]\nExecStart=sleep infinity\n[Install]\nWantedBy=electd-follower.target\n"
 
 
-@contextlib.contextmanager
-def without_units():
-    """Yields the leader and a follower. The lease is long, because electd-switch also wakes before its end."""
+def disable_job():
+    """Returns the leader and a follower. The lease is long, because electd-switch also wakes before its end."""
     leader = fleet.ready()
-    try:
-        leader.run("electctl", "set", "lease=4s", check=True)
-        everywhere("systemctl disable --now job.service")
-        yield leader, fleet.others(leader)[0]
-    finally:
-        everywhere("systemctl enable job.service")
-        fleet.ready().run("electctl", "set", f"lease={fleet.lease}", check=True)
-
-
-def start_helpers(machines=None):
-    everywhere(example("electd.8", "systemctl unmask"), machines)
+    leader.run("electctl", "set", "lease=4s", check=True)
+    everywhere("systemctl disable --now job.service")
+    return leader, fleet.others(leader)[0]
 
 
 def kill_for_good(machine, services):
@@ -90,31 +78,25 @@ def target_is_up_on(leader):
 @pytest.mark.ci
 def switch_sleeps_without_units():
     """electd-switch sleeps without units, but feeds its watchdog, and starts the first unit of either target"""
-    with without_units() as (leader, follower):
-        processes = [switch_process(machine) for machine in fleet.machines]
-        for machine in (leader, follower):
-            eventually(f"electd-switch sleeps on {machine.name}", lambda machine=machine: sleeps(machine))
-        everywhere("systemctl enable job.service", [leader])
-        fleet.job_runs_on(leader)
-        follower.write("/etc/systemd/system/standby.service", FOLLOWER_UNIT)
-        try:
-            everywhere("systemctl enable standby", [follower])
-            eventually("the follower unit runs", lambda: follower.is_active("standby"))
-        finally:
-            everywhere("systemctl disable --now standby; rm /etc/systemd/system/standby.service", [follower])
-        assert [switch_process(machine) for machine in fleet.machines] == processes, "a watchdog has expired"
+    leader, follower = disable_job()
+    processes = [switch_process(machine) for machine in fleet.machines]
+    for machine in (leader, follower):
+        eventually(f"electd-switch sleeps on {machine.name}", lambda machine=machine: sleeps(machine))
+    everywhere("systemctl enable job.service", [leader])
+    fleet.job_runs_on(leader)
+    follower.write("/etc/systemd/system/standby.service", FOLLOWER_UNIT)
+    everywhere("systemctl enable standby", [follower])
+    eventually("the follower unit runs", lambda: follower.is_active("standby"))
+    assert [switch_process(machine) for machine in fleet.machines] == processes, "a watchdog has expired"
 
 
 @pytest.mark.case
 def empty_target_follows_the_leader():
     """without units, the leader target still moves at a hand-over and at a failover"""
-    with without_units() as (leader, follower):
-        fleet.transfer(follower)
-        target_is_up_on(follower)
-        try:
-            target_is_up_on(cut_off(follower))
-        finally:
-            follower.plug_in()
+    leader, follower = disable_job()
+    fleet.transfer(follower)
+    target_is_up_on(follower)
+    target_is_up_on(cut_off(follower))
 
 
 @pytest.mark.case
@@ -122,12 +104,12 @@ def three_steps_reboot_a_host():
     """the short procedure of electd-operations(7) reboots the leader, after which the next host may stop"""
     section = read("electd-operations.7").split("=== Patch and reboot a host\n")[1].split("\n=")[0]
     check, wait = re.findall(r"(?m)^\. Run `(.*?)`", section)
-    with without_units() as (leader, follower):
-        everywhere(check, [leader])
-        leader.reboot()
-        everywhere(wait, [leader])
-        assert fleet.agreed() is not leader
-        everywhere("electctl ok-to-stop", [follower])
+    leader, follower = disable_job()
+    everywhere(check, [leader])
+    leader.reboot()
+    everywhere(wait, [leader])
+    assert fleet.agreed() is not leader
+    everywhere("electctl ok-to-stop", [follower])
 
 
 @pytest.mark.case
@@ -135,45 +117,40 @@ def three_steps_reboot_a_host():
 @pytest.mark.example("electd.8", "systemctl unmask")
 def daemon_alone():
     """with the commands of electd(8) only the daemon runs, also after an upgrade, and units can be added later"""
-    with without_units() as (leader, follower):
-        try:
-            everywhere(example("electd.8", "systemctl stop electd-switch"))
-            # The daemon would miss electd-switch after four seconds.
-            time.sleep(5)
-            fleet.transfer(follower)
-            fleet.install(leader)
-            fleet.transfer(leader)
-            for machine in fleet.machines:
-                assert machine.run("pgrep", "electd-switch").returncode == 1, machine.name
-                assert machine.run("systemctl", "is-failed", *HELPERS.split()).stdout.split() == ["inactive"] * 2
-                doctor = machine.run("electctl", "doctor", "--json", check=True).stdout
-                words = [one["word"] for group in json.loads(doctor)["examinations"] for one in group["findings"]]
-                assert not [word for word in words if re.search("switch|guard|companion|gate", word)], doctor
-        finally:
-            start_helpers()
-        everywhere("systemctl enable job.service")
-        fleet.job_runs_on(fleet.agreed())
-        assert all(machine.is_active("electd-guard.service") for machine in fleet.machines)
+    leader, follower = disable_job()
+    everywhere(example("electd.8", "systemctl stop electd-switch"))
+    # The daemon would miss electd-switch after four seconds.
+    time.sleep(5)
+    fleet.transfer(follower)
+    fleet.install(leader)
+    fleet.transfer(leader)
+    for machine in fleet.machines:
+        assert machine.run("pgrep", "electd-switch").returncode == 1, machine.name
+        assert machine.run("systemctl", "is-failed", *HELPERS.split()).stdout.split() == ["inactive"] * 2
+        doctor = machine.run("electctl", "doctor", "--json", check=True).stdout
+        words = [one["word"] for group in json.loads(doctor)["examinations"] for one in group["findings"]]
+        assert not [word for word in words if re.search("switch|guard|companion|gate", word)], doctor
+    everywhere(example("electd.8", "systemctl unmask"))
+    everywhere("systemctl enable job.service")
+    fleet.job_runs_on(fleet.agreed())
+    assert all(machine.is_active("electd-guard.service") for machine in fleet.machines)
 
 
 @pytest.mark.case
 @pytest.mark.ci
 def masking_closes_the_gate():
     """if the watchdog ends the masked helpers, as in a slow `mask --now`, a job that is added later runs only once"""
-    with without_units() as (leader, follower):
-        try:
-            everywhere(f"systemctl mask {HELPERS}", [leader])
-            for helper in HELPERS.split():
-                prints(leader, f"systemctl is-active {helper}", "failed")
-            assert not gate_files(leader)
-            assert leader.show("electd-guard", "ExecMainStatus") == {"ExecMainStatus": "0"}
-            fleet.transfer(follower)
-            everywhere("systemctl enable --now job.service")
-            fleet.job_runs_on(follower)
-            follow_doctor(leader, "unit-companion")
-            assert all(map(leader.is_active, HELPERS.split()))
-        finally:
-            start_helpers([leader])
+    leader, follower = disable_job()
+    everywhere(f"systemctl mask {HELPERS}", [leader])
+    for helper in HELPERS.split():
+        prints(leader, f"systemctl is-active {helper}", "failed")
+    assert not gate_files(leader)
+    assert leader.show("electd-guard", "ExecMainStatus") == {"ExecMainStatus": "0"}
+    fleet.transfer(follower)
+    everywhere("systemctl enable --now job.service")
+    fleet.job_runs_on(follower)
+    follow_doctor(leader, "unit-companion")
+    assert all(map(leader.is_active, HELPERS.split()))
 
 
 @pytest.mark.case
@@ -183,14 +160,9 @@ def ending_the_helpers_ends_the_job(verb):
     with installed({"work.service": ticks.unit("work", WANTED)}) as leader:
         wait_until_ticking(leader, "work")
         epoch = page(leader).epoch
-        try:
-            everywhere(f"systemctl {verb} {HELPERS}", [leader])
-            eventually("the gate is closed", lambda: not gate_files(leader))
-            wait_until_ticking(fleet.agreed(above=epoch), "work")
-        finally:
-            everywhere(f"systemctl unmask --runtime {HELPERS}", [leader])
-            start_helpers([leader])
-            everywhere("systemctl enable electd-switch", [leader])
+        everywhere(f"systemctl {verb} {HELPERS}", [leader])
+        eventually("the gate is closed", lambda: not gate_files(leader))
+        wait_until_ticking(fleet.agreed(above=epoch), "work")
 
 
 @pytest.mark.case
@@ -200,40 +172,31 @@ def guard_outlives_a_masked_switch(move):
     with installed({"work.service": ticks.unit("work", WANTED)}) as leader:
         wait_until_ticking(leader, "work")
         prints(leader, "cat /run/electd-switch/units", "work.service")
-        try:
-            kill_for_good(leader, "electd-switch")
-            wait_until_ticking(leader, "work")
-            wait_until_ticking(move(leader), "work")
-            assert "permitted" not in gate_files(leader)
-        finally:
-            start_helpers([leader])
+        kill_for_good(leader, "electd-switch")
+        wait_until_ticking(leader, "work")
+        wait_until_ticking(move(leader), "work")
+        assert "permitted" not in gate_files(leader)
 
 
 @pytest.mark.case
 @pytest.mark.ci
 def doctor_finds_an_open_gate():
     """killed helpers leave the gate open, which is a fault even without a job, and the doctor's remedy repairs it"""
-    with without_units() as (leader, follower):
-        try:
-            kill_for_good(leader, HELPERS)
-            doctor_says(leader, "unit-gate-open")
-            assert leader.run("electctl", "doctor").returncode == 1
-            follow_doctor(leader, "unit-gate-open")
-            fleet.transfer(follower)
-            assert not gate_files(leader)
-        finally:
-            start_helpers([leader])
+    leader, follower = disable_job()
+    kill_for_good(leader, HELPERS)
+    doctor_says(leader, "unit-gate-open")
+    assert leader.run("electctl", "doctor").returncode == 1
+    follow_doctor(leader, "unit-gate-open")
+    fleet.transfer(follower)
+    assert not gate_files(leader)
 
 
 @pytest.mark.case
 def doctor_finds_a_disabled_daemon():
     """a member that would be missing after a reboot gets a remark, whether its daemon runs or not"""
     machine = fleet.others(fleet.ready())[0]
-    try:
-        everywhere("systemctl disable electd", [machine])
-        assert re.search("remark: .* at the next boot", machine.run("electctl", "doctor", check=True).stdout)
-        everywhere("systemctl stop electd; systemctl mask electd", [machine])
-        follow_doctor(machine, "daemon-not-enabled")
-        assert "daemon-not-enabled" not in findings(machine)
-    finally:
-        everywhere("systemctl unmask electd; systemctl enable --now electd", [machine])
+    everywhere("systemctl disable electd", [machine])
+    assert re.search("remark: .* at the next boot", machine.run("electctl", "doctor", check=True).stdout)
+    everywhere("systemctl stop electd; systemctl mask electd", [machine])
+    follow_doctor(machine, "daemon-not-enabled")
+    assert "daemon-not-enabled" not in findings(machine)

@@ -7,8 +7,6 @@ from harness.systemd.daemon import KEY, follower, moved, says
 from harness.systemd.fleet import fleet, page, status
 from harness.waiting import eventually
 
-pytestmark = pytest.mark.order(120)
-
 
 @pytest.mark.case
 def key_is_only_a_credential():

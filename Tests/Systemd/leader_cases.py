@@ -11,8 +11,6 @@ from harness.systemd.daemon import led_since, said_at
 from harness.systemd.fleet import fleet, page, says_unreachable
 from harness.waiting import eventually
 
-pytestmark = pytest.mark.order(20)
-
 
 @pytest.mark.case
 def started_at_once():

@@ -10,7 +10,6 @@ import fcntl
 import itertools
 import json
 import pathlib
-import shutil
 import time
 from collections.abc import Callable, Iterator
 
@@ -22,8 +21,6 @@ from harness.systemd.fleet import DIST, fleet, package, page, status
 from harness.systemd.lab import Machine, command
 from harness.systemd.units import INSTALL, UNITS, cut_off, installed
 from harness.waiting import PATIENCE, eventually
-
-pytestmark = pytest.mark.order(162)
 
 ROWS = "/srv/rows"
 # It survives polite signals, and ends when the test unlocks the gate.
@@ -71,7 +68,6 @@ def locks(host: Machine) -> set[str]:
 def working(host: Machine, context: str, rows: list[str], path: str) -> Iterator[Callable[[], None]]:
     """Starts each row in a unit of that name, and yields a function that lets the work end."""
     with contextlib.ExitStack() as stack:
-        stack.callback(shutil.rmtree, host.file(ROWS))
         host.write(f"{ROWS}/work", WORK)
         for row in rows:
             work = WRAPPERS[row.split("-")[1]].format(f"perl {ROWS}/work {row}")
@@ -86,11 +82,9 @@ def working(host: Machine, context: str, rows: list[str], path: str) -> Iterator
             unit = f"[Service]\nExecStart=/bin/sh -c '{once}'\nRestart=always\n{INSTALL}"
             stack.enter_context(installed({f"{row}.service": unit for row in rows}))
         else:
-            stack.callback(host.run, "systemctl", "stop", *rows)
             for row in rows:
                 options = ["--collect", f"--unit={row}", "--property=KillMode=process"]
                 host.run("systemd-run", *options, "sh", f"{ROWS}/{row}", check=True)
-        stack.callback(gate.close)
         eventually("all work has begun", lambda: all(is_alive(host, row) for row in rows))
         yield gate.close
 
@@ -112,37 +106,32 @@ def check(context: str, event: str, rows: list[str], kept: set[str], within: flo
             held()
             time.sleep(0.02)
 
-    try:
-        with working(host, context, rows, path) as let_work_end:
-            eventually("the other host knows all locks", lambda: locks(other) == set(rows))
-            EVENTS[event](host)
-            host.run("sh", "-c", "; ".join(ENDINGS[row.split("-")[0]].format(row) for row in rows))
-            observe(2.5)
-            let_work_end()
-            eventually("all work has ended", lambda: not any(is_alive(host, row) for row in rows))
-            if context == "plain" and event != "nothing":
-                # Let electctl give up.
-                observe(5)
-            if event == "hang":
-                host.run("systemctl", "kill", "--signal=CONT", "electd.service")
-            host.plug_in()
-            host.run("systemctl", "start", "electd.service", check=True)
-            eventually("the holder knows a leader", lambda: (seen := page(host)) and seen.holds(seen.seen_at))
-            began = time.monotonic()
-            try:
-                eventually("the locks are free", lambda: held() <= kept, within=within)
-            except AssertionError as failure:
-                failure.add_note(host.run("sh", "-c", "head -v /run/electd/locks/*; ps -eo pid,unit,args").stdout)
-                raise
-            print(f"free after {time.monotonic() - began:.1f} s")
-            observe(2 if kept else 0)
-            for row in rows:
-                done = other.run("electctl", "lock", row, "--no-wait" if row in kept else "--timeout=30s", "true")
-                assert done.returncode == (3 if row in kept else 0), (row, done)
-    finally:
-        fleet.ready()
-        for row in locks(other):
-            other.run("electctl", "unlock", row, "--force", "--yes", check=True)
+    with working(host, context, rows, path) as let_work_end:
+        eventually("the other host knows all locks", lambda: locks(other) == set(rows))
+        EVENTS[event](host)
+        host.run("sh", "-c", "; ".join(ENDINGS[row.split("-")[0]].format(row) for row in rows))
+        observe(2.5)
+        let_work_end()
+        eventually("all work has ended", lambda: not any(is_alive(host, row) for row in rows))
+        if context == "plain" and event != "nothing":
+            # Let electctl give up.
+            observe(5)
+        if event == "hang":
+            host.run("systemctl", "kill", "--signal=CONT", "electd.service")
+        host.plug_in()
+        host.run("systemctl", "start", "electd.service", check=True)
+        eventually("the holder knows a leader", lambda: (seen := page(host)) and seen.holds(seen.seen_at))
+        began = time.monotonic()
+        try:
+            eventually("the locks are free", lambda: held() <= kept, within=within)
+        except AssertionError as failure:
+            failure.add_note(host.run("sh", "-c", "head -v /run/electd/locks/*; ps -eo pid,unit,args").stdout)
+            raise
+        print(f"free after {time.monotonic() - began:.1f} s")
+        observe(2 if kept else 0)
+        for row in rows:
+            done = other.run("electctl", "lock", row, "--no-wait" if row in kept else "--timeout=30s", "true")
+            assert done.returncode == (3 if row in kept else 0), (row, done)
 
 
 TABLE = ["-".join(pair) for pair in itertools.product(ENDINGS, WRAPPERS)]
@@ -169,14 +158,11 @@ def confined_unit_with_a_lock() -> None:
     unit += "User=nobody\nSupplementaryGroups=electd electd-admin\nProtectSystem=strict\nUMask=0077\n"
     unit += "ExecStart=electctl lock backup sh -c 'trap \"sleep 1; exit\" TERM; sleep infinity & wait'\n"
     host.write(f"{UNITS}/locked.service", unit)
-    try:
-        host.run("systemctl", "start", "locked", check=True)
-        eventually("the work begins", lambda: "sleep infinity\n" in host.run("systemctl", "status", "locked").stdout)
-        assert status(host)["locks"][0]["holder_gone"] is False
-        host.run("systemctl", "stop", "locked", "electd.service", check=True)
-        assert not locks(leader)
-    finally:
-        host.file(f"{UNITS}/locked.service").unlink()
+    host.run("systemctl", "start", "locked", check=True)
+    eventually("the work begins", lambda: "sleep infinity\n" in host.run("systemctl", "status", "locked").stdout)
+    assert status(host)["locks"][0]["holder_gone"] is False
+    host.run("systemctl", "stop", "locked", "electd.service", check=True)
+    assert not locks(leader)
 
 
 @pytest.mark.case
@@ -196,15 +182,12 @@ def lock_ends_with_its_work(context: str, event: str) -> None:
 @pytest.mark.parametrize("older", ["caller", "daemon"])
 def lock_with_the_last_release(older: str, context: str, event: str) -> None:
     """with a caller or a daemon of 0.6.0, an electctl that survives still waits until it has released its lock"""
-    fleet.ready()
-    with contextlib.ExitStack() as stack:
-        for host in fleet.machines:
-            command("dpkg-deb", "-x", package("electd", DIST / "old/3ecacd9c", "old-release"), host.root / "opt/old")
-            if older == "daemon":
-                drop_in = f"{UNITS}/electd.service.d/old.conf"
-                restart = "systemctl daemon-reload; systemctl restart electd; electctl wait-leader"
-                host.write(drop_in, "[Service]\nExecStart=\nExecStart=/opt/old/usr/sbin/electd\n")
-                stack.callback(host.run, "sh", "-ec", f"rm {drop_in}; {restart}", check=True)
-                host.run("sh", "-ec", restart, check=True)
-        path = "/opt/old/usr/bin" if older == "caller" else "/usr/bin"
-        check(context, event, TABLE, ended_by("kill", "parent"), path=path)
+    for host in fleet.machines:
+        command("dpkg-deb", "-x", package("electd", DIST / "old/3ecacd9c", "old-release"), host.root / "opt/old")
+        if older == "daemon":
+            drop_in = f"{UNITS}/electd.service.d/old.conf"
+            restart = "systemctl daemon-reload; systemctl restart electd; electctl wait-leader"
+            host.write(drop_in, "[Service]\nExecStart=\nExecStart=/opt/old/usr/sbin/electd\n")
+            host.run("sh", "-ec", restart, check=True)
+    path = "/opt/old/usr/bin" if older == "caller" else "/usr/bin"
+    check(context, event, TABLE, ended_by("kill", "parent"), path=path)

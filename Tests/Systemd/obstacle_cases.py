@@ -10,11 +10,9 @@ from harness.systemd import ticks
 from harness.systemd.fleet import everywhere, fleet, page
 from harness.systemd.jobs import WANTED
 from harness.systemd.outcomes import NEIGHBOURS
-from harness.systemd.readiness import afresh, all_ready, says
+from harness.systemd.readiness import all_ready, says
 from harness.systemd.units import INSTALL, ONESHOT, cut_off, installed, prints, wait_until_ticking
 from harness.waiting import eventually
-
-pytestmark = pytest.mark.order(178)
 
 SWITCH_OFF = """electctl set jobs=off
 until electctl job --json | grep -q '"state":"off"'; do sleep 1; done"""
@@ -24,11 +22,8 @@ APP = {"app.service": ticks.unit("app", WANTED)}
 def assert_transfer_avoids(host, leader):
     """Gives the host the highest priority, and checks that a hand-over still chooses the third one."""
     leader.run("electctl", "set", host.name, "priority=200", check=True)
-    try:
-        leader.run("electctl", "transfer", check=True)
-        wait_until_ticking(fleet.others(host, leader)[0], "app")
-    finally:
-        leader.run("electctl", "set", host.name, "priority=100")
+    leader.run("electctl", "transfer", check=True)
+    wait_until_ticking(fleet.others(host, leader)[0], "app")
 
 
 def ended_in_order(machine):
@@ -40,13 +35,9 @@ def follower_shuts_down():
     """a follower whose shutdown waits for an unrelated unit does not take over"""
     with installed(APP | {"slow.service": NEIGHBOURS["slow.service"]}) as leader:
         host = fleet.others(leader)[0]
-        try:
-            host.run("sh", "-ec", "systemctl start slow; systemctl --no-block poweroff", check=True)
-            says(host, "shutting down")
-            assert_transfer_avoids(host, leader)
-        finally:
-            host.cut()
-            host.boot()
+        host.run("sh", "-ec", "systemctl start slow; systemctl --no-block poweroff", check=True)
+        says(host, "shutting down")
+        assert_transfer_avoids(host, leader)
 
 
 @pytest.mark.case
@@ -60,14 +51,12 @@ def follower_still_boots():
     with installed(files) as leader:
         host = fleet.others(leader)[0]
         host.write("/etc/offline", "")
-        try:
-            host.cut()
-            host.boot(waits=False)
-            says(host, "the job waits for online.service")
-            fleet.agreed()
-            assert_transfer_avoids(host, leader)
-        finally:
-            (host.root / "etc/offline").unlink()
+        host.cut()
+        host.boot(waits=False)
+        says(host, "the job waits for online.service")
+        fleet.agreed()
+        assert_transfer_avoids(host, leader)
+        (host.root / "etc/offline").unlink()
         all_ready()
 
 
@@ -77,15 +66,11 @@ def old_unit_cannot_end():
     stop = "ExecStop=sh -c 'while [ -e /run/hang ]; do sleep 0.2; done'"
     with installed(APP | {"promote.service": f"{ONESHOT}ExecStart=true\n{stop}\n{INSTALL}"}) as old:
         prints(old, "cat /run/electd-switch/undo/*", "finished")
-        try:
-            old.run("touch", "/run/hang", check=True)
-            leader = cut_off(old)
-            old.plug_in()
-            says(old, "promote.service cannot be ended")
-            assert_transfer_avoids(old, leader)
-        finally:
-            old.run("rm", "/run/hang")
-    afresh()
+        old.run("touch", "/run/hang", check=True)
+        leader = cut_off(old)
+        old.plug_in()
+        says(old, "promote.service cannot be ended")
+        assert_transfer_avoids(old, leader)
 
 
 @pytest.mark.case
@@ -124,7 +109,6 @@ def reload_during_a_stop():
         wait_until_ticking(leader, "app")
         leader.run("sh", "-ec", "systemctl stop electd & sleep 2; systemctl daemon-reload; wait", check=True)
         assert ended_in_order(leader), "the job was killed"
-        everywhere("systemctl --no-block stop app; systemctl kill -s KILL app || :")
 
 
 @pytest.mark.case
@@ -143,14 +127,11 @@ def address_hides_no_missing_service():
     address = "electd-address@10.88.0.100-24"
     with installed(APP) as leader:
         host = fleet.others(leader)[0]
-        try:
-            everywhere(f"systemctl enable {address}")
-            host.run("systemctl", "disable", "app", "job", check=True)
-            for machine in fleet.machines:
-                prints(machine, f"electctl doctor | grep app.service | grep {host.name}", "is missing from the job")
-            assert_transfer_avoids(host, leader)
-        finally:
-            everywhere(f"systemctl disable --now {address}; systemctl enable job")
+        everywhere(f"systemctl enable {address}")
+        host.run("systemctl", "disable", "app", "job", check=True)
+        for machine in fleet.machines:
+            prints(machine, f"electctl doctor | grep app.service | grep {host.name}", "is missing from the job")
+        assert_transfer_avoids(host, leader)
 
 
 @pytest.mark.case
@@ -162,12 +143,9 @@ def group_hides_no_missing_service():
     }
     with installed(files) as leader:
         host = fleet.others(leader)[0]
-        try:
-            host.run("systemctl", "disable", "app", "job", check=True)
-            prints(leader, f"electctl doctor | grep app.service | grep {host.name}", "is missing from the job")
-            assert_transfer_avoids(host, leader)
-        finally:
-            host.run("systemctl", "enable", "job")
+        host.run("systemctl", "disable", "app", "job", check=True)
+        prints(leader, f"electctl doctor | grep app.service | grep {host.name}", "is missing from the job")
+        assert_transfer_avoids(host, leader)
 
 
 @pytest.mark.case
@@ -192,9 +170,6 @@ def detached_unit_on_a_follower():
     """doctor reports a fault if a unit has lost its gate on a follower, and runs there"""
     with installed(APP | {"packaged.service": "[Service]\nExecStart=sleep infinity\n"}) as leader:
         host = fleet.others(leader)[0]
-        try:
-            leader.run("systemctl", "add-wants", "electd-leader.target", "packaged", check=True)
-            prints(host, "systemctl start packaged; electctl doctor --json", "job-unit-on-follower")
-            assert host.run("electctl", "doctor").returncode != 0, "doctor finds no fault"
-        finally:
-            everywhere("systemctl disable packaged")
+        leader.run("systemctl", "add-wants", "electd-leader.target", "packaged", check=True)
+        prints(host, "systemctl start packaged; electctl doctor --json", "job-unit-on-follower")
+        assert host.run("electctl", "doctor").returncode != 0, "doctor finds no fault"

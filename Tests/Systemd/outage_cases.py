@@ -11,10 +11,10 @@ import pytest
 
 from harness.systemd.fleet import DIST, fleet, package, page, status
 from harness.systemd.network_watch import GET, Answers
-from harness.systemd.setting_up import become, follow_readme, fresh_hosts
+from harness.systemd.setting_up import become, follow_readme, readme_hosts
 from harness.waiting import eventually
 
-pytestmark = pytest.mark.order(45)
+pytestmark = pytest.mark.machines("installed")
 
 layouts = pytest.mark.parametrize("witness", [True, False], ids=["two servers and a witness", "three servers"])
 
@@ -36,19 +36,15 @@ while (my $client = $server->accept) {{
 @contextlib.contextmanager
 def web_service(witness):
     """Yields the hosts that have the job, of which the first one leads, and the answers that a client gets."""
-    with fresh_hosts() as machines:
-        follow_readme(witness=witness)
-        servers = machines[:2] if witness else machines
-        for machine in servers:
-            machine.write("/usr/local/bin/the-one-job", SERVER, mode=0o755)
-        servers[0].run("systemctl", "restart", "one-job", check=True)
-        try:
-            with Answers(fleet.client, "10.0.0.100", GET) as answers:
-                eventually("the client gets an answer", answers.times)
-                yield servers, answers
-        finally:
-            for machine in servers:
-                repair(machine)
+    machines = readme_hosts()
+    follow_readme(witness=witness)
+    servers = machines[:2] if witness else machines
+    for machine in servers:
+        machine.write("/usr/local/bin/the-one-job", SERVER, mode=0o755)
+    servers[0].run("systemctl", "restart", "one-job", check=True)
+    with Answers(fleet.client, "10.0.0.100", GET) as answers:
+        eventually("the client gets an answer", answers.times)
+        yield servers, answers
 
 
 def install_bad_release(*machines):

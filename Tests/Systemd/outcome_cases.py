@@ -9,8 +9,6 @@ import pytest
 
 from harness.systemd.outcomes import EVENTS, TYPES, check_outcome
 
-pytestmark = pytest.mark.order(175)
-
 RESTARTS = ("unset", "no", "on-failure", "always")
 DEPENDENCIES = ("Wants", "Requires", "Requisite", "BindsTo", "PartOf")
 

@@ -13,10 +13,8 @@ from harness.systemd import ticks
 from harness.systemd.fleet import DIST, fleet, next_release, package, page, says_unreachable
 from harness.systemd.jobs import UNIT, WANTED, runs_on
 from harness.systemd.lab import command
-from harness.systemd.releases import earlier_release, purge
+from harness.systemd.releases import install_release, purge
 from harness.waiting import eventually
-
-pytestmark = pytest.mark.order(200)
 
 
 def is_running(machine):
@@ -28,7 +26,7 @@ def is_running(machine):
 
 @pytest.mark.case
 @pytest.mark.ci
-@pytest.mark.order(0)
+@pytest.mark.machines("bare")
 def installed_unconfigured():
     """electd is inactive and not failed after `dpkg -i` without a configuration, and electctl exits with 69"""
     for machine in fleet.machines:
@@ -119,75 +117,78 @@ def http_service():
 
 @pytest.mark.case
 @pytest.mark.parametrize("commit", RELEASES)
+@pytest.mark.machines("bare")
 def upgraded_from(commit):
     """the job keeps running during an upgrade from an earlier release, and follows the leader after that"""
-    with earlier_release(commit) as leader:
-        for machine in fleet.machines:
-            machine.run("rm", "-rf", ticks.LOG)
-            machine.write(ticks.PROGRAM, ticks.SCRIPT)
-            machine.write(UNIT, ticks.unit("ticking", WANTED, more="PartOf=electd-leader.target"))
-            machine.run("systemctl", "enable", "ticking.service", check=True)
-        try:
-            # The first release does not start a new unit before the next change of the leader.
-            leader.run("systemctl", "start", "ticking.service", check=True)
+    leader = install_release(commit)
+    for machine in fleet.machines:
+        machine.run("rm", "-rf", ticks.LOG)
+        machine.write(ticks.PROGRAM, ticks.SCRIPT)
+        machine.write(UNIT, ticks.unit("ticking", WANTED, more="PartOf=electd-leader.target"))
+        machine.run("systemctl", "enable", "ticking.service", check=True)
+    try:
+        # The first release does not start a new unit before the next change of the leader.
+        leader.run("systemctl", "start", "ticking.service", check=True)
+        runs_on(leader)
+        epoch = page(leader).epoch
+        for machine in [*fleet.others(leader), leader]:
+            fleet.install(machine)
+            machine.run("electctl", "wait-ready", "--timeout", "30s", check=True)
+            assert fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed"
             runs_on(leader)
-            epoch = page(leader).epoch
-            for machine in [*fleet.others(leader), leader]:
-                fleet.install(machine)
-                machine.run("electctl", "wait-ready", "--timeout", "30s", check=True)
-                assert fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed"
-                runs_on(leader)
-            assert len(ticks.runs([leader])) == 1, "the job was stopped or started again"
-            for heir in (*fleet.others(leader), leader):
-                fleet.transfer(heir)
-                runs_on(heir)
-            ticks.never_at_once(fleet.machines)
-        finally:
-            for machine in fleet.machines:
-                machine.run("systemctl", "disable", "--now", "ticking")
-                machine.run("rm", "-f", UNIT)
-                machine.run("systemctl", "daemon-reload")
+        assert len(ticks.runs([leader])) == 1, "the job was stopped or started again"
+        for heir in (*fleet.others(leader), leader):
+            fleet.transfer(heir)
+            runs_on(heir)
+        ticks.never_at_once(fleet.machines)
+    finally:
+        for machine in fleet.machines:
+            machine.run("systemctl", "disable", "--now", "ticking")
+            machine.run("rm", "-f", UNIT)
+            machine.run("systemctl", "daemon-reload")
 
 
+@pytest.mark.machines("bare")
 def test_upgraded_and_downgraded_again():
     """the steps of UPGRADING.md lead back to the last release, whose units need no file of the newer one"""
     old = package("electd", DIST / "old" / RELEASES[-1], "old-release")
-    with earlier_release(RELEASES[-1]) as leader:
-        machines = [*fleet.others(leader), leader]
-        for machine in machines:
-            fleet.install(machine)
-            machine.run("electctl", "wait-ready", "--timeout", "30s", check=True)
-        for machine in machines:
-            machine.run("electctl", "ok-to-stop", "--wait", "--timeout", "1min", check=True)
-            machine.run("systemctl", "stop", "electd", "electd-online.target", check=True)
-            machine.run("/usr/lib/electd/services.sh", "downgrading", check=True)
-            fleet.install(machine, old)
-            machine.run("systemctl", "start", "electd", check=True)
-            machine.run("electctl", "wait-ready", "--timeout", "30s", check=True)
-        eventually("all are online", lambda: all(one.is_active("electd-online.target") for one in machines))
-        successor = fleet.others(fleet.agreed())[0]
-        fleet.transfer(successor)
-        fleet.job_runs_on(successor)
+    leader = install_release(RELEASES[-1])
+    machines = [*fleet.others(leader), leader]
+    for machine in machines:
+        fleet.install(machine)
+        machine.run("electctl", "wait-ready", "--timeout", "30s", check=True)
+    for machine in machines:
+        machine.run("electctl", "ok-to-stop", "--wait", "--timeout", "1min", check=True)
+        machine.run("systemctl", "stop", "electd", "electd-online.target", check=True)
+        machine.run("/usr/lib/electd/services.sh", "downgrading", check=True)
+        fleet.install(machine, old)
+        machine.run("systemctl", "start", "electd", check=True)
+        machine.run("electctl", "wait-ready", "--timeout", "30s", check=True)
+    eventually("all are online", lambda: all(one.is_active("electd-online.target") for one in machines))
+    successor = fleet.others(fleet.agreed())[0]
+    fleet.transfer(successor)
+    fleet.job_runs_on(successor)
 
 
 @pytest.mark.case
+@pytest.mark.machines("bare")
 def key_rotates_after_the_last_upgrade():
     """`electctl key rotate` is refused while a member runs the first release, which supports only one key"""
-    with earlier_release("d1de0b7"):
-        *upgraded, last = fleet.machines
-        for machine in upgraded:
-            fleet.install(machine)
-            fleet.agreed()
-        for machine in upgraded:
-            done = machine.run("electctl", "key", "rotate")
-            said = f"the release on {last.name} supports only one cluster key"
-            assert done.returncode == 5 and said in done.stderr, f"{machine.name} says {done}"
-        assert last.run("electctl", "leader").returncode == 0, f"{last.name} knows no leader"
-        fleet.install(last)
+    install_release("d1de0b7")
+    *upgraded, last = fleet.machines
+    for machine in upgraded:
+        fleet.install(machine)
         fleet.agreed()
-        upgraded[0].run("electctl", "key", "rotate", check=True)
-        for machine in fleet.machines:
-            purge(machine)
+    for machine in upgraded:
+        done = machine.run("electctl", "key", "rotate")
+        said = f"the release on {last.name} supports only one cluster key"
+        assert done.returncode == 5 and said in done.stderr, f"{machine.name} says {done}"
+    assert last.run("electctl", "leader").returncode == 0, f"{last.name} knows no leader"
+    fleet.install(last)
+    fleet.agreed()
+    upgraded[0].run("electctl", "key", "rotate", check=True)
+    for machine in fleet.machines:
+        purge(machine)
 
 
 # An address that no machine has right after its boot.

@@ -5,10 +5,8 @@ import pytest
 
 from harness import pages
 from harness.systemd.fleet import everywhere, fleet
-from harness.systemd.readiness import configured
+from harness.systemd.readiness import reconfigure
 from harness.waiting import eventually
-
-pytestmark = pytest.mark.order(130)
 
 # It logs each SIGTERM, and stays long enough afterwards to notice a second one.
 JOB = """#!/bin/sh
@@ -29,19 +27,14 @@ def log(machine):
 def the_published_unit_runs_a_job():
     """as an ordinary user; when the service stops, the job gets one SIGTERM, ends in order, and moves"""
     unit = pages.example("electd-socket.7", "# /etc/systemd/system/app.service")
-    fleet.ready()
     for machine in fleet.machines:
         machine.write("/usr/local/bin/the-one-job", JOB, mode=0o755)
         text = unit.replace("/usr/local/bin/app", "electctl run --forever -- the-one-job")
         machine.write("/etc/systemd/system/app.service", text)
-    try:
-        everywhere("useradd --create-home app; systemctl daemon-reload; systemctl enable --now app")
-        with configured("[Ready]\nProgram=run\n") as leader:
-            eventually("the job starts", lambda: log(leader)[-1:] == ["start"])
-            everywhere("rm -f /home/app/log")
-            everywhere("systemctl stop app", [leader])
-            assert log(leader) == ["SIGTERM", "end"]
-            eventually("the job moves", lambda: ["start"] in map(log, fleet.others(leader)))
-    finally:
-        everywhere("systemctl disable --now app; rm /etc/systemd/system/app.service /usr/local/bin/the-one-job")
-        everywhere("systemctl daemon-reload; userdel --remove app")
+    everywhere("useradd --create-home app; systemctl daemon-reload; systemctl enable --now app")
+    leader = reconfigure("[Ready]\nProgram=run\n")
+    eventually("the job starts", lambda: log(leader)[-1:] == ["start"])
+    everywhere("rm -f /home/app/log")
+    everywhere("systemctl stop app", [leader])
+    assert log(leader) == ["SIGTERM", "end"]
+    eventually("the job moves", lambda: ["start"] in map(log, fleet.others(leader)))

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Follows each recipe of electd-recipes(7) as it is written, with Debian's programs."""
 
-import contextlib
 import json
 import shutil
 import time
@@ -12,11 +11,11 @@ from harness.pages import example
 from harness.paths import ROOT
 from harness.systemd.addresses import has, there_alone
 from harness.systemd.fleet import everywhere, fleet, page, status
-from harness.systemd.following import CURRENT, follow, removed_afterwards
+from harness.systemd.following import CURRENT, follow
 from harness.systemd.haproxy import FAULTS, haproxy_pair, outages
 from harness.systemd.lab import command
 from harness.systemd.network_watch import Holders
-from harness.systemd.readiness import ADDRESS, UNIT, all_ready, cable, configured, says
+from harness.systemd.readiness import ADDRESS, UNIT, all_ready, cable, reconfigure, says
 from harness.waiting import eventually
 
 pytestmark = pytest.mark.services(lab="recipes")
@@ -57,24 +56,21 @@ def probe_of_a_hung_job():
         return [machine for machine in fleet.machines if machine.is_active("nginx-probe")]
 
     site = "/etc/nginx/sites-enabled/probed"
-    with removed_afterwards("nginx nginx-probe"), configured("[Switch]\nMoveAfter=10s\n") as leader:
-        try:
-            everywhere(f"rm -f /etc/nginx/sites-enabled/*; echo 'server {{ listen 80; return 403; }}' >{site}")
-            follow("A probe", fleet.machines)
-            eventually("nginx answers", lambda: answers(leader))
-            process = leader.show("nginx", "MainPID")
-            time.sleep(3)
-            assert probes() == [leader] and leader.show("nginx", "MainPID") == process, "a healthy job was killed"
-            everywhere("systemctl kill -s STOP nginx", [leader])
-            eventually("nginx answers again", lambda: answers(leader))
-            eventually("the probe runs again", lambda: probes() == [leader])
-            assert fleet.agreed() is leader, "one hang has moved the job"
-            # With this code nginx closes each connection without an answer.
-            everywhere(f"sed -i s/403/444/ {site}; systemctl reload nginx", [leader])
-            eventually("the job moves", lambda: any(answers(m) for m in fleet.others(leader)), within=60)
-            eventually("the probe has moved too", lambda: probes() == [fleet.agreed()])
-        finally:
-            everywhere(f"rm {site}")
+    leader = reconfigure("[Switch]\nMoveAfter=10s\n")
+    everywhere(f"rm -f /etc/nginx/sites-enabled/*; echo 'server {{ listen 80; return 403; }}' >{site}")
+    follow("A probe", fleet.machines)
+    eventually("nginx answers", lambda: answers(leader))
+    process = leader.show("nginx", "MainPID")
+    time.sleep(3)
+    assert probes() == [leader] and leader.show("nginx", "MainPID") == process, "a healthy job was killed"
+    everywhere("systemctl kill -s STOP nginx", [leader])
+    eventually("nginx answers again", lambda: answers(leader))
+    eventually("the probe runs again", lambda: probes() == [leader])
+    assert fleet.agreed() is leader, "one hang has moved the job"
+    # With this code nginx closes each connection without an answer.
+    everywhere(f"sed -i s/403/444/ {site}; systemctl reload nginx", [leader])
+    eventually("the job moves", lambda: any(answers(m) for m in fleet.others(leader)), within=60)
+    eventually("the probe has moved too", lambda: probes() == [fleet.agreed()])
 
 
 @pytest.mark.case
@@ -94,19 +90,15 @@ def route_with_the_address():
 
         eventually(f"the route is on {machine.name} alone", lambda: hosts() == [machine])
 
-    with removed_afterwards(f"leader-route {UNIT}"):
-        follow("A route", fleet.machines)
-        leader = all_ready()
+    follow("A route", fleet.machines)
+    leader = all_ready()
+    routed_on(leader)
+    for fault in (f"systemctl restart {UNIT}", f"systemctl kill -s KILL {UNIT}", "ip route del 192.168.5.0/24"):
+        everywhere(f"{fault}; sleep 0.5", [leader])
         routed_on(leader)
-        for fault in (f"systemctl restart {UNIT}", f"systemctl kill -s KILL {UNIT}", "ip route del 192.168.5.0/24"):
-            everywhere(f"{fault}; sleep 0.5", [leader])
-            routed_on(leader)
-        try:
-            everywhere("ip link set eth1 down", [leader])
-            eventually("another host leads", lambda: fleet.agreed() is not leader)
-            routed_on(fleet.agreed())
-        finally:
-            everywhere("ip link set eth1 up", [leader])
+    everywhere("ip link set eth1 down", [leader])
+    eventually("another host leads", lambda: fleet.agreed() is not leader)
+    routed_on(fleet.agreed())
 
 
 @pytest.mark.case
@@ -117,26 +109,22 @@ def gateway_behind_a_dead_port():
     def port(machine, *words):
         command("ip", "-n", machine.lab.switch, "link", "set", f"{machine.name}s", *words)
 
-    with removed_afterwards(UNIT), Holders(fleet.machines, ADDRESS):
+    with Holders(fleet.machines, ADDRESS):
         follow("A check of the gateway", fleet.machines)
         everywhere(f"systemctl enable --now {UNIT}")
         old = all_ready()
-        try:
-            port(old, "nomaster")
-            says(old, "Command=ping")
-            eventually("another host leads", lambda: fleet.agreed() is not old)
-            eventually("the client reaches it", lambda: not fleet.client.run("ping", "-c1", "-W1", ADDRESS).returncode)
-            # A follower that notices this later than the leader is still ready, and may take over once.
-            port(fleet.client, "nomaster")
-            for machine in fleet.machines:
-                says(machine, "Command=ping")
-            time.sleep(2)
-            leader = fleet.agreed()
-            time.sleep(3)
-            there_alone(leader, address=ADDRESS)
-        finally:
-            for machine in (old, fleet.client):
-                port(machine, "master", "br1")
+        port(old, "nomaster")
+        says(old, "Command=ping")
+        eventually("another host leads", lambda: fleet.agreed() is not old)
+        eventually("the client reaches it", lambda: not fleet.client.run("ping", "-c1", "-W1", ADDRESS).returncode)
+        # A follower that notices this later than the leader is still ready, and may take over once.
+        port(fleet.client, "nomaster")
+        for machine in fleet.machines:
+            says(machine, "Command=ping")
+        time.sleep(2)
+        leader = fleet.agreed()
+        time.sleep(3)
+        there_alone(leader, address=ADDRESS)
 
 
 def redis(machine, *words):
@@ -145,8 +133,6 @@ def redis(machine, *words):
 
 
 @pytest.mark.case
-# The last two recipes cut the power of a machine, which then lacks its address in the second network.
-@pytest.mark.order(30)
 @pytest.mark.example(
     "electd-recipes.7",
     "# /etc/redis/redis.conf",
@@ -185,28 +171,27 @@ def redis_with_promotion():
         "electd hangs, and is killed": lambda machine: everywhere("systemctl kill -s STOP electd", [machine]),
         "the host crashes": lambda machine: machine.cut(),
     }
-    with removed_afterwards("redis-primary redis-replica"):
-        follow("Redis", fleet.machines)
-        everywhere(example("electd-recipes.7", CURRENT), fleet.others(fleet.agreed())[:1])
-        # electd is usually back within its lease.
-        everywhere("systemctl kill -s KILL electd", [replicated()])
-        for name, fault in faults.items():
-            old = replicated()
-            fault(old)
-            eventually(f"another primary after: {name}", lambda m=old: writer(fleet.others(m)), within=30)
-            fleet.ready()
-            everywhere("systemctl start redis-server; systemctl restart electd", [old])
-        # One replica has been cut off for two minutes, and the other two hosts have only their snapshots.
-        best, stale = fleet.others(replicated())
-        redis(best, "save")
-        everywhere(f"systemctl stop redis-replica; {CURRENT} -d -2min", [stale])
-        everywhere("systemctl stop redis-server", [best, *fleet.others(best, stale)])
-        everywhere("systemctl start redis-server", fleet.others(stale))
-        time.sleep(4)
-        assert not writer(fleet.machines), "a Redis with old data is promoted"
-        everywhere(CURRENT, [best])
-        everywhere("systemctl start redis-replica")
-        assert replicated() is best, "another host is promoted"
+    follow("Redis", fleet.machines)
+    everywhere(example("electd-recipes.7", CURRENT), fleet.others(fleet.agreed())[:1])
+    # electd is usually back within its lease.
+    everywhere("systemctl kill -s KILL electd", [replicated()])
+    for name, fault in faults.items():
+        old = replicated()
+        fault(old)
+        eventually(f"another primary after: {name}", lambda m=old: writer(fleet.others(m)), within=30)
+        fleet.ready()
+        everywhere("systemctl start redis-server; systemctl restart electd", [old])
+    # One replica has been cut off for two minutes, and the other two hosts have only their snapshots.
+    best, stale = fleet.others(replicated())
+    redis(best, "save")
+    everywhere(f"systemctl stop redis-replica; {CURRENT} -d -2min", [stale])
+    everywhere("systemctl stop redis-server", [best, *fleet.others(best, stale)])
+    everywhere("systemctl start redis-server", fleet.others(stale))
+    time.sleep(4)
+    assert not writer(fleet.machines), "a Redis with old data is promoted"
+    everywhere(CURRENT, [best])
+    everywhere("systemctl start redis-replica")
+    assert replicated() is best, "another host is promoted"
 
 
 @pytest.mark.case
@@ -219,32 +204,26 @@ def redis_with_promotion():
 )
 def worker_with_a_fence():
     """the worker moves to the only host where its service is left, and a write with the old epoch is rejected"""
-    with removed_afterwards("worker"):
-        redis(fleet.client, "config", "set", "bind", "*", "protected-mode", "no")
-        follow("A worker", fleet.machines)
-        leader = all_ready()
-        epoch = page(leader).epoch
-        eventually("the worker writes", lambda: redis(fleet.client, "get", "fence") == str(epoch))
-        second, third = fleet.others(leader)
-        everywhere("systemctl stop worker", [second, leader])
-        eventually("the last host leads", lambda: fleet.agreed() is third)
-        eventually("its worker writes", lambda: redis(fleet.client, "get", "fence") == str(page(third).epoch))
-        late = leader.run("env", f"ELECTD_EPOCH={epoch}", "timeout", "10", "sh", "/usr/local/lib/worker.sh")
-        assert late.returncode == 1 and "fenced" in late.stdout + late.stderr, f"a late worker writes: {late}"
+    redis(fleet.client, "config", "set", "bind", "*", "protected-mode", "no")
+    follow("A worker", fleet.machines)
+    leader = all_ready()
+    epoch = page(leader).epoch
+    eventually("the worker writes", lambda: redis(fleet.client, "get", "fence") == str(epoch))
+    second, third = fleet.others(leader)
+    everywhere("systemctl stop worker", [second, leader])
+    eventually("the last host leads", lambda: fleet.agreed() is third)
+    eventually("its worker writes", lambda: redis(fleet.client, "get", "fence") == str(page(third).epoch))
+    late = leader.run("env", f"ELECTD_EPOCH={epoch}", "timeout", "10", "sh", "/usr/local/lib/worker.sh")
+    assert late.returncode == 1 and "fenced" in late.stdout + late.stderr, f"a late worker writes: {late}"
 
 
-@contextlib.contextmanager
-def second_cluster():
+def create_second_cluster():
     first, key = fleet.machines[0], "etc/electd/reports.key"
-    with removed_afterwards("reports reports-election"):
-        everywhere("rm -rf /etc/electd/reports.* /etc/systemd/system/reports* /var/lib/reports /run/reports")
-        everywhere("systemctl daemon-reload")
-        for machine in fleet.machines:
-            machine.write("/usr/local/bin/reports", "#!/bin/sh\nexec flock /run/reports.lock sleep inf\n", mode=0o755)
-            if machine is not first:
-                shutil.copy(first.root / key, machine.root / key)
-            follow("A second, independent job", [machine], page=OLD_RECIPES)
-        yield
+    for machine in fleet.machines:
+        machine.write("/usr/local/bin/reports", "#!/bin/sh\nexec flock /run/reports.lock sleep inf\n", mode=0o755)
+        if machine is not first:
+            shutil.copy(first.root / key, machine.root / key)
+        follow("A second, independent job", [machine], page=OLD_RECIPES)
 
 
 @pytest.mark.case
@@ -257,13 +236,13 @@ def second_job():
 
     leader = fleet.ready()
     lines = fleet.job_lines(leader)
-    with second_cluster():
-        for _ in range(2):
-            running = eventually("the second job runs", hosts)
-            assert len(running) == 1, "it runs on two hosts"
-            everywhere("systemctl stop reports", running)
-        eventually("it runs on the last host", hosts)
-        fleet.job_went_on(leader, lines)
+    create_second_cluster()
+    for _ in range(2):
+        running = eventually("the second job runs", hosts)
+        assert len(running) == 1, "it runs on two hosts"
+        everywhere("systemctl stop reports", running)
+    eventually("it runs on the last host", hosts)
+    fleet.job_went_on(leader, lines)
 
 
 @pytest.mark.case
@@ -285,7 +264,8 @@ def second_address():
         "electd hangs": lambda machine: everywhere("systemctl kill -s STOP reports-election", [machine]),
         "the holder is killed": lambda machine: machine.run("systemctl", "kill", "-s", "KILL", "reports"),
     }
-    with second_cluster(), Holders(fleet.machines, address):
+    create_second_cluster()
+    with Holders(fleet.machines, address):
         # On a busy host, the removal after a kill takes longer than a hand-over.
         for machine in fleet.machines:
             machine.write("/etc/systemd/system/reports.service.d/10-busy.conf", "[Service]\nExecStopPost=sleep 2\n")
@@ -306,7 +286,6 @@ def listed(machine):
 
 
 @pytest.mark.case
-@pytest.mark.order(30)
 @pytest.mark.example(
     "service-discovery",
     "# /usr/local/bin/member-hook",
@@ -321,24 +300,22 @@ def autoscaling_group_with_a_hook():
         eventually(f"the hook logs '{text}'", lambda: text in leader.journal("-t", "member-hook"))
 
     new = fleet.client
-    with removed_afterwards("member-hook"):
-        follow("A hook", fleet.machines)
-        leader = fleet.agreed()
-        fleet.install(new)
-        new.write("/root/token", leader.run("electctl", "token", check=True).stdout, mode=0o600)
-        follow("Hosts of an autoscaling", [new])
-        logged(f"{new.name} is available")
-        everywhere(f"electctl set {new.name} label=electd.forget-after=1s", [leader])
-        everywhere("systemctl stop electd", [new])
-        logged(f"{new.name} is gone")
-        eventually("it is forgotten", lambda: new.name not in listed(leader))
-        everywhere("systemctl start electd", [new])
-        eventually("it is back", lambda: listed(leader).get(new.name))
-        everywhere(f"electctl remove {new.name}", [leader])
-        lost = fleet.others(leader)[0]
-        lost.cut()
-        logged(f"{lost.name} is gone")
-        fleet.ready()
+    follow("A hook", fleet.machines)
+    leader = fleet.agreed()
+    fleet.install(new)
+    new.write("/root/token", leader.run("electctl", "token", check=True).stdout, mode=0o600)
+    follow("Hosts of an autoscaling", [new])
+    logged(f"{new.name} is available")
+    everywhere(f"electctl set {new.name} label=electd.forget-after=1s", [leader])
+    everywhere("systemctl stop electd", [new])
+    logged(f"{new.name} is gone")
+    eventually("it is forgotten", lambda: new.name not in listed(leader))
+    everywhere("systemctl start electd", [new])
+    eventually("it is back", lambda: listed(leader).get(new.name))
+    everywhere(f"electctl remove {new.name}", [leader])
+    lost = fleet.others(leader)[0]
+    lost.cut()
+    logged(f"{lost.name} is gone")
 
 
 @pytest.mark.case
@@ -359,49 +336,48 @@ def nginx_upstreams():
     slow = '#!/bin/sh\n[ "$2" != --ready ] || trap "sleep 2" EXIT\n/usr/bin/electctl "$@"\n'
     h1.write("/opt/slow/electctl", slow, mode=0o755)
     h1.write("/etc/systemd/system/upstreams.service.d/slow.conf", "[Service]\nEnvironment=PATH=/opt/slow:/sbin:/bin\n")
-    with removed_afterwards("upstreams nginx", [h1]):
-        follow("An nginx", [h1])
-        eventually("the list is written", (h1.root / "etc/nginx/conf.d/web.conf").exists)
-        h1.write("/etc/nginx/conf.d/test.conf", "server { listen 8000; location / { proxy_pass http://web; } }")
-        for machine in (h2, h3):
-            machine.write("/etc/nginx/conf.d/test.conf", f'server {{ listen 8080; return 200 "{machine.name} "; }}')
-        everywhere("rm -f /etc/nginx/sites-enabled/default; systemctl restart nginx")
-        eventually("both servers answer", lambda: servers() == {"h2", "h3"})
-        everywhere("electctl set h3 label=web=10.0.0.3:99999", [h1])
-        eventually("nginx rejects the list", lambda: "invalid port" in h1.journal("-u", "upstreams"))
-        h1.run("nginx", "-t", check=True)
-        assert servers() == {"h2", "h3"}, "a wrong label has broken nginx"
-        h1.write("/etc/nginx/conf.d/typo.conf", "typo;")
-        everywhere(f"electctl set h3 label=web={h3.address}:8080", [h1])
-        eventually("the reload fails", lambda: "typo" in h1.journal("-u", "nginx"))
-        reloads = h1.journal("-u", "nginx").count("Reloaded")
-        h1.file("/etc/nginx/conf.d/typo.conf").unlink()
-        eventually("the reload is repeated", lambda: h1.journal("-u", "nginx").count("Reloaded") > reloads)
-        time.sleep(1)
-        # As on a full disk, the new list cannot be written.
-        draft = h1.file("/etc/nginx/conf.d/web.conf.new")
-        draft.symlink_to("/dev/full")
-        # Their web servers continue, so only the list decides.
-        everywhere("systemctl stop electd", [h3])
-        eventually("the write fails", lambda: "I/O error" in h1.journal("-u", "upstreams"))
-        time.sleep(1)
-        h1.run("nginx", "-t", check=True)
-        draft.unlink()
-        eventually("only h2 answers", lambda: servers() == {"h2"})
-        everywhere("systemctl stop electd", [h2])
-        eventually("the list is old", lambda: h1.run("electctl", "members", "--up").returncode == 4)
-        everywhere("systemctl restart upstreams", [h1])
-        time.sleep(4)
-        assert servers() == {"h2"}, "nginx has lost its list"
-        fleet.ready()
-        eventually("both servers answer again", lambda: servers() == {"h2", "h3"})
-        # nginx has read its list, but systemd ignores `try-reload-or-restart` until the start is complete.
-        delay = "/etc/systemd/system/nginx.service.d/slow.conf"
-        h1.write(delay, f"[Service]\nExecStartPost=sh -c 'while [ -e {delay} ]; do sleep 0.1; done'\n")
-        everywhere("systemctl daemon-reload; systemctl restart --no-block nginx", [h1])
-        eventually("nginx is starting", lambda: "start-post" in h1.run("systemctl", "status", "nginx").stdout)
-        everywhere("systemctl stop electd", [h3])
-        eventually("the list changes", lambda: h3.address not in h1.file("/etc/nginx/conf.d/web.conf").read_text())
-        time.sleep(1)
-        h1.file(delay).unlink()
-        eventually("nginx gets the change that came during its start", lambda: servers() == {"h2"})
+    follow("An nginx", [h1])
+    eventually("the list is written", (h1.root / "etc/nginx/conf.d/web.conf").exists)
+    h1.write("/etc/nginx/conf.d/test.conf", "server { listen 8000; location / { proxy_pass http://web; } }")
+    for machine in (h2, h3):
+        machine.write("/etc/nginx/conf.d/test.conf", f'server {{ listen 8080; return 200 "{machine.name} "; }}')
+    everywhere("rm -f /etc/nginx/sites-enabled/default; systemctl restart nginx")
+    eventually("both servers answer", lambda: servers() == {"h2", "h3"})
+    everywhere("electctl set h3 label=web=10.0.0.3:99999", [h1])
+    eventually("nginx rejects the list", lambda: "invalid port" in h1.journal("-u", "upstreams"))
+    h1.run("nginx", "-t", check=True)
+    assert servers() == {"h2", "h3"}, "a wrong label has broken nginx"
+    h1.write("/etc/nginx/conf.d/typo.conf", "typo;")
+    everywhere(f"electctl set h3 label=web={h3.address}:8080", [h1])
+    eventually("the reload fails", lambda: "typo" in h1.journal("-u", "nginx"))
+    reloads = h1.journal("-u", "nginx").count("Reloaded")
+    h1.file("/etc/nginx/conf.d/typo.conf").unlink()
+    eventually("the reload is repeated", lambda: h1.journal("-u", "nginx").count("Reloaded") > reloads)
+    time.sleep(1)
+    # As on a full disk, the new list cannot be written.
+    draft = h1.file("/etc/nginx/conf.d/web.conf.new")
+    draft.symlink_to("/dev/full")
+    # Their web servers continue, so only the list decides.
+    everywhere("systemctl stop electd", [h3])
+    eventually("the write fails", lambda: "I/O error" in h1.journal("-u", "upstreams"))
+    time.sleep(1)
+    h1.run("nginx", "-t", check=True)
+    draft.unlink()
+    eventually("only h2 answers", lambda: servers() == {"h2"})
+    everywhere("systemctl stop electd", [h2])
+    eventually("the list is old", lambda: h1.run("electctl", "members", "--up").returncode == 4)
+    everywhere("systemctl restart upstreams", [h1])
+    time.sleep(4)
+    assert servers() == {"h2"}, "nginx has lost its list"
+    fleet.ready()
+    eventually("both servers answer again", lambda: servers() == {"h2", "h3"})
+    # nginx has read its list, but systemd ignores `try-reload-or-restart` until the start is complete.
+    delay = "/etc/systemd/system/nginx.service.d/slow.conf"
+    h1.write(delay, f"[Service]\nExecStartPost=sh -c 'while [ -e {delay} ]; do sleep 0.1; done'\n")
+    everywhere("systemctl daemon-reload; systemctl restart --no-block nginx", [h1])
+    eventually("nginx is starting", lambda: "start-post" in h1.run("systemctl", "status", "nginx").stdout)
+    everywhere("systemctl stop electd", [h3])
+    eventually("the list changes", lambda: h3.address not in h1.file("/etc/nginx/conf.d/web.conf").read_text())
+    time.sleep(1)
+    h1.file(delay).unlink()
+    eventually("nginx gets the change that came during its start", lambda: servers() == {"h2"})

@@ -3,7 +3,6 @@
 
 import contextlib
 import shutil
-from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -11,16 +10,17 @@ from harness.electctl import advised
 from harness.systemd.daemon import electctl
 from harness.systemd.effects import Effects, process
 from harness.systemd.fleet import DIST, fleet, package, status
+from harness.systemd.lab import Machine, at_once
 from harness.systemd.setting_up import purge
 from harness.waiting import eventually
 
-pytestmark = pytest.mark.order(50)
+pytestmark = pytest.mark.machines("bare")
 
 JOB = "[Service]\nExecStart=/usr/local/bin/the-one-job infinity\n[Install]\nWantedBy=electd-leader.target\n"
 
 
 def install(machine, old=False):
-    purge(machine)
+    machine.switch_on()
     fleet.install(machine, package("electd", DIST / "old/176cabd3", "old-release") if old else None)
     shutil.copy(machine.root / "usr/bin/sleep", machine.root / "usr/local/bin/the-one-job")
     machine.write("/etc/systemd/system/one-job.service", JOB)
@@ -44,22 +44,15 @@ def job_process(machine):
 def cluster(old=(), twice=False):
     """Three hosts after `create` and `join`, those with these numbers of the last release, and a watcher of the job."""
     machines = [*fleet.machines, fleet.client]
-    try:
-        for number, machine in enumerate(fleet.machines, 1):
-            install(machine, old=number in old)
-        electctl(machines[0], "create prod")
-        for machine in fleet.machines[1:]:
-            electctl(machine, "join", token_of(machines[0]))
-        with Effects(machines, {"job": process("the-one-job")}) as watch:
-            runs_on(watch, machines[0])
-            yield (*fleet.machines, watch)
-        assert twice or not watch.overlaps, f"the job ran twice: {watch.overlaps}"
-    finally:
-        for machine in machines:
-            if not machine.pid():
-                machine.boot()
-            purge(machine)
-            (machine.root / "usr/local/bin/the-one-job").unlink(missing_ok=True)
+    for number, machine in enumerate(fleet.machines, 1):
+        install(machine, old=number in old)
+    electctl(machines[0], "create prod")
+    for machine in fleet.machines[1:]:
+        electctl(machine, "join", token_of(machines[0]))
+    with Effects(machines, {"job": process("the-one-job")}) as watch:
+        runs_on(watch, machines[0])
+        yield (*fleet.machines, watch)
+    assert twice or not watch.overlaps, f"the job ran twice: {watch.overlaps}"
 
 
 def recover(machine):
@@ -78,8 +71,7 @@ def lose_majority(h1, h2, h3, watch):
     eventually("h1 names the way out", lambda: "recover --help" in h1.run("electctl", "status").stdout, within=20)
     said = recover(h1)
     runs_on(watch, h1)
-    with ThreadPoolExecutor() as pool:
-        list(pool.map(lambda machine: machine.boot(), (h2, h3)))
+    at_once(Machine.boot, (h2, h3))
     return said
 
 
@@ -152,8 +144,7 @@ def recovery_by_mistake():
         eventually("both remember it", lambda: all((m.root / "var/lib/electd/outlived").exists() for m in (h1, h2)))
         h1.cut()
         h2.cut()
-        with ThreadPoolExecutor() as pool:
-            list(pool.map(lambda machine: machine.boot(), (h1, h2)))
+        at_once(Machine.boot, (h1, h2))
         eventually("the majority has a leader again", lambda: status(h2).get("leader"), within=30)
         (step,) = advised(electctl(h3, "join", token_of(h1)))[:1]
         electctl(h3, f"{step} --yes")
@@ -181,18 +172,19 @@ def backup_is_restored_elsewhere():
 
 
 @pytest.mark.case
-def first_host_is_reinstalled():
+@pytest.mark.parametrize("old", [[], [2, 3]], ids=["this release", "older members"])
+def first_host_is_reinstalled(old):
     """create refuses while a member of either release sends to the host, and the advice brings it back"""
-    for old in ([], [2, 3]):
-        with cluster(old) as (h1, h2, _, _):
-            install(h1)
-            eventually("h1 is down", lambda: not status(h2)["members"][0]["up"], within=30)
-            assert advised(electctl(h1, "status", code=69)) == ["create", "join"], "status gives other advice"
-            assert advised(electctl(h1, "create prod", code=5)) == ["token", "join"], "create gives other advice"
-            *_, replace, doctor = advised(electctl(h1, "join --timeout 5s", token_of(h2), code=124))
-            assert doctor == "doctor", "join does not point to the doctor"
-            electctl(h2, replace)
-            assert "1 of 3 hosts may fail" in electctl(h1, "join", token_of(h2)), "h1 is not back"
+    with cluster(old) as (h1, h2, _, _):
+        purge(h1)
+        install(h1)
+        eventually("h1 is down", lambda: not status(h2)["members"][0]["up"], within=30)
+        assert advised(electctl(h1, "status", code=69)) == ["create", "join"], "status gives other advice"
+        assert advised(electctl(h1, "create prod", code=5)) == ["token", "join"], "create gives other advice"
+        *_, replace, doctor = advised(electctl(h1, "join --timeout 5s", token_of(h2), code=124))
+        assert doctor == "doctor", "join does not point to the doctor"
+        electctl(h2, replace)
+        assert "1 of 3 hosts may fail" in electctl(h1, "join", token_of(h2)), "h1 is not back"
 
 
 @pytest.mark.case

@@ -9,8 +9,7 @@ import pytest
 from harness.lease_page import boottime
 from harness.systemd import ticks
 from harness.systemd.fleet import everywhere, fleet, page
-from harness.systemd.jobs import WANTED, hold_limit, job, permitted, runs_on
-from harness.systemd.readiness import afresh
+from harness.systemd.jobs import WANTED, job, permitted, runs_on, set_hold_limit
 from harness.systemd.units import (
     INSTALL,
     ONESHOT,
@@ -25,8 +24,6 @@ from harness.systemd.units import (
     wait_until_ticking,
 )
 from harness.waiting import eventually
-
-pytestmark = pytest.mark.order(170)
 
 GREETER = {
     "greet.socket": f"[Socket]\nListenStream=127.0.0.1:7001\nAccept=yes\n{INSTALL}",
@@ -86,7 +83,8 @@ def stop_outlasts_a_call_off():
         "slow.service": ticks.unit("slow", WANTED, stop=4),
         "member.service": ticks.unit("member", WANTED),
     }
-    with hold_limit("1s"), installed(files) as leader:
+    set_hold_limit("1s")
+    with installed(files) as leader:
         wait_until_ticking(leader, "cold", "warm", "slow", "member")
         leader.run("systemctl", "stop", "db@cold", "member", check=True)
         prints(leader, REPORT, "missing member.service inactive stopped")
@@ -112,7 +110,6 @@ def scripts_restart():
         "electd-leader.target.d/scripts.conf": "[Unit]\nWants=daemon.service rules.service\n",
         "other.service": ticks.unit("other", WANTED),
     }
-    fleet.ready()
     for machine, name in itertools.product(fleet.machines, scripts):
         machine.write(f"/etc/init.d/{name}", scripts[name], mode=0o755)
     with installed(files, switch="MoveAfter=5s") as leader:
@@ -126,8 +123,6 @@ def scripts_restart():
         prints(leader, REPORT, "missing daemon.service active no-process")
         wait_until_ticking(fleet.agreed(above=epoch), "daemon")
         assert leader.run("cat", "/run/rules").stdout == "start\n", "the script without a daemon was restarted"
-        everywhere("systemctl stop daemon rules; rm -f /run/broken /run/rules /etc/init.d/daemon /etc/init.d/rules")
-    afresh()
 
 
 @pytest.mark.case
@@ -161,12 +156,9 @@ def socket_is_masked():
     with installed(files | {"other.service": ticks.unit("other", WANTED)}) as leader:
         prints(leader, REPORT, "running greet.socket")
         leader.run("systemctl", "mask", "greet.socket", check=True)
-        try:
-            prints(leader, "electctl job", "masked")
-        finally:
-            leader.run("systemctl", "unmask", "greet.socket", check=True)
+        prints(leader, "electctl job", "masked")
+        leader.run("systemctl", "unmask", "greet.socket", check=True)
         prints(leader, "bash -c 'cat </dev/tcp/127.0.0.1/7001'", "hello")
-        leader.run("systemctl", "stop", "greet.socket", check=True)
 
 
 @pytest.mark.case
@@ -207,29 +199,27 @@ def script_without_its_daemon():
             machine.write("/etc/systemd/system/daemon.service.d/own.conf", lines)
         everywhere("systemctl daemon-reload; systemctl try-restart daemon")
         wait_until_ticking(fleet.agreed(above=epoch), "daemon")
-        everywhere("systemctl stop daemon; rm /etc/init.d/daemon")
-    afresh()
 
 
 @pytest.mark.case
-def bound_units_return():
+@pytest.mark.parametrize(
+    "more", [{}, {"electd-leader.target.d/bound.conf": "[Unit]\nBindsTo=db@base.service\n"}], ids=["units", "target"]
+)
+def bound_units_return(more):
     """units that BindsTo= has stopped return with their dependency, also if the target has that line"""
     files = {
         **instances(base=""),
         "middle.service": ticks.unit("middle", WANTED, more="BindsTo=db@base.service\nAfter=db@base.service"),
         "top.service": ticks.unit("top", WANTED, more="Requires=middle.service\nAfter=middle.service", stop=3),
     }
-    target = {"electd-leader.target.d/bound.conf": "[Unit]\nBindsTo=db@base.service\n"}
-    for more in ({}, target):
-        with installed(files | more) as leader:
-            wait_until_ticking(leader, "base", "middle", "top")
-            crash(leader, "db@base")
-            time.sleep(4)
-            wait_until_ticking(leader, "base", "middle", "top")
-            leader.run("sh", "-ec", "systemctl stop top db@base; sleep 1; systemctl start db@base", check=True)
-            wait_until_ticking(leader, "middle")
-            assert_silent(leader, "top")
-        leader.run("systemctl", "start", "electd-leader.target", check=True)
+    with installed(files | more) as leader:
+        wait_until_ticking(leader, "base", "middle", "top")
+        crash(leader, "db@base")
+        time.sleep(4)
+        wait_until_ticking(leader, "base", "middle", "top")
+        leader.run("sh", "-ec", "systemctl stop top db@base; sleep 1; systemctl start db@base", check=True)
+        wait_until_ticking(leader, "middle")
+        assert_silent(leader, "top")
 
 
 @pytest.mark.case
@@ -300,7 +290,6 @@ def failing_everywhere():
             times.append(time.monotonic())
         stays = [later - earlier for earlier, later in itertools.pairwise(times)]
         assert times[7] - times[4] > times[4] - times[1] + 5, f"it has stayed for {stays} s"
-    afresh()
 
 
 @pytest.mark.case
@@ -317,8 +306,6 @@ def failed_stop_is_repeated():
         crash(leader, "work")
         wait_until_ticking(fleet.agreed(above=epoch), "work")
         assert "the stop command of route.service failed" in leader.journal("-u", "electd"), "no stop has failed"
-        leader.run("rm", "/run/broken")
-    afresh()
 
 
 @pytest.mark.case
@@ -331,18 +318,19 @@ def default_limits():
 
 
 @pytest.mark.case
-def transfer_after_a_restart():
+@pytest.mark.parametrize(("limit", "stop"), [("20s", 0), ("0", 99)])
+def transfer_after_a_restart(limit, stop):
     """a transfer reaches an electd-switch that starts after it began; with HoldLimit=0 that one kills the job"""
-    for limit, stop in (("20s", 0), ("0", 99)):
-        with hold_limit(limit), job(stop=stop) as leader:
-            # Until the watchdog restarts it.
-            leader.run("systemctl", "kill", "-s", "STOP", "electd-switch", check=True)
-            heir = fleet.others(leader)[0]
-            asked = leader.start("electctl", "transfer", "--to", heir.name)
-            prints(leader, "ls /run/electd", "handover")
-            crash(leader, "electd-switch")
-            assert asked.wait() == 0, leader.journal("-n", "30")
-            runs_on(heir)
+    set_hold_limit(limit)
+    with job(stop=stop) as leader:
+        # Until the watchdog restarts it.
+        leader.run("systemctl", "kill", "-s", "STOP", "electd-switch", check=True)
+        heir = fleet.others(leader)[0]
+        asked = leader.start("electctl", "transfer", "--to", heir.name)
+        prints(leader, "ls /run/electd", "handover")
+        crash(leader, "electd-switch")
+        assert asked.wait() == 0, leader.journal("-n", "30")
+        runs_on(heir)
 
 
 @pytest.mark.case
@@ -364,8 +352,6 @@ def stop_without_switch():
             assert not was_left, leader.journal("-n", "30")
             heir = fleet.agreed(fleet.others(leader), above=epoch)
             wait_until_ticking(heir, "primary")
-        # The clean-up would interrupt the promotion, and leave its primary to the next case.
-        prints(heir, "systemctl show -p ActiveState promote", "=active\n")
 
 
 @pytest.mark.case
@@ -374,16 +360,12 @@ def bound_unit_outlasts_a_crash_loop():
     leader = fleet.ready()
     probe = "[Unit]\nBindsTo=job.service\nAfter=job.service\n[Service]\nExecStart=sleep 9999\n"
     leader.write("/etc/systemd/system/probe.service", probe + "[Install]\nWantedBy=job.service\n")
-    try:
-        leader.run("sh", "-ec", "systemctl enable --now probe", check=True)
-        for _ in range(8):
-            before = leader.show("probe", "InvocationID")
-            leader.run("sh", "-ec", "systemctl kill -s KILL job", check=True)
-            eventually(
-                "the probe runs again",
-                lambda before=before: leader.show("probe", "InvocationID") != before and leader.is_active("probe"),
-                within=5,
-            )
-    finally:
-        leader.run("sh", "-ec", "systemctl disable --now probe; rm /etc/systemd/system/probe.service", check=True)
-        leader.run("sh", "-ec", "systemctl daemon-reload; systemctl restart electd-switch", check=True)
+    leader.run("sh", "-ec", "systemctl enable --now probe", check=True)
+    for _ in range(8):
+        before = leader.show("probe", "InvocationID")
+        leader.run("sh", "-ec", "systemctl kill -s KILL job", check=True)
+        eventually(
+            "the probe runs again",
+            lambda before=before: leader.show("probe", "InvocationID") != before and leader.is_active("probe"),
+            within=5,
+        )

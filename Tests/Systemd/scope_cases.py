@@ -3,7 +3,6 @@
 
 import pytest
 
-from harness.systemd.fleet import fleet
 from harness.systemd.units import (
     INSTALL,
     TICKS,
@@ -14,8 +13,6 @@ from harness.systemd.units import (
     transferred,
     wait_until_ticking,
 )
-
-pytestmark = pytest.mark.order(161)
 
 # systemd signals the main process, but neither its child nor the orphan.
 NAMES = ("main", "child", "orphan")
@@ -47,7 +44,6 @@ def own_scope_ends_in_a_hand_over():
         successor = transferred(leader)
         wait_until_ticking(successor, *NAMES)
         assert not leader.is_active("snap.app.scope"), "the scope has outlived the job"
-        successor.run("systemctl", "stop", "--no-block", "app", "snap.app.scope")
 
 
 @pytest.mark.ci
@@ -56,16 +52,12 @@ def own_scope_is_killed_without_its_guest():
     """the guard alone kills the job's processes in time, and spares another process that has joined their scope"""
     with installed(job(stop=10)) as leader:
         wait_until_reported(leader)
-        try:
-            guest = "echo 0 >/sys/fs/cgroup/system.slice/snap.app.scope/cgroup.procs && exec sleep 777"
-            leader.run("systemd-run", "--collect", "sh", "-c", guest, check=True)
-            prints(leader, "systemctl status snap.app.scope", "sleep 777")
-            leader.run("systemctl", "kill", "--signal=STOP", "electd-switch", check=True)
-            wait_until_ticking(cut_off(leader), *NAMES)
-            leader.run("pgrep", "-fx", "sleep 777", check=True)
-        finally:
-            for machine in fleet.machines:
-                machine.run("sh", "-c", "systemctl stop --no-block app; systemctl kill --signal=KILL snap.app.scope")
+        guest = "echo 0 >/sys/fs/cgroup/system.slice/snap.app.scope/cgroup.procs && exec sleep 777"
+        leader.run("systemd-run", "--collect", "sh", "-c", guest, check=True)
+        prints(leader, "systemctl status snap.app.scope", "sleep 777")
+        leader.run("systemctl", "kill", "--signal=STOP", "electd-switch", check=True)
+        wait_until_ticking(cut_off(leader), *NAMES)
+        leader.run("pgrep", "-fx", "sleep 777", check=True)
 
 
 @pytest.mark.case
@@ -78,12 +70,8 @@ def large_scope_is_killed_in_time():
     }
     processes = ("systemctl", "show", "-P", "MainPID", "electd-switch", "electd-guard")
     with installed(files) as leader:
-        try:
-            before = leader.run(*processes).stdout
-            prints(leader, "cut -d ' ' -f 3- /run/electd-switch/containers | wc -w", "801")
-            cut_off(leader)
-            prints(leader, "systemctl is-active many.scope", "inactive")
-            assert leader.run(*processes).stdout == before, "electd-switch or the guard was restarted"
-        finally:
-            for machine in fleet.machines:
-                machine.run("sh", "-c", "systemctl stop --no-block many; systemctl kill --signal=KILL many.scope")
+        before = leader.run(*processes).stdout
+        prints(leader, "cut -d ' ' -f 3- /run/electd-switch/containers | wc -w", "801")
+        cut_off(leader)
+        prints(leader, "systemctl is-active many.scope", "inactive")
+        assert leader.run(*processes).stdout == before, "electd-switch or the guard was restarted"

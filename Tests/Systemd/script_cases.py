@@ -5,8 +5,6 @@ import pytest
 
 from harness.systemd.fleet import fleet
 
-pytestmark = pytest.mark.order(130)
-
 
 @pytest.mark.case
 @pytest.mark.ci

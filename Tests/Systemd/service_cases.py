@@ -11,10 +11,8 @@ from harness.machine import Disk
 from harness.systemd.addresses import UNIT as ADDRESS
 from harness.systemd.addresses import address, there_alone
 from harness.systemd.fleet import everywhere, fleet, package, page
-from harness.systemd.readiness import all_ready, configured
+from harness.systemd.readiness import all_ready, reconfigure
 from harness.waiting import eventually
-
-pytestmark = pytest.mark.order(100)
 
 NAMES = {
     "electd": "electd",
@@ -54,11 +52,9 @@ def main_process(machine, unit):
 def all_services(lease):
     """Yields the leader with all five services, and the holders of the address."""
     fleet.ready().run("electctl", "set", f"lease={lease}", check=True)
-    try:
-        with configured(CHECK), address() as found:
-            yield found
-    finally:
-        fleet.ready().run("electctl", "set", f"lease={fleet.lease}", check=True)
+    reconfigure(CHECK)
+    with address() as found:
+        yield found
 
 
 def assert_watchdog_restarts(machine, unit):
@@ -108,32 +104,25 @@ def stopped_http_restarts():
     """systemd restarts an electd-http that hangs, and its start fails if it cannot listen"""
     machine = fleet.ready()
     fleet.install(machine, package("electd-http", target="http deb"))
-    try:
-        assert_watchdog_restarts(machine, "electd-http")
-        machine.write("/etc/default/electd-http", "ELECTD_HTTP_OPTIONS=--listen 10.88.0.222:7378\n")
-        assert machine.run("systemctl", "restart", "electd-http").returncode != 0, "the start succeeds"
-    finally:
-        machine.run("sh", "-c", "rm -f /etc/default/electd-http; dpkg -P electd-http")
+    assert_watchdog_restarts(machine, "electd-http")
+    machine.write("/etc/default/electd-http", "ELECTD_HTTP_OPTIONS=--listen 10.88.0.222:7378\n")
+    assert machine.run("systemctl", "restart", "electd-http").returncode != 0, "the start succeeds"
 
 
 @pytest.mark.case
 def released_command_lines():
     """with the released ExecStart= in a drop-in, checker and address start, feed the watchdog, and are restarted"""
-    fleet.ready()
-    try:
-        for machine in fleet.machines:
-            for unit, line in RELEASED.items():
-                machine.write(f"/etc/systemd/system/{unit}.d/old.conf", f"[Service]\nExecStart=\nExecStart={line}\n")
-        everywhere("systemctl daemon-reload; systemctl restart electd-check")
-        with all_services(fleet.lease) as (leader, _):
-            units = ("electd-check", ADDRESS)
-            before = [main_process(leader, unit) for unit in units]
-            time.sleep(4)
-            assert [main_process(leader, unit) for unit in units] == before, "a watchdog has expired"
-            for unit in units:
-                assert_watchdog_restarts(leader, unit)
-    finally:
-        everywhere("rm /etc/systemd/system/electd-*.d/old.conf; systemctl daemon-reload")
+    for machine in fleet.machines:
+        for unit, line in RELEASED.items():
+            machine.write(f"/etc/systemd/system/{unit}.d/old.conf", f"[Service]\nExecStart=\nExecStart={line}\n")
+    everywhere("systemctl daemon-reload; systemctl restart electd-check")
+    with all_services(fleet.lease) as (leader, _):
+        units = ("electd-check", ADDRESS)
+        before = [main_process(leader, unit) for unit in units]
+        time.sleep(4)
+        assert [main_process(leader, unit) for unit in units] == before, "a watchdog has expired"
+        for unit in units:
+            assert_watchdog_restarts(leader, unit)
 
 
 @pytest.mark.case
@@ -168,25 +157,24 @@ def announcements_continue():
 @pytest.mark.case
 def stuck_process_is_named():
     """if a job waits for a hung disk, a refused transfer and the doctor name its process, and the host leads on"""
-    fleet.ready()
-    with configured("[Node]\nHoldLimit=6s\n") as leader, Disk(leader.directory / "hung") as disk:
+    leader = reconfigure("[Node]\nHoldLimit=6s\n")
+    with Disk(leader.directory / "hung") as disk:
         unit = "/etc/systemd/system/writer.service"
         text = "[Service]\nExecStart=sh -c 'while sleep 0.1; do touch /proc/$(cat /run/cwd)/cwd/file; done'\n"
         # The machine reaches the disk through the working directory of a process that has entered it.
         words = ["nsenter", "-t", str(leader.pid()), "-p", "-m", f"--wd={disk.path}", "sh", "-c"]
         with Popen([*words, "echo $$ >/run/cwd; exec cat"], stdin=PIPE, stderr=DEVNULL):
-            try:
-                leader.write(unit, f"{text}[Install]\nWantedBy=electd-leader.target\n")
-                everywhere("systemctl enable --now writer", [leader])
-                eventually("the job writes", (disk.path / "file").exists)
-                with disk.hanging():
-                    time.sleep(2)
-                    said = leader.run("electctl", "transfer").stderr
-                    assert "(touch) waits in the kernel" in said and "power the host off" in said, said
-                    assert "unit-stuck" in leader.run("electctl", "doctor", "--json").stdout, "the doctor is silent"
-                    assert fleet.agreed() is leader, "another host leads"
-            finally:
-                everywhere(f"systemctl disable --now writer; rm {unit}; systemctl daemon-reload", [leader])
+            leader.write(unit, f"{text}[Install]\nWantedBy=electd-leader.target\n")
+            everywhere("systemctl enable --now writer", [leader])
+            eventually("the job writes", (disk.path / "file").exists)
+            with disk.hanging():
+                time.sleep(2)
+                said = leader.run("electctl", "transfer").stderr
+                assert "(touch) waits in the kernel" in said and "power the host off" in said, said
+                assert "unit-stuck" in leader.run("electctl", "doctor", "--json").stdout, "the doctor is silent"
+                assert fleet.agreed() is leader, "another host leads"
+            # The disk belongs to this computer, and cannot be unmounted while the job uses it.
+            everywhere("systemctl stop writer", [leader])
 
 
 @pytest.mark.case
@@ -197,16 +185,11 @@ def unmount_is_spared():
     slow = "mv /usr/bin/umount /usr/bin/umount.real; mv /root/umount /usr/bin/umount"
     leader.write("/root/umount", SLOW_UMOUNT, mode=0o755)
     leader.write(unit, "[Mount]\nWhat=none\nWhere=/mnt\nType=tmpfs\n[Install]\nWantedBy=electd-leader.target\n")
-    try:
-        everywhere(f"{slow}; systemctl enable --now mnt.mount", [leader])
-        eventually("the mount is listed", lambda: "mnt.mount" in leader.run("cat", "/run/electd-switch/units").stdout)
-        leader.pull_out()
-        fleet.agreed(fleet.others(leader), above=epoch)
-        eventually("the unmount", lambda: " /mnt " not in leader.run("cat", "/proc/1/mounts").stdout, within=15)
-    finally:
-        # Only this host has the mount, so the job would move back if it returned with it.
-        everywhere(f"mv /usr/bin/umount.real /usr/bin/umount; systemctl disable --now mnt.mount; rm {unit}", [leader])
-        leader.plug_in()
+    everywhere(f"{slow}; systemctl enable --now mnt.mount", [leader])
+    eventually("the mount is listed", lambda: "mnt.mount" in leader.run("cat", "/run/electd-switch/units").stdout)
+    leader.pull_out()
+    fleet.agreed(fleet.others(leader), above=epoch)
+    eventually("the unmount", lambda: " /mnt " not in leader.run("cat", "/proc/1/mounts").stdout, within=15)
 
 
 @pytest.mark.case
@@ -216,9 +199,6 @@ def slow_systemd():
     lines = fleet.job_lines(taker)
     taker.write("/root/slow", SLOW_SOCKET)
     everywhere("systemd-run -q -u slow perl /root/slow; until [ -S /run/systemd/fast ]; do :; done; sleep 1", [taker])
-    try:
-        everywhere("systemctl restart electd-switch", [taker])
-        fleet.transfer(taker)
-        eventually("the job starts", lambda: fleet.job_lines(taker) != lines, within=120)
-    finally:
-        everywhere("mv /run/systemd/fast /run/systemd/private; systemctl stop slow", [taker])
+    everywhere("systemctl restart electd-switch", [taker])
+    fleet.transfer(taker)
+    eventually("the job starts", lambda: fleet.job_lines(taker) != lines, within=120)

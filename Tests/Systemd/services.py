@@ -11,8 +11,8 @@ from harness.pages import example
 from harness.systemd import effects, following
 from harness.systemd.daemon import led_since
 from harness.systemd.fleet import everywhere, fleet, page
-from harness.systemd.services import add, wait_until_all_on, write
-from harness.systemd.units import INSTALL, cut_off, doctor_says, findings, installed, prints, transferred
+from harness.systemd.services import add, wait_until_all_on
+from harness.systemd.units import INSTALL, cut_off, doctor_says, findings, installed, prints, transferred, write
 from harness.waiting import eventually
 
 pytestmark = [pytest.mark.services(lab="services"), pytest.mark.timeout(1800)]
@@ -142,7 +142,6 @@ def many_units():
 )
 def named_services():
     """PostgreSQL, Redis, nginx on an address, cron, a mount, a socket and a timer are never on two hosts"""
-    fleet.ready()
     write(
         {
             "/etc/fstab": "tmpfs /srv/data tmpfs noauto 0 0\n",
@@ -186,29 +185,24 @@ def named_services():
             prints(machine, "redis-cli role", f"slave\n{leader.address}\n6379\nconnected")
             prints(machine, "ls /run/redis", "current")
 
-    with following.removed_afterwards(f"{packaged} {own}"):
-        units = f"{packaged} {own} srv-data.mount timed.service"
-        survive(units, "postgresql-common redis-server nginx cron uuid-runtime", probes, replicas_follow)
-        replicas_follow()
-        leader = fleet.agreed()
-        doctor_says(leader, "unit-mount: if srv-data.mount")
-        print(findings(leader), end="")
+    units = f"{packaged} {own} srv-data.mount timed.service"
+    survive(units, "postgresql-common redis-server nginx cron uuid-runtime", probes, replicas_follow)
+    replicas_follow()
+    leader = fleet.agreed()
+    doctor_says(leader, "unit-mount: if srv-data.mount")
+    print(findings(leader), end="")
 
 
 @pytest.mark.case
 def more_services():
     """Postfix, Mosquitto, memcached, atd and vsftpd are never on two hosts"""
-    fleet.ready()
     units = "postfix.service mosquitto.service memcached.service atd.service vsftpd.service"
     add(units)
     probes = {name: effects.process(name) for name in ("mosquitto", "memcached", "atd", "vsftpd")}
     # Postfix's scripts run `master -t` on every host, so the name of its process shows nothing.
     probes["port 25"] = effects.listed("net/tcp", ":0019 00000000:0000 0A")
-    try:
-        survive(units, "postfix mosquitto memcached at vsftpd", probes)
-        print(findings(fleet.agreed()), end="")
-    finally:
-        everywhere(f"systemctl disable --now {units}")
+    survive(units, "postfix mosquitto memcached at vsftpd", probes)
+    print(findings(fleet.agreed()), end="")
 
 
 @pytest.mark.case

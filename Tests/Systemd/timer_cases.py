@@ -10,8 +10,6 @@ from harness.systemd.fleet import everywhere, fleet, page
 from harness.systemd.units import INSTALL, cut_off, doctor_says, installed, prints, transferred
 from harness.waiting import eventually
 
-pytestmark = pytest.mark.order(176)
-
 # A run of `spread` comes up to 4 s after its tick.
 KINDS = {"plain": "", "persistent": "Persistent=yes", "spread": "Persistent=yes\nRandomizedDelaySec=4s"}
 
@@ -22,8 +20,7 @@ def timers(lines, command=":", **options):
     for name, own in lines.items():
         files[f"{name}.timer"] = f"[Timer]\nAccuracySec=100ms\n{own}\n{INSTALL}"
         files[f"{name}.service"] = f"[Service]\nType=oneshot\nExecStart=sh -c 'echo %N >>/var/log/fired; {command}'\n"
-    fleet.ready()
-    everywhere("rm -f /var/lib/systemd/timers/*; : >/var/log/fired")
+    everywhere(": >/var/log/fired")
     with installed(files, **options) as leader:
         yield leader
 
@@ -45,7 +42,6 @@ def settles_at(*names):
 @pytest.mark.case
 def daily_run_is_not_repeated():
     """after a run, neither a host that led before, nor a rebooted one, nor the host of the run repeats it"""
-    fleet.ready()
     with timers(daily(time.time() + 20)) as first:
         second = transferred(first)
         settles_at(*KINDS)
@@ -61,7 +57,6 @@ def daily_run_is_not_repeated():
 @pytest.mark.parametrize("gap", ["failover", "jobs-off"])
 def missed_run_is_made_up(gap):
     """a tick without a leader's job is made up once with Persistent=, even by a host that has never led"""
-    fleet.ready()
     tick = time.time() + 20
     with timers(daily(tick)) as first:
         second, third = fleet.others(first)
@@ -87,7 +82,6 @@ def missed_run_is_made_up(gap):
 @pytest.mark.case
 def stopped_timer_skips_its_run():
     """without Persistent=, a tick is not made up after an administrator has stopped the timer for it"""
-    fleet.ready()
     tick = time.time() + 12
     with timers(daily(tick)) as leader:
         leader.run("systemctl", "stop", "plain.timer", "persistent.timer", check=True)

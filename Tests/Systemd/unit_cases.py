@@ -8,7 +8,7 @@ import pytest
 from harness.systemd import ticks
 from harness.systemd.fleet import everywhere, fleet, page, status
 from harness.systemd.jobs import WANTED, handing_over, runs_on
-from harness.systemd.releases import earlier_release
+from harness.systemd.releases import install_release
 from harness.systemd.units import (
     INSTALL,
     ONESHOT,
@@ -25,9 +25,6 @@ from harness.systemd.units import (
     wait_until_ticking,
 )
 from harness.waiting import eventually
-
-pytestmark = pytest.mark.order(160)
-
 
 SHELL = {
     "db.service": f"[Unit]\nWants=db@main.service\n{ONESHOT}ExecStart=/bin/true\n{INSTALL}WantedBy=multi-user.target\n",
@@ -106,7 +103,6 @@ def calendar_timers():
         fleet.transfer(leader)
         time.sleep(1)
         periods = [period for machine in fleet.machines for period in runs(machine)]
-        everywhere("rm -f /run/shared-runs")
         assert len(periods) == len(set(periods)), f"a run was repeated: {periods}"
         doctor_says(leader, "unit-timer-repeats: member.timer has OnActiveSec=")
         assert "shared.timer" not in findings(leader), "the doctor names the timer of every host"
@@ -141,7 +137,6 @@ def mount_and_socket():
         said = heir.journal("-b", "-1")
         assert "ordering cycle" not in said + heir.journal("-b"), "there is an ordering cycle"
         assert said.rindex("Unmounted srv-data") < said.rindex("Stopping electd.service"), said[-3000:]
-        last.run("systemctl", "stop", "srv-data.mount", check=True)
 
 
 @pytest.mark.case
@@ -160,7 +155,7 @@ def gate_in_etc():
         assert follower.show("srv-data.mount", "ConditionResult") == {"ConditionResult": "no"}, "it was mounted"
         runs_on(leader, "srv-data.mount")
         runs_on(transferred(leader), "srv-data.mount")
-        everywhere("systemctl stop srv-data.mount")
+    everywhere("systemctl stop srv-data.mount; : >/etc/fstab; systemctl daemon-reload")
     eventually("the gate is gone", lambda: not (follower.root / gate[1:]).exists(), within=15)
 
 
@@ -180,7 +175,7 @@ def fenced():
         # Only the guard is left to act.
         first.run("systemctl", "kill", "-s", "STOP", "electd-switch", check=True)
         wait_until_promoted(cut_off(first))
-        prints(first, "cat /run/demotion && rm /run/demotion", "finished")
+        prints(first, "cat /run/demotion", "finished")
 
 
 @pytest.mark.case
@@ -258,7 +253,7 @@ def vital_units():
         heir = transferred(leader)
         wait_until_ticking(heir, "work")
         wait_until_ticking(cut_off(heir), "work")
-        everywhere("systemctl is-active vpn; umount /srv/boot")
+        everywhere("systemctl is-active vpn")
 
 
 @pytest.mark.case
@@ -277,6 +272,7 @@ def blocked_without_the_package():
 
 
 @pytest.mark.case
+@pytest.mark.machines("bare")
 def upgrade_stops_nothing():
     """units that the second release let run on followers survive the upgrade, and the doctor names them"""
     idle = "[Service]\nExecStart=sleep 999\n"
@@ -290,7 +286,8 @@ def upgrade_stops_nothing():
     def processes():
         return [m.show(unit, "MainPID")["MainPID"] for m in fleet.machines for unit in ("db@main", "wanted")]
 
-    with earlier_release("d4ef23d"), installed(files) as leader:
+    install_release("d4ef23d")
+    with installed(files) as leader:
         everywhere("systemctl start wanted db@main")
         before = processes()
         for machine in fleet.machines:
@@ -328,13 +325,9 @@ def failed_unit_crosses_a_broken_path() -> None:
         standby, third = fleet.others(leader)
         wait_until_ticking(leader, "work")
         epoch = page(leader).epoch
-        try:
-            everywhere(f"electctl drain {third.name} && ip route add blackhole {standby.address}", [leader])
-            everywhere(f"ip route add blackhole {leader.address}", [standby])
-            eventually("the leader notices the cut", lambda: status(leader).get("cut_off") == [standby.name])
-            everywhere("touch /run/broken; systemctl kill -s KILL job work", [leader])
-            assert fleet.agreed([standby, third], above=epoch) is standby
-            wait_until_ticking(standby, "work")
-        finally:
-            everywhere("ip route flush type blackhole; rm -f /run/broken")
-            eventually("the drain ends", lambda: third.run("electctl", "undrain", third.name).returncode == 0)
+        everywhere(f"electctl drain {third.name} && ip route add blackhole {standby.address}", [leader])
+        everywhere(f"ip route add blackhole {leader.address}", [standby])
+        eventually("the leader notices the cut", lambda: status(leader).get("cut_off") == [standby.name])
+        everywhere("touch /run/broken; systemctl kill -s KILL job work", [leader])
+        assert fleet.agreed([standby, third], above=epoch) is standby
+        wait_until_ticking(standby, "work")

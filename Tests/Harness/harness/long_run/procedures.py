@@ -2,7 +2,6 @@
 """What the operator does in the long run. The commands follow the manual, so each must succeed at the first attempt."""
 
 import contextlib
-import shutil
 from collections.abc import Iterator
 
 from harness import pages
@@ -118,8 +117,7 @@ def reinstall(machine: Machine) -> None:
     for path in ticks.LOG, application.log_of(application.ASKER):
         log = machine.root / path.lstrip("/")
         logs[path] = "".join(log.read_text().splitlines(keepends=True)[:-1]) if log.exists() else ""
-    machine.remove()
-    shutil.rmtree(machine.directory)
+    machine.erase()
     machine.boot()
     for path, text in logs.items():
         machine.write(path, text)

@@ -31,6 +31,7 @@ def there_alone(leader, machines=None, address=ADDRESS):
 @contextlib.contextmanager
 def address(*units):
     """Enables the address on every machine, yields the leader and the holders, and checks them at the end."""
+    fleet.client.switch_on()
     leader = fleet.ready()
     units = units or (UNIT,)
     for machine in (*fleet.machines, fleet.client):
@@ -39,11 +40,6 @@ def address(*units):
         machine.run("ip", "addr", "replace", f"{own}/64", "dev", "eth0", "nodad", check=True)
     for machine in fleet.machines:
         machine.run("systemctl", "enable", "--now", *units)
-    try:
-        there_alone(leader)
-        with Holders(fleet.machines, ADDRESS) as holders:
-            yield leader, holders
-    finally:
-        for machine in fleet.machines:
-            machine.run("systemctl", "disable", "--now", *units)
-            machine.run("systemctl", "reset-failed")
+    there_alone(leader)
+    with Holders(fleet.machines, ADDRESS) as holders:
+        yield leader, holders

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Three machines on which the package is installed, configured and started, and a fourth one as a client.
 
-They stay up from case to case, so each case has to leave them healthy.
+Each case gets them restored from a snapshot, so it may leave them in any state.
 """
 
 import json
@@ -15,7 +15,7 @@ import pytest
 from harness.lease_page import PageFile
 from harness.paths import ROOT
 from harness.systemd import named
-from harness.systemd.lab import Lab, command, need
+from harness.systemd.lab import Lab, Machine, at_once, command, need
 from harness.waiting import eventually
 
 DIST = ROOT / "dist"
@@ -65,6 +65,25 @@ class Fleet:
 
     def __exit__(self, *_):
         self._lab.__exit__()
+
+    def take_snapshots(self) -> None:
+        """Installs and configures electd on the new machines, and saves both states for `restore`."""
+        at_once(self.install, self.machines)
+        self._lab.save("installed")
+        at_once(Machine.boot, self.machines)
+        # The daemons first start after a restore, so none remembers a fault, or finds its state rolled back.
+        self.configure()
+        self._lab.save("configured")
+
+    def restore(self, state: str = "configured") -> None:
+        """Boots the three machines as they were in that state: "bare", "installed" or "configured".
+
+        Few cases need the client, so it stays off until one calls `fleet.client.switch_on()`."""
+        self._lab.restore(state)
+        at_once(Machine.boot, self.machines)
+        if state == "configured":
+            for machine in self.machines:
+                eventually(f"{machine.name} sees a healthy cluster", lambda one=machine: is_healthy(status(one)))
 
     def install(self, machine, package=None):
         """Installs a package: that of electd unless another one is given."""
@@ -190,6 +209,12 @@ def page(machine):
 
 def status(machine):
     return json.loads(machine.run("electctl", "status", "--json").stdout or "{}")
+
+
+def is_healthy(seen: dict) -> bool:
+    """Whether a status says that the job runs, and that all members are up and ready to lead."""
+    runs = seen.get("job", {}).get("state") == "running"
+    return runs and all(member["up"] for member in seen["members"]) and not seen.get("unready")
 
 
 def says_unreachable(machine):

@@ -1,11 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Follows a recipe of electd-recipes(7) or of a guide on the machines, and cleans up after it."""
-
-import contextlib
+"""Follows a recipe of electd-recipes(7) or of a guide on the machines."""
 
 from harness import pages
-from harness.systemd.fleet import everywhere, fleet
-from harness.systemd.readiness import afresh
+from harness.systemd.fleet import everywhere
 
 RECIPES = pages.read("electd-recipes.7", "autoscaling", "fencing", "migrating", "service-discovery")
 # The operator runs this line of the recipe for Redis on only one host.
@@ -23,14 +20,3 @@ def follow(title, machines, adapt=str, page=RECIPES):
                 machine.run("sh", "-ec", script, block.split()[1], given=block, check=True)
             elif not block.startswith(CURRENT):
                 everywhere(block, [machine])
-
-
-@contextlib.contextmanager
-def removed_afterwards(units, machines=None):
-    fleet.ready()
-    try:
-        yield
-    finally:
-        everywhere("rm -f /etc/systemd/system/electd-leader.target.d/*", machines)
-        everywhere(f"systemctl disable --now {units}; rm -rf /etc/electd/electd.conf.d", machines)
-        afresh()

@@ -7,9 +7,9 @@ import time
 
 from harness.systemd.addresses import has, there_alone
 from harness.systemd.fleet import everywhere, fleet
-from harness.systemd.following import follow, removed_afterwards
+from harness.systemd.following import follow
 from harness.systemd.network_watch import GET, Answers, Holders
-from harness.systemd.readiness import ADDRESS, UNIT, cable
+from harness.systemd.readiness import ADDRESS, cable
 from harness.waiting import eventually
 
 FAULTS = {
@@ -22,15 +22,13 @@ FAULTS = {
 @contextlib.contextmanager
 def haproxy_pair():
     pair = fleet.machines[:2]
-    with removed_afterwards(f"{UNIT} haproxy", pair), Holders(fleet.machines, ADDRESS):
+    fleet.ready()
+    with Holders(fleet.machines, ADDRESS):
         for machine in pair:
             # Otherwise systemd repairs the fault before a check has noticed it.
             machine.write("/etc/systemd/system/haproxy.service.d/test.conf", "[Service]\nRestart=no\n")
-        try:
-            follow("HAProxy", pair)
-            yield pair
-        finally:
-            everywhere("sed -i '/^frontend web/,$d' /etc/haproxy/haproxy.cfg; electctl set h3 role=voter", pair)
+        follow("HAProxy", pair)
+        yield pair
 
 
 def outages(fault, leader, addresses):

@@ -27,24 +27,13 @@ def job(units=None, **words):
         enabled = [name for name, text in files.items() if "[Install]" in text]
         machine.run("systemctl", "enable", "--now", *enabled, check=True)
     began = boottime()
-    try:
-        runs_on(leader)
-        eventually(
-            "the job in the list of the guard",
-            lambda: "ticking" in leader.run("cat", "/run/electd-switch/units").stdout,
-        )
-        yield leader
-        ticks.never_at_once(fleet.machines, began)
-    finally:
-        for machine in fleet.machines:
-            machine.run("systemctl", "disable", *enabled)
-            machine.run("systemctl", "--no-block", "stop", *files)
-            machine.run("systemctl", "kill", "-s", "KILL", *files)
-            machine.run("systemctl", "stop", *files)
-            for name in files:
-                machine.run("rm", "-rf", f"/etc/systemd/system/{name}", f"/etc/systemd/system/{name}.d")
-            machine.run("systemctl", "daemon-reload")
-            machine.run("systemctl", "reset-failed")
+    runs_on(leader)
+    eventually(
+        "the job in the list of the guard",
+        lambda: "ticking" in leader.run("cat", "/run/electd-switch/units").stdout,
+    )
+    yield leader
+    ticks.never_at_once(fleet.machines, began)
 
 
 def runs_on(leader, unit="ticking.service", machines=None, within=10):
@@ -61,24 +50,13 @@ def runs_on(leader, unit="ticking.service", machines=None, within=10):
         raise AssertionError(f"{failed}: {shown}\n{said}") from None
 
 
-@contextlib.contextmanager
-def hold_limit(limit):
-    """Changes HoldLimit= on all hosts until the block ends."""
+def set_hold_limit(limit):
+    """Changes HoldLimit= on all hosts."""
     path = "/etc/electd/electd.conf"
-    fleet.ready()
-    good = {m.name: (m.root / path[1:]).read_text() for m in fleet.machines}
-
-    def write(more):
-        for machine in fleet.machines:
-            machine.write(path, good[machine.name] + more)
-            machine.run("systemctl", "reload", "electd.service")
-            machine.run("systemctl", "restart", "electd-switch.service")
-
-    write(f"\n[Node]\nHoldLimit={limit}\n")
-    try:
-        yield
-    finally:
-        write("")
+    for machine in fleet.machines:
+        machine.write(path, machine.file(path).read_text() + f"\n[Node]\nHoldLimit={limit}\n")
+        machine.run("systemctl", "reload", "electd.service")
+        machine.run("systemctl", "restart", "electd-switch.service")
 
 
 @contextlib.contextmanager

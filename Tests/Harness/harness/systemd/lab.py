@@ -5,6 +5,9 @@ They are containers of systemd-nspawn, on a root file system that mmdebstrap bui
 PID 1 of this computer is not systemd, because the cgroup and the network namespace of each machine are
 created here (`--register=no --keep-unit`). The switch has its own namespace, so nothing reaches the network
 of this computer. Everything is removed at the end.
+
+A disk is an overlay, whose upper layer has all that the machine has written. A snapshot keeps that layer as a further
+read-only one, so that restoring the snapshot copies nothing.
 """
 
 import hashlib
@@ -14,6 +17,8 @@ import re
 import shutil
 import signal
 import subprocess
+from collections.abc import Callable, Iterable
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -113,7 +118,8 @@ class Machine:
         self.address = f"{NETWORK}.{10 + number}"
         self.directory = lab.directory / self.name
         self.root = self.directory / "root"
-        self.was_pulled_out = False
+        # The read-only layers between the root file system and what the machine writes, the newest first.
+        self.layers: list[pathlib.Path] = []
         self._scope = f"{lab.prefix}-{self.name}"
         self._nspawn = None
 
@@ -129,9 +135,10 @@ class Machine:
         for part in ("disk", "work", "root"):
             (self.directory / part).mkdir(parents=True, exist_ok=True)
         if not os.path.ismount(self.root):
-            layers = f"lowerdir={self.lab.base},upperdir={self.directory}/disk"
-            layers += f",workdir={self.directory}/work"
-            command("mount", "-t", "overlay", self._scope, "-o", layers, self.root)
+            lower = ":".join(map(str, [*self.layers, self.lab.base]))
+            # Without redirect_dir, a directory of a read-only layer could not be renamed.
+            options = f"lowerdir={lower},upperdir={self.directory}/disk,workdir={self.directory}/work,redirect_dir=on"
+            command("mount", "-t", "overlay", self._scope, "-o", options, self.root)
         (self.root / "etc/hostname").write_text(f"{self.name}\n")
         hosts = "".join(f"{m.address} {m.name}\n" for m in self.lab.machines)
         (self.root / "etc/hosts").write_text(f"127.0.0.1 localhost\n{hosts}")
@@ -160,6 +167,11 @@ class Machine:
         if waits:
             self.wait_up()
 
+    def switch_on(self) -> None:
+        """Boots the machine, unless it is running."""
+        if not self.pid():
+            self.boot()
+
     def wait_up(self):
         """Waits until the boot has finished."""
 
@@ -185,6 +197,11 @@ class Machine:
         self._ended()
         self.boot()
 
+    def shut_down(self) -> None:
+        """Runs `systemctl poweroff`, and waits until the machine is off."""
+        self.run("systemctl", "--no-block", "poweroff")
+        self._ended()
+
     def _ended(self):
         if not self._nspawn:
             return
@@ -205,6 +222,11 @@ class Machine:
         self.cut()
         if os.path.ismount(self.root):
             command("umount", "-R", self.root, check=False)
+
+    def erase(self) -> None:
+        """Cuts the power, and discards all that the machine has written."""
+        self.remove()
+        command("rm", "-rf", "--one-file-system", self.directory)
 
     # The network, from outside.
 
@@ -229,7 +251,6 @@ class Machine:
 
     def pull_out(self):
         """Disconnects the machine from the switch."""
-        self.was_pulled_out = True
         command("ip", "-n", self.lab.switch, "link", "set", self.name, "down")
 
     def plug_in(self):
@@ -303,6 +324,12 @@ class Machine:
         return self.run("journalctl", "--no-pager", "-o", "cat", *matches).stdout
 
 
+def at_once(action: Callable[[Machine], object], machines: Iterable[Machine]) -> None:
+    """Performs an action on all of these machines in parallel."""
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(action, machines))
+
+
 class Lab:
     """A switch and the machines that are connected to it."""
 
@@ -315,16 +342,14 @@ class Lab:
         self.packages = packages
         self.base = None
         self.machines = [Machine(self, i + 1) for i in range(count)]
+        self._snapshots: dict[str, dict[Machine, list[pathlib.Path]]] = {"bare": {one: [] for one in self.machines}}
 
     def __enter__(self):
         self.base = root_file_system(self.suite, self.packages)
         try:
             self.directory.mkdir()
-            command("ip", "netns", "add", self.switch)
-            command("ip", "-n", self.switch, "link", "add", "br0", "type", "bridge")
-            command("ip", "-n", self.switch, "link", "set", "br0", "up")
-            for machine in self.machines:
-                machine.boot()
+            self._add_switch()
+            at_once(Machine.boot, self.machines)
         except OSError as error:
             self.__exit__()
             raise AssertionError(f"no machines here: {error}") from None
@@ -334,7 +359,29 @@ class Lab:
         return self
 
     def __exit__(self, *_):
-        for machine in self.machines:
-            machine.remove()
+        at_once(Machine.remove, self.machines)
         command("ip", "netns", "del", self.switch, check=False)
         command("rm", "-rf", "--one-file-system", self.directory, check=False)
+
+    def _add_switch(self) -> None:
+        command("ip", "netns", "add", self.switch)
+        command("ip", "-n", self.switch, "link", "add", "br0", "up", "type", "bridge")
+
+    def save(self, name: str) -> None:
+        """Shuts all machines down, and keeps their disks as a snapshot, without the journals."""
+        at_once(Machine.shut_down, self.machines)
+        for machine in self.machines:
+            machine.remove()
+            if (machine.directory / "disk").exists():
+                layer = (machine.directory / "disk").rename(self.directory / f"{machine.name}-{name}")
+                shutil.rmtree(layer / "var/log/journal")
+                machine.layers = [layer, *machine.layers]
+        self._snapshots[name] = {machine: machine.layers for machine in self.machines}
+
+    def restore(self, name: str) -> None:
+        """Cuts the power of all machines, and gives them a new switch and the disks of a snapshot, or "bare" ones."""
+        at_once(Machine.erase, self.machines)
+        for machine, layers in self._snapshots[name].items():
+            machine.layers = layers
+        command("ip", "netns", "del", self.switch)
+        self._add_switch()

@@ -16,6 +16,7 @@ SKIPPED = {
     "installed_unconfigured",
     "independent_job",
     "commands_survive_starts",
+    "install_sh_spares_the_package",
     "joined_at_the_first_boot",
     "only_the_daemon_runs",
 }

@@ -8,7 +8,6 @@ from harness.lease_page import boottime
 from harness.paths import ROOT
 from harness.systemd import ticks
 from harness.systemd.fleet import fleet, page
-from harness.systemd.readiness import afresh
 from harness.systemd.units import INSTALL, REPORT, TICKS, installed, prints, wait_until_ticking
 from harness.waiting import eventually
 
@@ -63,22 +62,14 @@ def check_outcome(case, observer=contextlib.nullcontext):
     unit = f"[Unit]\n{dependency}=db.service\nAfter=db.service\n[Service]\nType={kind}\n{TYPES[kind]}\n{rule}{INSTALL}"
     wanted = expected(case)
     with installed(NEIGHBOURS | {"app.service": unit}, switch=f"MoveAfter={MOVE_AFTER}s", waits=False) as leader:
-        try:
-            wait_until_ticking(leader, "app")
-            # Until electd-switch has read the new unit, `job` speaks only of the old ones.
-            prints(leader, REPORT, "member app.service")
-            eventually("the job runs", lambda: leader.run("electctl", "job").returncode == 0, within=15)
-            since, epoch = boottime(), page(leader).epoch
-            with observer(leader):
-                leader.run("sh", "-ec", EVENTS[event], check=True)
-                if wanted != ["moves"]:
-                    time.sleep(MOVE_AFTER + 2)
-                eventually(f"the job {wanted}", lambda: outcome(leader, since) in wanted, within=15)
-            assert "moves" in wanted or page(leader).epoch == epoch, "the leader has changed"
-        finally:
-            leader.run("rm", "-f", "/run/once", "/run/broken")
-            if event == "shutdown":
-                leader.cut()
-                leader.boot()
-    if "moves" in wanted:
-        afresh()
+        wait_until_ticking(leader, "app")
+        # Until electd-switch has read the new unit, `job` speaks only of the old ones.
+        prints(leader, REPORT, "member app.service")
+        eventually("the job runs", lambda: leader.run("electctl", "job").returncode == 0, within=15)
+        since, epoch = boottime(), page(leader).epoch
+        with observer(leader):
+            leader.run("sh", "-ec", EVENTS[event], check=True)
+            if wanted != ["moves"]:
+                time.sleep(MOVE_AFTER + 2)
+            eventually(f"the job {wanted}", lambda: outcome(leader, since) in wanted, within=15)
+        assert "moves" in wanted or page(leader).epoch == epoch, "the leader has changed"

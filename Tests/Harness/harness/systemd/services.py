@@ -1,17 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Debian's own services as leader units."""
 
-import pathlib
-
-from harness.systemd.fleet import everywhere, fleet
-from harness.systemd.units import UNITS, findings
+from harness.systemd.fleet import everywhere
+from harness.systemd.units import findings
 from harness.waiting import eventually
-
-
-def write(files):
-    for machine in fleet.machines:
-        for name, text in files.items():
-            machine.write(str(pathlib.Path(UNITS, name)), text)
 
 
 def add(units):

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Sets up the machines with the commands of README.md."""
 
-import contextlib
 import re
 import shutil
 
@@ -18,11 +17,10 @@ SERVICE = "[Service]\nExecStart=/usr/local/bin/the-one-job\n"
 def purge(machine):
     """Removes the package with all its files."""
     machine.run("rm", "-rf", "/etc/systemd/system/electd-leader.target.d")
-    if (machine.root / "usr/sbin/electd").exists():
-        for unit in ("job", *UNITS):
-            machine.run("systemctl", "disable", "--now", unit)
-        machine.run("dpkg", "-P", "electd", check=True)
-    machine.run("rm", "-f", "/etc/systemd/system/one-job.service", "/var/log/one-job", "/usr/local/bin/systemctl")
+    for unit in UNITS:
+        machine.run("systemctl", "disable", "--now", unit)
+    machine.run("dpkg", "-P", "electd", check=True)
+    machine.run("rm", "-f", "/etc/systemd/system/one-job.service", "/var/log/one-job")
     machine.run("systemctl", "daemon-reload", check=True)
     machine.run("systemctl", "reset-failed")
 
@@ -31,28 +29,24 @@ def become(machine, name, address):
     machine.run("sh", "-ec", f"hostname {name}; ip -4 address flush eth0; ip address add {address}/24 dev eth0")
 
 
-@contextlib.contextmanager
+def readme_hosts():
+    """Gives the machines the names, the addresses and the job's program of README.md, and returns the three hosts."""
+    fleet.client.switch_on()
+    for number, machine in enumerate([*fleet.machines, fleet.client], 1):
+        become(machine, f"db{number}", f"10.0.0.{number}")
+    for machine in fleet.machines:
+        job = "#!/bin/sh\necho start >>/var/log/one-job\nexec sleep infinity\n"
+        machine.write("/usr/local/bin/the-one-job", job, mode=0o755)
+    return fleet.machines
+
+
 def fresh_hosts(file=None, install=None):
-    """The machines with the names and addresses of README.md, and with the package or this file just installed."""
-    machines = [*fleet.machines, fleet.client]
+    """Like `readme_hosts`, for bare machines: also installs the package or this file, by default as README.md says."""
     install = install or re.search(r"`(apt install \./.*?)`", (ROOT / "README.md").read_text())[1]
-    try:
-        for number, machine in enumerate(machines, 1):
-            become(machine, f"db{number}", f"10.0.0.{number}")
-        for machine in fleet.machines:
-            purge(machine)
-            machine.run("sh", "-c", "rm -f /root/electd_*.deb")
-            shutil.copy(file or fleet.package, machine.root / "root")
-            machine.run("sh", "-c", f"cd /root && {install}", check=True)
-            job = "#!/bin/sh\necho start >>/var/log/one-job\nexec sleep infinity\n"
-            machine.write("/usr/local/bin/the-one-job", job, mode=0o755)
-        yield fleet.machines
-    finally:
-        for machine in machines:
-            if not machine.pid():
-                machine.boot()
-            purge(machine)
-            become(machine, machine.name, machine.address)
+    for machine in readme_hosts():
+        shutil.copy(file or fleet.package, machine.root / "root")
+        machine.run("sh", "-c", f"cd /root && {install}", check=True)
+    return fleet.machines
 
 
 def follow_readme(witness=False, any_release=False):

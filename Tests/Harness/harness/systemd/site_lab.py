@@ -7,7 +7,6 @@ import http.client
 import itertools
 import json
 import os
-import shutil
 import subprocess
 import threading
 import time
@@ -140,8 +139,7 @@ class Site(Lab):
             subprocess.run(["ip", "-n", namespace, "neighbour", "flush", "to", machine.address], capture_output=True)
 
     def reinstall(self, machine):
-        machine.remove()
-        shutil.rmtree(machine.directory)
+        machine.erase()
         self.boot(machine)
 
     @contextlib.contextmanager

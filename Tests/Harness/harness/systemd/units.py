@@ -61,43 +61,29 @@ def assert_silent(machine, *names, seconds=3):
     assert not ticked, f"{ticked} ran: {machine.journal('-n', '30')}"
 
 
+def write(files):
+    """Writes files on every host. A relative name is below /etc/systemd/system."""
+    for machine in fleet.machines:
+        for name, text in files.items():
+            machine.write(str(pathlib.Path(UNITS, name)), text)
+
+
 @contextlib.contextmanager
 def installed(files, switch="", waits=True):
     """Writes files, enables and starts their units on every host, and yields the leader.
 
-    A relative name is below /etc/systemd/system. `switch` is added to [Switch] of electd.conf. At the end, no two
-    hosts may have ticked at once.
+    `switch` is added to [Switch] of electd.conf. At the end, no two hosts may have ticked at once.
     """
     leader = fleet.ready()
-    units = " ".join(name for name in files if "/" not in name and "@." not in name)
     enabled = " ".join(name for name, text in files.items() if "[Install]" in text)
     restart = "systemctl restart electd-switch" if switch else ":"
-    before = {}
+    write({ticks.PROGRAM: ticks.SCRIPT, **files})
     for machine in fleet.machines:
-        own = {ticks.PROGRAM: ticks.SCRIPT, **files}
-        own[CONFIGURATION] = machine.file(CONFIGURATION).read_text() + f"[Switch]\n{switch}\n"
-        for name, text in own.items():
-            path = str(pathlib.Path(UNITS, name))
-            file = machine.file(path)
-            before[file] = file.read_text() if file.exists() else None
-            machine.write(path, text)
+        machine.write(CONFIGURATION, machine.file(CONFIGURATION).read_text() + f"[Switch]\n{switch}\n")
     began = boottime()
-    try:
-        everywhere(f"{restart}; systemctl enable --now {'' if waits else '--no-block'} {enabled}")
-        yield leader
-        ticks.never_at_once(fleet.machines, began)
-    finally:
-        for machine in fleet.machines:
-            machine.plug_in()
-            machine.run("sh", "-c", f"systemctl disable {enabled}; systemctl stop {units}")
-        for file, text in before.items():
-            if text is not None:
-                file.write_text(text)
-                continue
-            file.unlink()
-            if file.parent.suffix == ".d" and not any(file.parent.iterdir()):
-                file.parent.rmdir()
-        everywhere(f"systemctl daemon-reload; rm -f /run/electd-switch/undo/*; {restart}")
+    everywhere(f"{restart}; systemctl enable --now {'' if waits else '--no-block'} {enabled}")
+    yield leader
+    ticks.never_at_once(fleet.machines, began)
 
 
 def findings(machine):
