@@ -149,8 +149,8 @@ def recovery_by_mistake():
         (step,) = advised(electctl(h3, "join", token_of(h1)))[:1]
         electctl(h3, f"{step} --yes")
         assert "h3" not in watch.places["job"], "the job still runs on h3"
-        said = electctl(h3, "join --timeout 15s", token_of(h1), code=124)
-        electctl(h1, advised(said)[-1])
+        *_, replace, _doctor = advised(electctl(h3, "join --timeout 15s", token_of(h1), code=124))
+        electctl(h1, replace)
         electctl(h3, "join", token_of(h1))
         assert "another cluster" not in h1.run("electctl", "doctor").stdout, "the fault remains"
 
