@@ -97,6 +97,7 @@ def address_after_a_power_cut():
 
 
 @pytest.mark.case
+@pytest.mark.ci
 def address_of_a_leader_that_is_cut_off():
     """a disconnected leader removes the address before the next leader gets it"""
     with address() as (leader, _), client_asks(ADDRESS) as answers:

@@ -81,6 +81,7 @@ def all_kinds_of_units():
 
 
 @pytest.mark.case
+@pytest.mark.ci
 def slow_stop():
     """the next leader starts the job only when the old leader's has stopped, even if that takes 4 s"""
     with job(stop=4) as leader:
@@ -131,6 +132,7 @@ def called_off():
 
 
 @pytest.mark.case
+@pytest.mark.ci
 def killed_at_the_limit():
     """`systemctl stop electd` kills a job that does not stop within HoldLimit=, and then another host leads"""
     set_hold_limit("2s")
@@ -141,6 +143,7 @@ def killed_at_the_limit():
 
 
 @pytest.mark.case
+@pytest.mark.ci
 def started_in_a_hand_over():
     """during a hand-over, neither `systemctl start` nor Restart=always starts the job on the old leader again"""
     with job(stop=3, service="Restart=always\nRestartSec=10ms\n") as leader:
@@ -151,6 +154,7 @@ def started_in_a_hand_over():
 
 
 @pytest.mark.case
+@pytest.mark.ci
 def switch_killed_in_a_hand_over():
     """a hand-over still waits for the job when electd-switch is killed in the meantime"""
     with job(stop=3) as leader:
@@ -159,6 +163,7 @@ def switch_killed_in_a_hand_over():
 
 
 @pytest.mark.case
+@pytest.mark.ci
 def rebooted_with_a_slow_helper():
     """in a reboot of the leader, the next leader waits until the units that depend on the job have stopped"""
     units = {"partof.service": ticks.unit("partof", more="PartOf=ticking.service", stop=3)}
@@ -197,6 +202,7 @@ def vpn_stops_last():
 
 
 @pytest.mark.case
+@pytest.mark.ci
 def bus_hangs():
     """a disconnected leader ends the job within the lease even if D-Bus hangs and the job ignores SIGTERM"""
     with job(stop=60) as leader:
@@ -228,6 +234,7 @@ def all_hang(units):
 
 
 @pytest.mark.case
+@pytest.mark.ci
 def guard_hangs():
     """electd-switch ends the job within the lease if the guard hangs"""
     with job(stop=60) as leader:

@@ -166,6 +166,7 @@ def ending_the_helpers_ends_the_job(verb):
 
 
 @pytest.mark.case
+@pytest.mark.ci
 @pytest.mark.parametrize("move", [transferred, cut_off])
 def guard_outlives_a_masked_switch(move):
     """if electd-switch is killed for good under a running job, the guard ends the job before it starts elsewhere"""
