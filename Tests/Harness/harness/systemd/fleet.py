@@ -212,9 +212,10 @@ def status(machine):
 
 
 def is_healthy(seen: dict) -> bool:
-    """Whether a status says that the job runs, and that all members are up and ready to lead."""
-    runs = seen.get("job", {}).get("state") == "running"
-    return runs and all(member["up"] for member in seen["members"]) and not seen.get("unready")
+    """Whether a status says that the job runs, and that all members are up and could take it over."""
+    if seen.get("job", {}).get("state") != "running":
+        return False
+    return all(member["up"] for member in seen["members"]) and not seen.get("unready") and not seen.get("without_job")
 
 
 def says_unreachable(machine):
