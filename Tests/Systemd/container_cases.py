@@ -139,7 +139,8 @@ def detached_container_is_a_fault():
         lines = "Type=oneshot\nRemainAfterExit=yes\nExecStop=podman rm -f -t0 app"
         return wrapped(recipe).replace("engine run", "engine --remote run --detach").replace("Delegate=yes", lines)
 
-    everywhere("systemctl start podman.socket")
+    # Debian starts the service at boot, and systemd refuses to start a socket whose service runs.
+    everywhere("systemctl stop podman.service; systemctl start podman.socket")
     start_container("A container as the job", detached)
     leader = works_on(fleet.agreed())
     eventually("a finding", lambda: "which began during its start" in leader.run("electctl", "doctor").stdout)
