@@ -82,3 +82,5 @@ def history_has_the_reason():
         assert "Priority=" not in leader.run("electctl", "doctor").stdout, "the advice has no effect"
         for text in (electctl(third, "history"), third.journal("-u", "electd")):
             assert "(unready: Unit=absent" in text, text
+        leader.run("sh", "-ec", f"rm {DROP_IN}; systemctl reload electd", check=True)
+        eventually("all hosts are ready", lambda: not status(third).get("unready"))

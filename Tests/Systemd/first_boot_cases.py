@@ -69,6 +69,7 @@ def joined_at_the_first_boot(image):
     image.write("/root/enrol", "electctl join </root/token\n")
     check_boot_and_clone(image)
     assert image.name in [member["name"] for member in status(fleet.agreed())["members"]]
+    fleet.agreed().run("electctl", "remove", image.name, check=True)
 
 
 @pytest.mark.case

@@ -173,8 +173,6 @@ def stuck_process_is_named():
                 assert "(touch) waits in the kernel" in said and "power the host off" in said, said
                 assert "unit-stuck" in leader.run("electctl", "doctor", "--json").stdout, "the doctor is silent"
                 assert fleet.agreed() is leader, "another host leads"
-            # The disk belongs to this computer, and cannot be unmounted while the job uses it.
-            everywhere("systemctl stop writer", [leader])
 
 
 @pytest.mark.case

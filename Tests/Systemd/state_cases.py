@@ -158,3 +158,6 @@ def aborted_change_of_voters_stays_visible():
     abort_is_reported([leader, other])
     everywhere(f"ip route del {route}", [leader])
     report_ends()
+    for machine in (silent, other):
+        words = ("electctl", "set", machine.name, "role=voter")
+        eventually(f"{machine.name} votes again", lambda w=words: leader.run(*w).returncode == 0)

@@ -331,3 +331,5 @@ def failed_unit_crosses_a_broken_path() -> None:
         everywhere("touch /run/broken; systemctl kill -s KILL job work", [leader])
         assert fleet.agreed([standby, third], above=epoch) is standby
         wait_until_ticking(standby, "work")
+        everywhere("ip route flush type blackhole")
+        eventually("the drain ends", lambda: third.run("electctl", "undrain", third.name).returncode == 0)
