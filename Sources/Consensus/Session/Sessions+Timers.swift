@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 public import ElectTypes
+import Paxos
 
 extension Sessions {
     /// When to call `wake`. Every mutating call can change it.
@@ -9,12 +10,15 @@ extension Sessions {
         for opening in outgoingHandshakes {
             earliest = min(earliest, opening.retryAt)
         }
-        for peer in peers {
-            for session in peer.sessions {
-                earliest = min(earliest, end(of: session, with: peer))
+        // The daemon asks after every packet, so the peers and their sessions are read in place. A
+        // copy would have to retain each of their arrays and keys.
+        for peerIndex in peers.indices {
+            for index in peers[peerIndex].sessions.indices {
+                earliest = min(earliest, end(ofSession: index, with: peerIndex))
             }
-            earliest = min(earliest, rekeyTime(of: peer, by: earliest), expiry(of: peer))
-            earliest = min(earliest, peer.keyProbeDeadline)
+            earliest = min(earliest, rekeyTime(of: peerIndex, by: earliest))
+            earliest = min(earliest, expiry(of: peerIndex))
+            earliest = min(earliest, peers[peerIndex].keyProbeDeadline)
         }
         for index in pacedMessages.indices {
             earliest = min(earliest, pacedMessages[index].deadline)
@@ -33,7 +37,7 @@ extension Sessions {
     ) -> SessionEffects {
         var effects = SessionEffects()
         endSessions(at: now, &effects, &random)
-        for peerIndex in peers.indices where rekeyTime(of: peers[peerIndex], by: now) <= now {
+        for peerIndex in peers.indices where rekeyTime(of: peerIndex, by: now) <= now {
             effects.outgoing += beginRateLimitedHandshake(peerIndex, at: now, &random) ?? []
         }
         for peerIndex in peers.indices where peers[peerIndex].keyProbeDeadline <= now {
@@ -102,8 +106,10 @@ extension Sessions {
     ) {
         for peerIndex in peers.indices.reversed() {
             let peer = peers[peerIndex]
-            let hasExpired = expiry(of: peer) <= now
-            let ended = peer.sessions.filter { hasExpired || end(of: $0, with: peer) <= now }
+            let hasExpired = expiry(of: peerIndex) <= now
+            let ended: [LiveSession] = peer.sessions.indices
+                .filter { hasExpired || end(ofSession: $0, with: peerIndex) <= now }
+                .map { peer.sessions[$0] }
             guard hasExpired || !ended.isEmpty else { continue }
             effects.events += ended.map { .ended($0.description) }
             peers[peerIndex].sessions.removeAll { session in
@@ -151,9 +157,10 @@ extension Sessions {
     ///
     /// If both sides start a handshake at the same time, each may consider the other's session the
     /// newest. So a replaced session on which the peer still sends stays, even if it is silent.
-    private func end(of session: LiveSession, with peer: PeerState) -> Instant {
+    private func end(ofSession index: Int, with peerIndex: Int) -> Instant {
+        let session: LiveSession = peers[peerIndex].sessions[index]
         var silent = Instant.never
-        if let replaced = session.replaced, session.localIndex != peer.lastUsedSession {
+        if let replaced = session.replaced, session.localIndex != peers[peerIndex].lastUsedSession {
             silent = max(replaced, session.lastHeard) + limits.replacedSessionTimeout
         }
         return min(silent, session.endsAt ?? .never)
@@ -161,23 +168,25 @@ extension Sessions {
 
     /// When the peer's session needs new keys. Returns `never` for a time after `limit`, which
     /// saves the search among the handshakes.
-    private func rekeyTime(of peer: PeerState, by limit: Instant) -> Instant {
-        guard let session = peer.sessions.last else { return .never }
+    private func rekeyTime(of peerIndex: Int, by limit: Instant) -> Instant {
+        guard let newest = peers[peerIndex].sessions.indices.last else { return .never }
+        let session: LiveSession = peers[peerIndex].sessions[newest]
         let described = session.description
         let grace = described.role == .initiator ? .zero : limits.rekeyGrace
         var due = described.established + limits.rekeyAfter + grace
         if session.sealed >= limits.rekeyDatagrams || session.endsAt != nil {
             due = described.established
         }
-        due = max(due, peer.nextHandshakeAllowedAt)
+        due = max(due, peers[peerIndex].nextHandshakeAllowedAt)
+        let key: PublicKey = peers[peerIndex].key
         guard due <= limit,
-            !outgoingHandshakes.contains(where: { $0.expected == peer.key && !$0.isKeyProbe })
+            !outgoingHandshakes.contains(where: { $0.expected == key && !$0.isKeyProbe })
         else { return .never }
         return due
     }
 
-    private func expiry(of peer: PeerState) -> Instant {
-        guard !peer.isMember else { return .never }
-        return peer.lastHeard.map { $0 + limits.nonMemberLifetime } ?? .zero
+    private func expiry(of peerIndex: Int) -> Instant {
+        guard !peers[peerIndex].isMember else { return .never }
+        return peers[peerIndex].lastHeard.map { $0 + limits.nonMemberLifetime } ?? .zero
     }
 }
