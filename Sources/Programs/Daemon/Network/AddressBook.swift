@@ -121,7 +121,7 @@ struct AddressBook {
         entries.first { $0.text == text }?.found ?? []
     }
 
-    var deadline: Instant? { entries.reduce(nil) { earlier($0, $1.dueAt) } }
+    var deadline: Instant? { entries.indices.reduce(nil) { earlier($0, entries[$1].dueAt) } }
 
     /// Returns the lookups that are due. A name is not returned again while its lookup is pending.
     mutating func queries(at now: Instant) -> [Query] {

@@ -16,13 +16,15 @@ struct Counters {
         var acks: UInt64 = 0
     }
 
-    private(set) var links: [Link] = []
+    private var linksByPeer: [String: Link] = [:]
     private(set) var roundTrips = Histogram()
     var malformed: UInt64 = 0
     private var leaderChanges: [Cause: UInt64] = [:]
     private var epoch: UInt64 = 0
     private var leaderless = Span.zero
     private var leaderlessSince: Instant?
+
+    var links: [Link] { linksByPeer.values.sorted { $0.peer < $1.peer } }
 
     /// Starts from the decree on disk, whose leader does not count as a change.
     mutating func begin(_ decided: Decree?) { epoch = decided?.epoch ?? 0 }
@@ -47,7 +49,7 @@ struct Counters {
     }
 
     mutating func countDecided(_ decree: Decree) {
-        links.removeAll { decree.state.member(named: $0.peer) == nil }
+        linksByPeer = linksByPeer.filter { decree.state.member(named: $0.key) != nil }
         guard decree.epoch != epoch else { return }
         epoch = decree.epoch
         leaderChanges[decree.state.cause, default: 0] += 1
@@ -70,12 +72,9 @@ struct Counters {
     }
 
     private mutating func change(_ node: NodeID, _ body: (inout Link) -> Void) {
-        if let index = links.firstIndex(where: { $0.peer == node.name }) {
-            body(&links[index])
-        } else if links.count < ClusterState.memberLimit {
-            var link = Link(peer: node.name)
-            body(&link)
-            links.append(link)
+        guard linksByPeer.count < ClusterState.memberLimit || linksByPeer[node.name] != nil else {
+            return
         }
+        body(&linksByPeer[node.name, default: Link(peer: node.name)])
     }
 }
