@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// One value for each topic of an inventory.
-package struct PerTopic<Value: Hashable & Sendable>: Hashable, Sendable {
-    private var units, timers, failedChecks: Value
+@usableFromInline package struct PerTopic<Value: Hashable & Sendable>: Hashable, Sendable {
+    @usableFromInline var units, timers, failedChecks: Value
 
     package init(_ value: Value) {
         units = value
@@ -10,7 +10,8 @@ package struct PerTopic<Value: Hashable & Sendable>: Hashable, Sendable {
         failedChecks = value
     }
 
-    package subscript(topic: Inventory.Topic) -> Value {
+    /// Inlinable, because a leader reads this for each peer after each message.
+    @inlinable package subscript(topic: Inventory.Topic) -> Value {
         get {
             switch topic {
             case .units: units

@@ -45,7 +45,8 @@ extension Replica {
     /// The items that all other hosts have reported on this topic. A name may appear more than
     /// once.
     public func heardItems(of topic: Inventory.Topic) -> [Inventory.Item] {
-        peers.indices.flatMap { peers[$0].report.inventory.lists[topic] }
+        peers.indices.filter { peers[$0].report.inventory.received[topic] > 0 }
+            .flatMap { peers[$0].report.inventory.lists[topic] }
     }
 
     mutating func sendInventory(at now: Instant) {

@@ -58,8 +58,10 @@ extension Replica {
 
     /// Whether any member has units for the leader, by its last report.
     public var jobExists: Bool {
-        job.report.local.hasJob == true
-            || peers.indices.contains { peers[$0].report.hasJob == true && isMember(peers[$0].id) }
+        for index in peers.indices where peers[index].report.hasJob == true {
+            if isMember(peers[index].id) { return true }
+        }
+        return job.report.local.hasJob == true
     }
 
     /// The members that are up and were last reported as not ready, in the order of the decree.
@@ -105,16 +107,15 @@ extension Replica {
     /// What is known about each voter. `withObservers` is for commands, which can promote an
     /// observer and make it the leader in one decree.
     package func reports(withObservers: Bool = false) -> Reports {
-        let members = (learner.decided?.state.members ?? []).filter {
-            withObservers || $0.role.votes
-        }
+        let members: [MemberEntry] = learner.decided?.state.members ?? []
+        let wanted: [Int] = members.indices.filter { withObservers || members[$0].role.votes }
         return Reports(
             me: me,
             now: lastStep,
             ledFor: lastStep - maintenance.since,
             decree: learner.decided,
             own: job.report.local,
-            hosts: members.map { hostReport(of: $0) },
+            hosts: wanted.map { hostReport(of: members[$0]) },
             jobExists: jobExists
         )
     }
