@@ -9,9 +9,9 @@ import Paxos
 
 extension Replica {
     func downMembersStillHeard(of decree: Decree, at now: Instant) -> [NodeID] {
-        decree.state.members.filter {
-            !$0.isUp && $0.id != me && isHeard($0.id, within: settings.contactWindow, at: now)
-        }.map(\.id)
+        let members: [MemberEntry] = decree.state.members
+        let down: [NodeID] = members.indices.filter { !members[$0].isUp }.map { members[$0].id }
+        return down.filter { $0 != me && isHeard($0, within: settings.contactWindow, at: now) }
     }
 
     /// Notes the members that no other recent ack has named. Call this before the ack is stored.

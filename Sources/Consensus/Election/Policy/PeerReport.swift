@@ -61,7 +61,7 @@ struct PeerReport: Hashable, Sendable {
 
     mutating func read(_ entry: Heartbeat.TableEntry, of heartbeat: Heartbeat) {
         // A leader of an older release reports no jobs, so its silence means nothing.
-        let hasLostJob = heartbeat.hints.job != nil && entry.isHeard && hasJob == true
+        let hasLostJob = hasJob == true && entry.isHeard && heartbeat.hints.job != nil
         hasJob = entry.hints.hasJob ?? (hasLostJob ? false : hasJob)
         // An unready peer becomes ready only if the leader has heard it, because a leader that has
         // just started reports all unheard members as ready.
