@@ -367,8 +367,8 @@ let tests: [Target] = [
         "DaemonTests",
         dependencies: [
             "Config", "Daemon", "StateStore", "RecordFormat", "Session", "Control", "ElectClient",
-            "FakeElectd", "GoldenFile", "ElectTypes", "Election", "JobRules", "Linux", "Paxos",
-            "Scenarios", system,
+            "FakeElectd", "GoldenFile", "ElectTypes", "Election", "JobHost", "JobRules", "Linux",
+            "Paxos", "Scenarios", system,
         ]
     ),
     unitTests(

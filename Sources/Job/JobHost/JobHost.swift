@@ -50,11 +50,7 @@ package struct JobHost {
         )
         var facts = JobControl.Facts()
         facts.leadership = Self.leadership(by: answer, writtenAt: surroundings.pageWrittenAt)
-        facts.election.handsOver = replica.handsOver
-        facts.election.isInTransition = replica.isInTransition
-        facts.election.isOff = !replica.runsJobs
-        facts.election.isPaused = replica.isPaused(at: now)
-        facts.election.jobExists = replica.jobExists
+        facts.election = ElectionFacts(replica, at: now)
         facts.election.lacksService = control.local.hasJob == true && placement.lacksServiceHere
         facts.files = surroundings.files
         facts.timers = timerRuns
@@ -81,6 +77,18 @@ package struct JobHost {
     private func outageTolerance(under settings: Settings) -> Span {
         let warning = JobEnd.Warning(stopGuard: stopGuard)
         return JobMargin(lease: settings.lease, heartbeat: settings.heartbeat, warning).silence
+    }
+}
+
+extension ElectionFacts {
+    /// Leaves out `lacksService`, which also depends on this host's units.
+    package init<Hash>(_ replica: borrowing Replica<Hash, JobPolicy>, at now: Instant) {
+        self.init()
+        handsOver = replica.handsOver
+        isInTransition = replica.isInTransition
+        isOff = !replica.runsJobs
+        isPaused = replica.isPaused(at: now)
+        jobExists = replica.jobExists
     }
 }
 

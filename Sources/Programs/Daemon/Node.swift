@@ -80,7 +80,8 @@ final class Node {
 
     func step(_ input: Input, at now: Instant) {
         let effects = replica.step(input, at: now)
-        job.replicaChanged()
+        let isQuiet = effects == Effects() && replica.answer(at: now) == publisher.published
+        job.replicaChanged(isQuiet: isQuiet)
         for effect in effects {
             switch effect {
             case .withdraw:

@@ -166,6 +166,7 @@ struct HeardTable: Hashable, Sendable {
     {
         guard let changes = heartbeat.changes else { return heartbeat.table }
         guard let own = version(under: heartbeat.ballot), changes.since <= own else { return [] }
+        // The implicit conversion would cast each entry at run time.
         var table: [Heartbeat.TableEntry?] = entries.map(Optional.some)
         if slot != heartbeat.slot {
             table = members.map { member in nodes.firstIndex(of: member.id).map { entries[$0] } }

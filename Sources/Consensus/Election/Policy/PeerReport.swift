@@ -60,7 +60,8 @@ struct PeerReport: Hashable, Sendable {
     }
 
     mutating func read(_ entry: Heartbeat.TableEntry, of heartbeat: Heartbeat) {
-        // A leader of an older release reports no jobs, so its silence means nothing.
+        // A leader of an older release reports no jobs, so its silence means nothing. That test
+        // comes last, because it copies the job's state.
         let hasLostJob = hasJob == true && entry.isHeard && heartbeat.hints.job != nil
         hasJob = entry.hints.hasJob ?? (hasLostJob ? false : hasJob)
         // An unready peer becomes ready only if the leader has heard it, because a leader that has

@@ -45,6 +45,7 @@ extension Replica {
     /// The items that all other hosts have reported on this topic. A name may appear more than
     /// once.
     public func heardItems(of topic: Inventory.Topic) -> [Inventory.Item] {
+        // This runs after every ack, and most peers have sent no list.
         peers.indices.filter { peers[$0].report.inventory.received[topic] > 0 }
             .flatMap { peers[$0].report.inventory.lists[topic] }
     }

@@ -78,6 +78,9 @@ package struct JobControl {
 
     package var isStopping: Bool { shutdown != nil }
 
+    /// Whether units or programs hold the leadership, or a program waits for it.
+    package var hasHolders: Bool { local.isHeld || !claims.isEmpty }
+
     /// The failure that this host would report as the leader, because it lacks a part of the job.
     ///
     /// - Parameters:

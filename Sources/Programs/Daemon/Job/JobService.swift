@@ -17,8 +17,19 @@ final class JobService {
     var switchReader: SwitchFileReader
     var files = RuntimeJobFiles()
     var reporter = JobReporter()
-    /// When `host` needs its next step. Any input for it or for the replica makes that step due.
+    /// When `host` needs its next step. Any input for it makes that step due, and so does any input
+    /// for the replica that is not quiet.
     private var dueAt = Instant.zero
+    private var hasQuietInput = false
+    /// `idleFacts` at the last step.
+    private var lastIdleFacts: IdleFacts?
+
+    /// What a step reads from the replica besides its answer, as long as no host has a job.
+    private struct IdleFacts: Equatable {
+        let election: ElectionFacts
+        let unready: [NodeID]
+        let memory: JobMemory
+    }
 
     init(_ node: Node) {
         self.node = node
@@ -87,7 +98,11 @@ final class JobService {
 
     func leadershipWithdrawn() { host.control.withdraw() }
 
-    func replicaChanged() { dueAt = .zero }
+    /// - Parameter isQuiet: Whether the replica's step had no effects and kept its answer, as after
+    ///   most of the acks that a leader receives.
+    func replicaChanged(isQuiet: Bool) {
+        if isQuiet { hasQuietInput = true } else { dueAt = .zero }
+    }
 
     func filesChanged() {
         switchReader.recordChange()
@@ -105,12 +120,32 @@ final class JobService {
     /// Runs the job's rules and reports the result, but only after an input or at a deadline. Most
     /// iterations of the event loop just answer a local request, and can skip this work.
     func stepIfDue(at now: Instant) {
-        guard dueAt <= now else { return }
+        let isDue = isStepDue(at: now)
+        hasQuietInput = false
+        guard isDue else { return }
         step()
         dueAt = min(host.control.deadline, switchReader.pollAt)
+        lastIdleFacts = idleFacts(at: now)
         files.save(node.replica.inspect { $0.policy.memory }, in: node.publisher.directory)
         reportReadiness()
         reportState()
+    }
+
+    /// A quiet input needs no step if this host is idle, and the step would read what it read last time.
+    func isStepDue(at now: Instant) -> Bool {
+        if dueAt <= now { return true }
+        return hasQuietInput && (lastIdleFacts == nil || lastIdleFacts != idleFacts(at: now))
+    }
+
+    /// Nil if any host has a job, or something here holds the leadership or waits for it.
+    private func idleFacts(at now: Instant) -> IdleFacts? {
+        guard !host.control.hasHolders else { return nil }
+        return node.replica.inspect { replica in
+            let election = ElectionFacts(replica, at: now)
+            if election.jobExists { return nil }
+            let unready: [NodeID] = replica.unreadyMembers
+            return IdleFacts(election: election, unready: unready, memory: replica.policy.memory)
+        }
     }
 
     /// Takes steps until no effect is left.
