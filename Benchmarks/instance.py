@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Measures the memory and the idle processor time of a named instance's daemon, electd-switch and guard.
 
-make bench NAME=instance
+  make bench NAME=instance
 """
 
 import pathlib

@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Measures the outage when HAProxy fails, while electd and keepalived follow the same health check.
 
-make bench NAME=keepalived ROUNDS=7
+  make bench NAME=keepalived ROUNDS=7
 """
 
-import contextlib
 import random
 import statistics
 import sys
@@ -38,21 +37,22 @@ vrrp_instance web {{
 
 if __name__ == "__main__":
     fleet.packages = ("haproxy", "keepalived", "curl")
-    with fleet, contextlib.ExitStack() as stack:
+    with fleet:
         add_service_network()
-        pair = stack.enter_context(haproxy_pair())
-        for fault in FAULTS:
-            rounds = []
-            for _ in range(int(sys.argv[1])):
-                leader = afresh()
-                # The two programs must not check in the same phase each time.
-                time.sleep(random.random())
-                for machine in pair:
-                    text = VRRP.format(priority=150 if machine is leader else 100, address=VRRP_ADDRESS)
-                    machine.write("/etc/keepalived/keepalived.conf", text)
-                everywhere("systemctl start keepalived", pair)
-                time.sleep(8)
-                rounds.append(outages(fault, leader, [ADDRESS, VRRP_ADDRESS]))
-                everywhere("systemctl stop keepalived", pair)
-            for name, spans in zip(("electd", "keepalived"), zip(*rounds, strict=True), strict=True):
-                print(f"  {fault:20} {name:10} {statistics.median(spans):.2f} s ({min(spans):.2f} to {max(spans):.2f})")
+        with haproxy_pair() as pair:
+            for fault in FAULTS:
+                rounds = []
+                for _ in range(int(sys.argv[1])):
+                    leader = afresh()
+                    # The two programs must not check in the same phase each time.
+                    time.sleep(random.random())
+                    for machine in pair:
+                        text = VRRP.format(priority=150 if machine is leader else 100, address=VRRP_ADDRESS)
+                        machine.write("/etc/keepalived/keepalived.conf", text)
+                    everywhere("systemctl start keepalived", pair)
+                    time.sleep(8)
+                    rounds.append(outages(fault, leader, [ADDRESS, VRRP_ADDRESS]))
+                    everywhere("systemctl stop keepalived", pair)
+                for name, spans in zip(("electd", "keepalived"), zip(*rounds, strict=True), strict=True):
+                    median = statistics.median(spans)
+                    print(f"  {fault:20} {name:10} {median:.2f} s ({min(spans):.2f} to {max(spans):.2f})")
