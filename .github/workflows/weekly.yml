@@ -21,6 +21,7 @@ jobs:
           - old-release test-services test-operations ALL=1
           - test-long test-clients test-outside
           - simulate simulate-more
+          - model
           - fuzz TIME=3600
           - sanitize
           - slow-expressions
