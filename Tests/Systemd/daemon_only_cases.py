@@ -189,6 +189,32 @@ def units_refuse_the_option(hosts):
 
 
 @pytest.mark.case
+@pytest.mark.parametrize("key", ["PartOf", "BindsTo", "Requires", "Requisite", "StopPropagatedFrom"])
+def dependent_unit_refuses_the_option(hosts, key):
+    """each dependency with which a unit stops together with the leader target refuses the option"""
+    machine = hosts[0]
+    edit(machine, "work.service", f"[Unit]\n{key}=electd-leader.target\n[Install]\nWantedBy=multi-user.target\n")
+    machine.run("systemctl", "enable", "work", check=True)
+    done = machine.run("electctl", "create", "prod-db", OPTION)
+    assert done.returncode == 5 and "electd-leader.target has work.service" in done.stderr, done
+
+
+@pytest.mark.case
+def custom_target_refuses_the_option(hosts):
+    """the units of the target that `electd-switch --target` selects refuse the option too, and keep running"""
+    machine = hosts[0]
+    machine.write(f"{UNITS}/own.target", "[Unit]\nWants=work.service\n")
+    command = "/usr/sbin/electd-switch --target own.target"
+    edit(machine, "electd-switch.service", f"[Service]\nExecStart=\nExecStart={command}\n")
+    machine.run("systemctl", "try-restart", "electd-switch", check=True)
+    token = machine.run("electctl", "create", "prod-db", check=True).stdout
+    wait_until_ticking(machine, "work")
+    done = machine.run("electctl", "join", OPTION, given=token)
+    assert done.returncode == 5 and "own.target has work.service" in done.stderr, done
+    assert working() == [machine]
+
+
+@pytest.mark.case
 def image_gets_the_command(hosts):
     """where systemd is installed but does not run, the option prints a command that masks the helpers there"""
     machine = hosts[0]

@@ -17,8 +17,13 @@ extension SetupOptions {
         try files.configuration.requireWritableDefaults(for: file)
         // Configuration management may have linked a unit without telling systemd.
         try service.systemctl("daemon-reload", [])
-        let dependencies: String = "Wants,Requires,BindsTo,Upholds,ConsistsOf,BoundBy,RequiredBy"
-        for target in Side.allCases.map(Instance.current.target) {
+        let dependencies: String =
+            "Wants,Requires,BindsTo,Upholds,ConsistsOf,BoundBy,RequiredBy,RequisiteOf,PropagatesStopTo"
+        var targets: [UnitName] = Instance.current.targets
+        // `electd-switch --target` selects another target, which only the report names.
+        let report: UnitReport = UnitReport(runtime: Instance.current.runtimeDirectory)
+        if let reported = report.target { targets.append(reported.unit) }
+        for target in targets {
             guard let units = HostProbe.property(dependencies, of: target.text) else {
                 throw Failure(.failure, "cannot list the units of \(target); repeat this command")
             }
