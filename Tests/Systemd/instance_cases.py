@@ -425,6 +425,7 @@ def downgrade_with_an_instance():
     fleet.job_runs_on(host)
     host.run("systemctl", "start", "web")
     assert not host.is_active("web"), "the job has lost its gate"
+    fleet.install(host)
 
 
 @pytest.mark.case

@@ -352,6 +352,7 @@ def stop_without_switch():
             assert not was_left, leader.journal("-n", "30")
             heir = fleet.agreed(fleet.others(leader), above=epoch)
             wait_until_ticking(heir, "primary")
+        prints(heir, "systemctl show -p ActiveState promote", "=active\n")
 
 
 @pytest.mark.case

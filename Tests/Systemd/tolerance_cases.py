@@ -34,6 +34,10 @@ def fill_run(machine):
     machine.run("dd", "if=/dev/zero", "of=/run/filler", "bs=4k", "count=1000")
 
 
+def free_run(machine):
+    everywhere("rm /run/filler; mount -o remount,size=64M /run", [machine])
+
+
 def set_lease(length):
     everywhere(f"electctl set lease={length}", fleet.machines[:1])
     time.sleep(3)
@@ -114,7 +118,7 @@ def job_and_switch_removed():
 
 @pytest.mark.case
 def run_is_full():
-    """a new leader with a full /run hands over"""
+    """a new leader with a full /run hands over, and is ready again once /run has room"""
     leader = fleet.ready()
     broken = fleet.others(all_ready())[0]
     fill_run(broken)
@@ -122,6 +126,8 @@ def run_is_full():
     everywhere(f"electctl transfer --to {broken.name}", [leader])
     eventually("a third leader", lambda: page(leader).epoch > epoch + 1, within=20)
     job_leaves(broken)
+    free_run(broken)
+    all_ready()
 
 
 @pytest.mark.case
@@ -132,6 +138,8 @@ def stop_with_a_full_run():
     everywhere("systemctl kill -s KILL electd-switch; timeout 20 systemctl stop electd", [leader])
     assert leader.show("job", "Result") == {"Result": "success"}, "the job was killed, not stopped"
     job_leaves(leader)
+    free_run(leader)
+    fleet.ready()
 
 
 @pytest.mark.case
