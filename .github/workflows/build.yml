@@ -16,7 +16,7 @@ env:
   ELECTD_WARNINGS_AS_ERRORS: 1
 
 jobs:
-  # README's commands.
+  # README's commands, and the slow tests, which `ci` runs only on x86-64 and Debian.
   ubuntu:
     strategy:
       fail-fast: false
@@ -31,7 +31,7 @@ jobs:
       - run: apt-get update && apt-get install -y make
       - uses: actions/checkout@v7
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: make .venv/ready demo test
+      - run: make .venv/ready demo test test-slow
 
   # The same with the Swift that a newcomer installs today. Its new warnings must not hide whether the commands work.
   newest-swift:
