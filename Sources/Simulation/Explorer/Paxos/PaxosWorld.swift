@@ -20,6 +20,7 @@ struct PaxosWorld: Hashable, Sendable {
         depth: Int? = nil,
         progress: (SearchProgress) -> Void = { _ in }
     ) -> SearchResult {
+        precondition(ballotCounts.count == PaxosNodes.proposers.count)
         var hosts: [PaxosHost<AcceptorRole, ProposerRole>] = []
         for index in PaxosNodes.proposers {
             let host = ProposerHost<ProposerRole>(
