@@ -11,6 +11,8 @@ set -eu
 
 has_systemd() { [ -d /run/systemd/system ]; }
 
+unless_masked() { [ "$(systemctl show -P LoadState "$1")" = masked ] || echo "$1"; } # UNIT
+
 case $1 in
 installed)
     systemd-sysusers electd.conf
@@ -24,7 +26,9 @@ installed)
     fi
     systemctl daemon-reload
     # A restart neither changes the leader nor stops its job. The socket stays, because clients wait at it.
-    systemctl try-restart electd.service electd-guard.service electd-switch.service \
+    # An older systemctl fails if a unit is masked. The patterns need no such care, because they match no stopped unit.
+    # shellcheck disable=SC2046
+    systemctl try-restart electd.service $(unless_masked electd-guard.service) $(unless_masked electd-switch.service) \
         'electd@*.service' 'electd-guard@*.service' 'electd-switch@*.service'
     ;;
 removing)

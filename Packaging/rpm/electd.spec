@@ -48,7 +48,8 @@ sed -i 's|^/etc/|%%config(noreplace) &|' electd.files
 
 %post
 /usr/lib/electd/services.sh installed || :
-[ "$1" -ne 1 ] || systemctl preset %{units} || :
+# This package may replace the files of install.sh on a member, which must still start at its next boot.
+[ "$1" -ne 1 ] || systemctl preset --preset-mode=enable-only %{units} || :
 [ "$1" -ne 1 ] || /usr/lib/electd/services.sh instances | xargs -r systemctl enable || :
 
 %preun

@@ -14,6 +14,13 @@ from harness.waiting import eventually
 pytestmark = pytest.mark.machines("installed")
 
 HTTP_STAND_IN = "#!/bin/sh\nsystemd-notify --ready\nexec sleep 1d\n"
+# Like the systemctl of systemd 247, this one cannot `try-restart` a masked unit.
+OLD_SYSTEMCTL = """#!/bin/sh
+/bin/systemctl "$@" || exit
+[ "$1" = try-restart ] || exit 0
+shift
+! /bin/systemctl show -P LoadState "$@" | grep -x masked
+"""
 NEEDRESTART = "/etc/needrestart/conf.d/electd.conf"
 # For each kind of installation: its file in dist/, and the commands that install and remove it.
 KINDS = {
@@ -212,3 +219,41 @@ def package_replaces_install_sh(kind):
         if last_step is install_from:
             check_complete(db1)
     assert not does(db1, "find /usr -name '*elect[cd]*'").stdout
+
+
+@pytest.mark.case
+def old_systemctl_meets_masked_helpers():
+    """with --daemon-only and an older systemctl, install.sh upgrades a member, and also brings it back after a removal"""
+    db1, _, _ = readme_hosts()
+    copy_files(db1, "tar")
+    remove_from(db1, "deb")
+    db1.write("/usr/local/bin/systemctl", OLD_SYSTEMCTL, mode=0o755)
+    install_from(db1, "tar")
+    does(db1, "electctl create prod-db --daemon-only; electctl --instance web create --port 7379 --daemon-only")
+    daemons = [db1.show(unit, "MainPID") for unit in ("electd", "electd@web")]
+    install_from(db1, "tar")
+    assert not [unit for unit in ("electd", "electd@web") if db1.show(unit, "MainPID") in daemons]
+    remove_from(db1, "tar")
+    install_from(db1, "tar")
+    check_complete(db1)
+    does(db1, "electctl wait-leader --timeout 1min; electctl --instance web wait-leader --timeout 1min")
+
+
+@pytest.mark.case
+def presets_disable_no_member():
+    """where the presets disable all units, as on Fedora, the RPM enables none, but leaves those of install.sh enabled"""
+    db1, _, _ = readme_hosts()
+    copy_files(db1, "rpm", "tar")
+    remove_from(db1, "deb")
+    db1.write("/etc/systemd/system-preset/99-default.preset", "disable *\n")
+    install_from(db1, "rpm")
+    assert db1.run("systemctl", "is-enabled", "electd.service").stdout == "disabled\n"
+    remove_from(db1, "rpm")
+
+    install_from(db1, "tar")
+    does(db1, "electctl create prod-db")
+    install_from(db1, "rpm")
+    check_complete(db1)
+    db1.reboot()
+    become(db1, "db1", "10.0.0.1")
+    eventually("db1 leads again by itself", lambda: status(db1).get("role") == "leader")
