@@ -75,6 +75,9 @@ def broken_services_move():
     }
     leader = set_up("8s")
     with effects.Effects(fleet.machines, PROBES) as watch:
+        # The services have started on every host, before they became leader units.
+        wait_until_all_on(leader, watch)
+        watch.overlaps.clear()
         for name, file in files.items():
             wait_until_all_on(leader, watch)
             epoch, began = page(leader).epoch, time.monotonic()
