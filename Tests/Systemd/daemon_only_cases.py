@@ -201,16 +201,17 @@ def dependent_unit_refuses_the_option(hosts, key):
 
 @pytest.mark.case
 def custom_target_refuses_the_option(hosts):
-    """the units of the target that `electd-switch --target` selects refuse the option too, and keep running"""
+    """`electd-switch --target` refuses the option too, before the first start and while its units run"""
     machine = hosts[0]
     machine.write(f"{UNITS}/own.target", "[Unit]\nWants=work.service\n")
     command = "/usr/sbin/electd-switch --target own.target"
     edit(machine, "electd-switch.service", f"[Service]\nExecStart=\nExecStart={command}\n")
-    machine.run("systemctl", "try-restart", "electd-switch", check=True)
+    done = machine.run("electctl", "create", "prod-db", OPTION)
+    assert done.returncode == 5 and "--target" in done.stderr, done
     token = machine.run("electctl", "create", "prod-db", check=True).stdout
     wait_until_ticking(machine, "work")
     done = machine.run("electctl", "join", OPTION, given=token)
-    assert done.returncode == 5 and "own.target has work.service" in done.stderr, done
+    assert done.returncode == 5 and "--target" in done.stderr, done
     assert working() == [machine]
 
 

@@ -17,13 +17,17 @@ extension SetupOptions {
         try files.configuration.requireWritableDefaults(for: file)
         // Configuration management may have linked a unit without telling systemd.
         try service.systemctl("daemon-reload", [])
+        let switchUnit: String = Instance.current.unit(.electdSwitch)
+        let command: [String] = HostProbe.property("ExecStart", of: switchUnit) ?? []
+        if command.contains(where: { $0.hasPrefix("--target") }) {
+            throw Failure(
+                .refused,
+                "\(switchUnit) has the option --target, so this host has a job; leave out --daemon-only"
+            )
+        }
         let dependencies: String =
             "Wants,Requires,BindsTo,Upholds,ConsistsOf,BoundBy,RequiredBy,RequisiteOf,PropagatesStopTo"
-        var targets: [UnitName] = Instance.current.targets
-        // `electd-switch --target` selects another target, which only the report names.
-        let report: UnitReport = UnitReport(runtime: Instance.current.runtimeDirectory)
-        if let reported = report.target { targets.append(reported.unit) }
-        for target in targets {
+        for target in Instance.current.targets {
             guard let units = HostProbe.property(dependencies, of: target.text) else {
                 throw Failure(.failure, "cannot list the units of \(target); repeat this command")
             }
