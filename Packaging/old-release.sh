@@ -26,7 +26,8 @@ build() { # COMMIT
     [ -d "$tree" ] || git clone --quiet --no-checkout . "$tree"
     git -C "$tree" checkout --quiet --detach "$1"
     # The release's own Makefile knows its programs and compiler flags. The caller's variables must not override them.
-    MAKEFLAGS='' make -C "$tree" deb
+    # Only the daemon's package is kept, so any program can stand in for the simulator, which takes minutes to build.
+    MAKEFLAGS='' make -C "$tree" --eval='release-electsim: release-electctl; cp /bin/true .build/release/electsim' deb
     mkdir -p "dist/old/$1"
     mv "$tree"/dist/electd_*.deb "dist/old/$1/"
 }
