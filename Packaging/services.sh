@@ -26,9 +26,10 @@ installed)
     fi
     systemctl daemon-reload
     # A restart neither changes the leader nor stops its job. The socket stays, because clients wait at it.
-    # An older systemctl fails if a unit is masked. The patterns need no such care, because they match no stopped unit.
+    # An older systemctl fails if a unit is masked. --state leaves such units out, but only from the patterns.
     # shellcheck disable=SC2046
-    systemctl try-restart electd.service $(unless_masked electd-guard.service) $(unless_masked electd-switch.service) \
+    systemctl try-restart --state=loaded electd.service \
+        $(unless_masked electd-guard.service) $(unless_masked electd-switch.service) \
         'electd@*.service' 'electd-guard@*.service' 'electd-switch@*.service'
     ;;
 removing)

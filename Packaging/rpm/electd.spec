@@ -48,8 +48,9 @@ sed -i 's|^/etc/|%%config(noreplace) &|' electd.files
 
 %post
 /usr/lib/electd/services.sh installed || :
-# This package may replace the files of install.sh on a member, which must still start at its next boot.
+# install.sh or an erased package may have made this host a member, which must start at boot whatever the presets say.
 [ "$1" -ne 1 ] || systemctl preset --preset-mode=enable-only %{units} || :
+[ "$1" -ne 1 ] || [ ! -e /etc/electd/cluster.key ] || systemctl enable %{units} || :
 [ "$1" -ne 1 ] || /usr/lib/electd/services.sh instances | xargs -r systemctl enable || :
 
 %preun

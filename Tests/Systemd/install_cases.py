@@ -223,13 +223,16 @@ def package_replaces_install_sh(kind):
 
 @pytest.mark.case
 def old_systemctl_meets_masked_helpers():
-    """with --daemon-only and an older systemctl, install.sh upgrades a member, and also brings it back after a removal"""
+    """with masked helpers and an older systemctl, install.sh upgrades a member, and brings it back after a removal"""
     db1, _, _ = readme_hosts()
     copy_files(db1, "tar")
     remove_from(db1, "deb")
     db1.write("/usr/local/bin/systemctl", OLD_SYSTEMCTL, mode=0o755)
     install_from(db1, "tar")
-    does(db1, "electctl create prod-db --daemon-only; electctl --instance web create --port 7379 --daemon-only")
+    does(db1, "electctl create prod-db --daemon-only; electctl --instance web create --port 7379")
+    # Unlike a stopped unit, a failed one matches a pattern such as electd-guard@*.service.
+    does(db1, "systemctl mask electd-switch@web electd-guard@web; systemctl kill -s KILL electd-guard@web")
+    eventually("the guard has failed", lambda: db1.show("electd-guard@web", "ActiveState")["ActiveState"] == "failed")
     daemons = [db1.show(unit, "MainPID") for unit in ("electd", "electd@web")]
     install_from(db1, "tar")
     assert not [unit for unit in ("electd", "electd@web") if db1.show(unit, "MainPID") in daemons]
@@ -241,7 +244,7 @@ def old_systemctl_meets_masked_helpers():
 
 @pytest.mark.case
 def presets_disable_no_member():
-    """where the presets disable all units, as on Fedora, the RPM enables none, but leaves those of install.sh enabled"""
+    """where the presets disable all units, as on Fedora, the RPM enables electd only on a member"""
     db1, _, _ = readme_hosts()
     copy_files(db1, "rpm", "tar")
     remove_from(db1, "deb")
@@ -252,6 +255,9 @@ def presets_disable_no_member():
 
     install_from(db1, "tar")
     does(db1, "electctl create prod-db")
+    install_from(db1, "rpm")
+    check_complete(db1)
+    remove_from(db1, "rpm")
     install_from(db1, "rpm")
     check_complete(db1)
     db1.reboot()
