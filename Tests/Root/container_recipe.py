@@ -13,7 +13,7 @@ import tempfile
 
 import pytest
 
-from harness.machine import Network, command, need
+from harness.machine import Network, need
 from harness.pages import example, read
 from harness.paths import ROOT
 from harness.systemd.fleet import package
@@ -98,7 +98,8 @@ class Hosts:
 def prepared_hosts(setting=""):
     """Follows the guide until the first three containers can start."""
     need("ip")
-    command(str(ROOT / "Packaging/need.sh"), "mmdebstrap", "podman", "procps", "runc")
+    # On a busy machine, the installation can take several minutes.
+    subprocess.run([ROOT / "Packaging/need.sh", "mmdebstrap", "podman", "procps", "runc"], check=True)
     need("podman")
     with contextlib.ExitStack() as stack:
         hosts = Hosts(stack)
