@@ -17,7 +17,7 @@ from harness.machine import Network, need
 from harness.pages import example, read
 from harness.paths import ROOT
 from harness.systemd.fleet import package
-from harness.systemd.lab import CACHE, mirror
+from harness.systemd.lab import CACHE, command, mirror
 from harness.waiting import eventually
 
 # Podman keeps everything in the directory of the test, and needs no systemd, registry or network of its own.
@@ -98,8 +98,7 @@ class Hosts:
 def prepared_hosts(setting=""):
     """Follows the guide until the first three containers can start."""
     need("ip")
-    # On a busy machine, the installation can take several minutes.
-    subprocess.run([ROOT / "Packaging/need.sh", "mmdebstrap", "podman", "procps", "runc"], check=True)
+    command(ROOT / "Packaging/need.sh", "mmdebstrap", "podman", "procps", "runc")
     need("podman")
     with contextlib.ExitStack() as stack:
         hosts = Hosts(stack)
