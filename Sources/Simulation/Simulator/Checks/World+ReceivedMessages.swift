@@ -82,10 +82,13 @@ extension World {
     /// know a newer decree than its page shows, so the sender must be a voter in each of these
     /// decrees.
     private func mustBelieve(_ sender: NodeID, on host: Int, _ message: Message) -> Bool {
-        if let decree = hosts[host].page.decree ?? hosts[host].record?.decided {
-            let newer = histories[clusterIndex(of: decree)].chosen.filter { $0.slot > decree.slot }
-            return message.cluster != nil
-                && ([decree] + newer).allSatisfy { $0.quorum.contains(sender) }
+        let stored = hosts[host].page.decree ?? hosts[host].record?.decided
+        if let cluster = stored?.cluster ?? learnedCluster(of: host) {
+            let storedSlot = stored?.slot ?? 0
+            let chosen = histories[clusterIndex(named: cluster)].chosen
+            var decrees = chosen.filter { $0.slot > storedSlot }
+            if let stored { decrees.append(stored) }
+            return message.cluster != nil && decrees.allSatisfy { $0.quorum.contains(sender) }
         }
         guard case .bootstrap(let list)? = hosts[host].record?.origin else { return false }
         return list.entries.contains { $0.name == sender.name }
@@ -95,10 +98,13 @@ extension World {
     /// recovery, or from copied or restored disks that have chosen a second decree for slot 1.
     func isForeign(_ message: Message, to host: Int) -> Bool {
         guard let theirs = message.cluster else { return false }
-        // A blank host belongs to a cluster as soon as it has learned a decree, even before the
-        // sync.
-        let ours = hosts[host].record?.cluster ?? hosts[host].process?.inspect { $0.learnedCluster }
+        let ours = hosts[host].record?.cluster ?? learnedCluster(of: host)
         return ours != nil && ours != theirs
+    }
+
+    /// A blank host belongs to a cluster as soon as it has learned a decree, even before the sync.
+    private func learnedCluster(of host: Int) -> ClusterID? {
+        hosts[host].process?.inspect { $0.learnedCluster }
     }
 }
 
