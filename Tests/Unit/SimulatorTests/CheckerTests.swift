@@ -369,6 +369,27 @@ extension CheckerTests {
         #expect(world.isForeign(foreign, to: 0))
     }
 
+    @Test("before its first decree is on disk, a host believes only voters with a decree")
+    mutating func reportBeforeSync() throws {
+        while world.hosts[0].process?.inspect({ $0.learnedCluster }) == nil {
+            let soonest = world.queue.next()
+            let next = try #require(soonest)
+            world.handle(next.event, at: next.at)
+        }
+        let process = try #require(world.hosts[0].process)
+        let cluster = process.inspect { $0.learnedCluster }
+        let voter = world.hosts[1].node
+        let refusal = Refusal(ballot: .zero, promised: .zero, freeIn: .zero, reason: .copied)
+        let withoutDecree = Message(cluster: nil, slot: 0, body: .refuse(refusal))
+        let withDecree = Message(cluster: cluster, slot: 1, body: .refuse(refusal))
+        world.hosts[0].record?.decided = nil
+        world.hosts[0].page.decree = nil
+        world.recordReceived(withoutDecree, by: 0, from: voter, sessionStart: .zero)
+        #expect(!process.mustNotVote)
+        world.recordReceived(withDecree, by: 0, from: voter, sessionStart: .zero)
+        #expect(process.mustNotVote)
+    }
+
     @Test("a grant to a node of another cluster is reported")
     mutating func foreignWord() {
         _ = start(0)

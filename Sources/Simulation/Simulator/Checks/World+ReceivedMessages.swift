@@ -78,17 +78,11 @@ extension World {
 
     /// Whether the host must stop voting when this sender tells it that it has a copy.
     ///
-    /// A host must believe a voter, or a founder if there is no decree yet. Its replica may already
-    /// know a newer decree than its page shows, so the sender must be a voter in each of these
-    /// decrees.
+    /// A host must believe a founder until it has learned a decree, and afterwards a voter that has
+    /// a decree too. This holds even before the sync, so neither the disk nor the page can tell.
     private func mustBelieve(_ sender: NodeID, on host: Int, _ message: Message) -> Bool {
-        let stored = hosts[host].page.decree ?? hosts[host].record?.decided
-        if let cluster = stored?.cluster ?? learnedCluster(of: host) {
-            let storedSlot = stored?.slot ?? 0
-            let chosen = histories[clusterIndex(named: cluster)].chosen
-            var decrees = chosen.filter { $0.slot > storedSlot }
-            if let stored { decrees.append(stored) }
-            return message.cluster != nil && decrees.allSatisfy { $0.quorum.contains(sender) }
+        if let decree = hosts[host].process?.inspect({ $0.voterState.newest }) {
+            return message.cluster != nil && decree.quorum.contains(sender)
         }
         guard case .bootstrap(let list)? = hosts[host].record?.origin else { return false }
         return list.entries.contains { $0.name == sender.name }
@@ -98,13 +92,10 @@ extension World {
     /// recovery, or from copied or restored disks that have chosen a second decree for slot 1.
     func isForeign(_ message: Message, to host: Int) -> Bool {
         guard let theirs = message.cluster else { return false }
-        let ours = hosts[host].record?.cluster ?? learnedCluster(of: host)
+        // A blank host belongs to a cluster as soon as it has learned a decree, even before the
+        // sync.
+        let ours = hosts[host].record?.cluster ?? hosts[host].process?.inspect { $0.learnedCluster }
         return ours != nil && ours != theirs
-    }
-
-    /// A blank host belongs to a cluster as soon as it has learned a decree, even before the sync.
-    private func learnedCluster(of host: Int) -> ClusterID? {
-        hosts[host].process?.inspect { $0.learnedCluster }
     }
 }
 
