@@ -139,6 +139,23 @@ def restricted_namespaces_are_a_skip(tmp_path):
 
 
 @pytest.mark.case
+@pytest.mark.parametrize(
+    ("words", "suites"),
+    [("test", ["quick"]), ("test-slow", ["slow"]), ("test-long", ["long"]), ("test ALL=1", ["quick", "slow"])],
+)
+def make_runs_the_chosen_suites(tmp_path, words, suites):
+    """no way of asking for tests passes with fewer of them, not even the `ALL=1` of earlier releases"""
+    runner = tmp_path / "Tests/run.sh"
+    runner.parent.mkdir()
+    runner.write_text('#!/bin/sh\necho "${1:-quick}"\n')
+    runner.chmod(0o755)
+    built = [f"--assume-old={target}" for target in ("test-tools", "test-programs", ".venv/ready")]
+    command = ["make", "--file", ROOT / "Makefile", "--include-dir", ROOT, *built, *words.split()]
+    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
+    assert (done.returncode, done.stdout.split()) == (0, suites), done
+
+
+@pytest.mark.case
 def without_apt_the_command_for_dnf_is_printed(tmp_path):
     """the build continues, and the packages have their names of Fedora"""
     for program in ("dirname", "sed"):
