@@ -137,6 +137,7 @@ def install_swift(machine, program):
 @pytest.mark.services(lab="clients")
 def libraries_survive_starts(machine, tmp_path):
     """so do follow and lead in all languages, and inside the group also the clients of an earlier release"""
+    # For the long form, run `make deb old-release test-programs` first, and keep the machine busy.
     command(ROOT / "Packaging/need.sh", "git", "golang-github-robfig-cron-dev", "golang-go")
     # The released electctl contains the released Swift library.
     releases.unpack(RELEASE, machine.file("/opt/apps"))
