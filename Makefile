@@ -70,10 +70,8 @@ demo: debug-electd debug-electctl ## three daemons on this machine elect a leade
 build: $(DAEMON) release-electsim ## electd, electctl, electd-switch and electsim into .build/release
 	@$(unless_prebuilt) ln -sf electd .build/release/electd-switch
 
-# ALL=1 is how the scripts of earlier releases ask for the slow tests too.
 test: test-tools test-programs ## the quick tests, with real daemons; needs no root
 	@BUILD= SKIP= Tests/run.sh
-	@[ -z "$(ALL)" ] || BUILD= SKIP= Tests/run.sh slow
 
 test-slow: $(VENV)/ready test-programs ## the tests that take more than a second, which `make test` leaves out
 	@BUILD= SKIP= Tests/run.sh slow

@@ -19,6 +19,9 @@ ulimit -Sn 1024
 # The programs of the tests use the same Python as pytest.
 PATH=$PWD/.venv/bin:$PATH
 
+# ALL=1 is how the scripts of earlier releases ask for more than the quick suite.
+[ -z "${ALL:-}" ] || set -- "${@:-long}"
+
 markers=()
 total=(python3 Tests/Harness/total.py)
 case "$*" in

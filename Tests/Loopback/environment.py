@@ -140,19 +140,26 @@ def restricted_namespaces_are_a_skip(tmp_path):
 
 @pytest.mark.case
 @pytest.mark.parametrize(
-    ("words", "suites"),
-    [("test", ["quick"]), ("test-slow", ["slow"]), ("test-long", ["long"]), ("test ALL=1", ["quick", "slow"])],
+    ("command", "suite"),
+    [
+        ("make test", "test"),
+        ("make test-slow", "slow"),
+        ("make test-long", "long"),
+        ("make test ALL=1", "long"),
+        ("make test-slow ALL=1", "slow"),
+        ("ALL=1 Tests/run.sh", "long"),
+    ],
 )
-def make_runs_the_chosen_suites(tmp_path, words, suites):
-    """no way of asking for tests passes with fewer of them, not even the `ALL=1` of earlier releases"""
-    runner = tmp_path / "Tests/run.sh"
-    runner.parent.mkdir()
-    runner.write_text('#!/bin/sh\necho "${1:-quick}"\n')
-    runner.chmod(0o755)
-    built = [f"--assume-old={target}" for target in ("test-tools", "test-programs", ".venv/ready")]
-    command = ["make", "--file", ROOT / "Makefile", "--include-dir", ROOT, *built, *words.split()]
-    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
-    assert (done.returncode, done.stdout.split()) == (0, suites), done
+def commands_choose_their_suite(tmp_path, command, suite):
+    """each command begins the suite that it asks for, also with the `ALL=1` of earlier releases"""
+    (tmp_path / "Tests").mkdir()
+    for file in ("Makefile", "Tests/run.sh"):
+        shutil.copy(ROOT / file, tmp_path / file)
+    built = "--assume-old=test-tools --assume-old=test-programs --assume-old=.venv/ready"
+    make = f'make() {{ command make --include-dir="$0" {built} "$@"; }}'
+    # This copy has no tests, so the run ends as soon as it has made the directory for the suite's reports.
+    done = subprocess.run(["sh", "-c", f"{make}; {command}", ROOT], cwd=tmp_path, capture_output=True, text=True)
+    assert [path.name for path in tmp_path.glob(".build/reports/*")] == [suite], done
 
 
 @pytest.mark.case
