@@ -70,6 +70,7 @@ extension Trial {
                 try costOfGetLeader($0.start().leader, calls: 5000)
             },
             // The reader is linked into this program, so the other build has none to compare with.
+            // A reading of the clock is most of its work, and serves as the baseline instead.
             Trial(Figure("lease page check, beside a clock read", .nanoseconds, limit: 2)) { run in
                 let page = try run.start().leader.lease
                 return run.isBaseline ? costOfClock() : try costOfLeasePage(page)

@@ -8,7 +8,7 @@
 #
 # A command runs instead of these, and its counts are added to those of the last run.
 #
-# The build shares .build with `make test`, so switching between the two targets compiles electd's own modules again.
+# The build shares .build with `make test`, so each switch to or from `make coverage` compiles our modules again.
 # LLVM derives some counts from others, so they can be wrong in a function in which a process forks, exits or is killed.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
