@@ -356,26 +356,27 @@ extension CheckerTests {
         #expect(world.violation?.property == property)
     }
 
-    @Test("a blank host belongs to a cluster before its first decree is on disk")
-    mutating func clusterBeforeSync() throws {
-        let foreign = Message(cluster: Digest(high: 9, low: 9), slot: 2, body: .canvass(Canvass()))
-        world = World(Plan(seed: 1, founderCount: 1, profile: .calm))
+    /// Runs the world until host 0 has learned its first decree.
+    private mutating func learnFirstDecree() throws {
         while world.hosts[0].process?.inspect({ $0.learnedCluster }) == nil {
             let soonest = world.queue.next()
             let next = try #require(soonest)
             world.handle(next.event, at: next.at)
         }
+    }
+
+    @Test("a blank host belongs to a cluster before its first decree is on disk")
+    mutating func clusterBeforeSync() throws {
+        let foreign = Message(cluster: Digest(high: 9, low: 9), slot: 2, body: .canvass(Canvass()))
+        world = World(Plan(seed: 1, founderCount: 1, profile: .calm))
+        try learnFirstDecree()
         world.hosts[0].record = Record(node: world.hosts[0].node, origin: .join)
         #expect(world.isForeign(foreign, to: 0))
     }
 
     @Test("before its first decree is on disk, a host believes only voters with a decree")
     mutating func reportBeforeSync() throws {
-        while world.hosts[0].process?.inspect({ $0.learnedCluster }) == nil {
-            let soonest = world.queue.next()
-            let next = try #require(soonest)
-            world.handle(next.event, at: next.at)
-        }
+        try learnFirstDecree()
         let process = try #require(world.hosts[0].process)
         let cluster = process.inspect { $0.learnedCluster }
         let voter = world.hosts[1].node
