@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Applications under their own users keep running while electd is stopped and started. `ROUNDS=100` is the long form.
+"""Applications under their own users keep running while electd is stopped and started.
 
 Each application prints the leader's name or `working` after a start, and `unknown` or `stopped` after a stop.
+`ROUNDS=100` is the long form. Run it on a busy machine, after `make deb old-release test-programs`.
 """
 
 import os
@@ -137,7 +138,6 @@ def install_swift(machine, program):
 @pytest.mark.services(lab="clients")
 def libraries_survive_starts(machine, tmp_path):
     """so do follow and lead in all languages, and inside the group also the clients of an earlier release"""
-    # For the long form, run `make deb old-release test-programs` first, and keep the machine busy.
     command(ROOT / "Packaging/need.sh", "git", "golang-github-robfig-cron-dev", "golang-go")
     # The released electctl contains the released Swift library.
     releases.unpack(RELEASE, machine.file("/opt/apps"))
