@@ -300,6 +300,7 @@ struct DoctorHereTests {
         let finding = try #require(report.lines.first?.finding)
         #expect(finding.code == "unit-not-found" && !finding.isFault)
         #expect(finding.message.contains("jbo.service"))
+        #expect(finding.remedy.contains("'systemctl cat electd-leader.target'"))
     }
 
     @Test("without electd-guard, a unit that may stop too slowly is found")

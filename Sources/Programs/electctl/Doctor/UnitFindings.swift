@@ -91,8 +91,8 @@ extension UnitReport.Line {
             .remark(
                 "unit-not-found",
                 "\(detail) wants \(unit), but this host has no such unit",
-                remedy: "install it if this host may run it, or correct the name with "
-                    + "'systemctl edit \(detail)'"
+                remedy: "install it if this host may run it; if the name is wrong, find the line "
+                    + "with 'systemctl cat \(detail)', correct it, and run 'systemctl daemon-reload'"
             )
         case .bothTargets:
             .fault(
