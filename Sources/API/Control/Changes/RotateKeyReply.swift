@@ -20,9 +20,11 @@ public struct RotateKeyReply: Hashable, Sendable, Decodable, JSONWritable {
     }
 
     public func write(to writer: inout JSONWriter) {
-        writer.object { writer in
-            writer.field("is_change", isChange)
-            writer.field("without", without)
-        }
+        writer.object { writeFields(to: &$0) }
+    }
+
+    package func writeFields(to writer: inout JSONWriter) {
+        writer.field("is_change", isChange)
+        writer.field("without", without)
     }
 }

@@ -266,8 +266,7 @@ extension KeyCommand {
             guard json else { return standardOutput(sentence(for: reply, created: file)) }
             var writer = JSONWriter()
             writer.object {
-                $0.field("is_change", reply.isChange)
-                $0.field("without", reply.without)
+                reply.writeFields(to: &$0)
                 $0.field("key_created", file != nil)
             }
             standardOutput(writer.bytes)
