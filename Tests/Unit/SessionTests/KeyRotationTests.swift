@@ -172,6 +172,11 @@ struct KeyRotationTests {
             reply(of: rotation, to: 1, holders(ahead, same), force: true)
                 == .failure(.retiredKey(suspect: "db2", source: "db3"))
         )
+        // A lone survivor must not revive a leaked key either.
+        #expect(
+            reply(of: rotation, to: 1, holders(nil, nil), force: true)
+                == .failure(.oldKey(source: nil))
+        )
     }
 
     @Test("a host that was away while the key was changed takes the new one without --force")
@@ -183,12 +188,32 @@ struct KeyRotationTests {
     }
 
     @Test("a moment after a rotation, another one needs --force")
-    func again() {
+    func again() throws {
         let all = holders(same, same)
         let rotation = settled(host(2, 1), all)
         #expect(reply(of: rotation, to: 2, all) == .failure(.justEnded))
         #expect(reply(of: rotation, to: 2, all, after: .seconds(600)) == .success(false))
         #expect(reply(of: rotation, to: 3, all) == .success(true))
+        // Once the next rotation has begun, the command may be repeated.
+        var next = rotation
+        _ = try next.rotate(to: key(3), force: false, among: all, at: now)
+        #expect(reply(of: next, to: 3, holders(behind, behind)) == .success(true))
+    }
+
+    @Test(
+        "each refusal says what to do, and on which host",
+        arguments: [
+            (KeyObjection.oldKey(source: "db2"), "copy the key file from db2, then run"),
+            (.oldKey(source: nil), "copy the key file from another host, then run"),
+            (.retiredKey(suspect: "db2", source: "db3"), "from db3 to db2 and to this host"),
+            (.nobodyAnswers, "copy the key file from one of them, then run"),
+            (.justEnded, "to change it once more, add --force"),
+            (.silentMember("db3"), "db3 does not answer: start it, or add --force and copy"),
+            (.singleKeyRelease(on: "db2"), "db2 supports only one cluster key: install this"),
+        ]
+    )
+    func advice(objection: KeyObjection, words: String) {
+        #expect(objection.description.contains(words))
     }
 
     @Test("a newer key that no other member has can be taken back")
