@@ -182,9 +182,20 @@ struct KeyRotationTests {
     @Test("a host that was away while the key was changed takes the new one without --force")
     func away() {
         #expect(reply(of: host(1), to: 2, holders(nil, nil)) == .success(true))
-        #expect(reply(of: host(1), to: 1, holders(nil, nil)) == .failure(.nobodyAnswers))
+        #expect(reply(of: host(1), to: 1, holders(nil, nil)) == .failure(.tooFewAnswer))
         #expect(reply(of: host(1), to: 1, holders(nil, nil), force: true) == .success(false))
         #expect(reply(of: host(2, 1), to: 2, holders(nil, nil)) == .success(true))
+    }
+
+    @Test("so do two hosts that were away, although they answer each other")
+    func awayTogether() {
+        let pair = holders(same, nil, list: .unconfirmed, isDb3Up: true)
+        #expect(reply(of: host(1), to: 2, pair) == .success(true))
+        #expect(reply(of: host(1), to: 1, pair) == .failure(.tooFewAnswer))
+        #expect(
+            reply(of: host(1), to: 2, holders(older, nil, list: .unconfirmed))
+                == .failure(.singleKeyRelease(on: "db2"))
+        )
     }
 
     @Test("a moment after a rotation, another one needs --force")
@@ -206,7 +217,7 @@ struct KeyRotationTests {
             (KeyObjection.oldKey(source: "db2"), "copy the key file from db2, then run"),
             (.oldKey(source: nil), "copy the key file from another host, then run"),
             (.retiredKey(suspect: "db2", source: "db3"), "from db3 to db2 and to this host"),
-            (.nobodyAnswers, "copy the key file from one of them, then run"),
+            (.tooFewAnswer, "copy the key file from one of them, then run"),
             (.justEnded, "to change it once more, add --force"),
             (.silentMember("db3"), "db3 does not answer: start it, or add --force and copy"),
             (.singleKeyRelease(on: "db2"), "db2 supports only one cluster key: install this"),

@@ -50,8 +50,12 @@ public struct KeyHolders: Sendable {
     /// A member that has a newer key than this host.
     var ahead: Member? { members.first(where: \.isAhead) }
 
-    /// Whether there are other members, and none of them has completed a handshake.
-    var areAllSilent: Bool { !members.isEmpty && members.allSatisfy { $0.keys == nil } }
+    /// Whether the others may have changed the key while this host was away. It then completes
+    /// handshakes only with members that were away too, and finds no leader.
+    var mayHaveOtherKey: Bool {
+        let silent = members.count { $0.keys == nil }
+        return silent > 0 && (silent == members.count || list != .current)
+    }
 
     /// Whether a member has ended the rotation to this host's newest key.
     var hasEnded: Bool { members.contains(where: \.hasEnded) }

@@ -9,7 +9,7 @@ public enum KeyObjection: Error, Equatable, CustomStringConvertible {
     /// from there, that host has joined later, and has taken an old key file for a new one.
     case retiredKey(suspect: String, source: String?)
     /// This host may have been away while the others changed the key.
-    case nobodyAnswers
+    case tooFewAnswer
     /// The command was probably run once too often.
     case justEnded
     case silentMember(String)
@@ -29,10 +29,10 @@ public enum KeyObjection: Error, Equatable, CustomStringConvertible {
             and run 'electctl key rotate' on \(suspect). Otherwise copy the key file from \(suspect), and \
             run the command here again
             """
-        case .nobodyAnswers:
+        case .tooFewAnswer:
             """
-            no other member answers: if they have a new cluster key, copy the key file from one of them, \
-            then run 'electctl key rotate' here again
+            too few members answer: if the others have a new cluster key, copy the key file from one of \
+            them, then run 'electctl key rotate' here again
             """
         case .justEnded:
             "all members have the new cluster key since a moment ago; to change it once more, add --force"

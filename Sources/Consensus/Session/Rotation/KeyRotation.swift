@@ -143,18 +143,19 @@ public struct KeyRotation: Sendable {
 
     /// Checks that the operator means to begin a rotation, and has not just repeated the command.
     private func checkRepetition(among holders: KeyHolders, at now: Instant) throws(KeyObjection) {
-        if holders.areAllSilent { throw .nobodyAnswers }
+        if holders.mayHaveOtherKey { throw .tooFewAnswer }
         if isQuiet(at: now) { throw .justEnded }
     }
 
     /// Checks that all members can follow a rotation, if this host is the one that begins it.
     private func checkBeginning(force: Bool, among holders: KeyHolders) throws(KeyObjection) {
-        // If nobody answers, this host has probably been away, and is now given the key that it missed.
-        guard holders.ahead == nil, !holders.areAllSilent else { return }
+        guard holders.ahead == nil else { return }
+        // A host that has been away is probably given the key that it missed.
+        let needsAnswers = !force && !holders.mayHaveOtherKey
         for member in holders.members {
             if let keys = member.keys {
                 guard keys.keepsSeveral else { throw .singleKeyRelease(on: member.name) }
-            } else if !force, !member.isReachableByLeader {
+            } else if needsAnswers, !member.isReachableByLeader {
                 throw .silentMember(member.name)
             }
         }
