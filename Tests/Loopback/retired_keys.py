@@ -8,6 +8,7 @@ import contextlib
 import json
 import shutil
 import signal
+import subprocess
 import time
 
 import pytest
@@ -117,6 +118,7 @@ def follow_key_has_leaked(site, *others):
     copy_key_to(others)
     for host in (site.db1, *others):
         eventually(f"no line Key on {host.name}", lambda host=host: "\nKey " not in step(host, "status"))
+        assert host.status()["leader"]
     assert "approve" in step(site.db1, "settings")
     return rounds
 
@@ -160,6 +162,29 @@ def one_force_is_enough():
         start(site.app1)
         site.pass_key(site.app1)
         eventually("app1 is back", lambda: members(site.db1)["app1"]["up"])
+
+
+@pytest.mark.case
+def two_members_have_missed_a_rotation():
+    """two members that return together with the old key get back in with the new key file, as one does"""
+    with new_site() as site:
+        old = token_of(site.db1)
+        does(site.db1, "set", "admission=approve")
+        away = (site.db3, site.app1)
+        for host in away:
+            site.stop(host)
+        does(site.db1, "key", "rotate", "--force")
+        site.pass_key(site.db2)
+        await_end(site.db1, site.db2)
+        for host in away:
+            start(host)
+        # A handshake is repeated at least twice a second, so the two then answer each other.
+        time.sleep(1)
+        assert "copy the key file" in does(site.app1, "key", "rotate", status=5)
+        site.pass_key(site.app1, site.db3)
+        eventually("both are back", lambda: all(member["up"] for member in members(site.db1).values()))
+        await_end(*away)
+        site.assert_locked_out(old, site.db3)
 
 
 @pytest.mark.case
@@ -261,24 +286,37 @@ def survivor_has_missed_a_rotation(earlier_rotation):
             site.assert_locked_out(old, host)
 
 
+def restore_first_key(site, *later):
+    """These hosts join anew after two rotations, and then get the first key file. Returns the first token."""
+    db1 = site.db1
+    first_token = token_of(db1)
+    first_file = key_file(db1).read_text()
+    others = [host for host in (site.db2, site.db3) if host not in later]
+    for host in later:
+        does(db1, "remove", host.name, "--force", "--yes")
+        host.ended()
+        run(host, "leave --yes")
+    for _ in range(2):
+        assert "holds a new key" in does(db1, "key", "rotate", "--force")
+        site.pass_key(*others)
+        await_end(db1, *others)
+    for host in later:
+        set_up(host, "join --observer" if host is site.app1 else "join", token_of(db1))
+        await_end(host)
+    does(db1, "set", "admission=approve")
+    for host in later:
+        host.kill()
+        key_file(host).write_text(first_file)
+        start(host)
+    return first_token
+
+
 @pytest.mark.case
 def old_key_file_on_a_later_host():
     """the members name the host that has taken an old key file for a new one, and the manual's repair works"""
     with new_site() as site:
         db1, db2, later = site.db1, site.db2, site.app1
-        first_token, first_file = token_of(db1), key_file(db1).read_text()
-        run(later, "leave --yes")
-        later.ended()
-        for _ in range(2):
-            assert "holds a new key" in does(db1, "key", "rotate", "--force")
-            site.pass_key(db2, site.db3)
-            await_end(db1, db2, site.db3)
-        set_up(later, "join --observer", token_of(db1))
-        await_end(later)
-        does(db1, "set", "admission=approve")
-        later.kill()
-        key_file(later).write_text(first_file)
-        start(later)
+        first_token = restore_first_key(site, later)
         eventually("db2 seems to lag", lambda: db2.status().get("without_new_key") == ["db1", "db2", "db3"])
 
         shutil.copy(key_file(later), key_file(db2))
@@ -288,3 +326,27 @@ def old_key_file_on_a_later_host():
         does(later, *printed("An old key file was restored", "key rotate").split())
         await_end(db1, db2, later)
         site.assert_locked_out(first_token, later)
+
+
+@pytest.mark.case
+def old_key_file_on_two_later_hosts():
+    """two hosts with the same old key file refuse the current key, and the manual's repair for that works"""
+
+    def step(command):
+        return printed("An old key file was restored", command).split()
+
+    with new_site() as site:
+        later = (site.db3, site.app1)
+        first_token = restore_first_key(site, *later)
+        eventually("app1 finds its key on db3", lambda: site.app1.status().get("without_new_key") == ["db1", "db2"])
+        shutil.copy(key_file(site.db1), key_file(site.app1))
+        assert "this is the old cluster key" in does(site.app1, "key", "rotate", status=5)
+
+        key = subprocess.check_output([site.db1.programs / "electctl", *step("key generate -")], text=True)
+        everyone = (site.db1, site.db2, *later)
+        for host in everyone:
+            key_file(host).write_text(key)
+            does(host, *step("key rotate"))
+        await_end(*everyone)
+        for host in later:
+            site.assert_locked_out(first_token, host)
