@@ -170,8 +170,8 @@ uninstall_part() { # PART
     if has_services "$1" && is_installed "$1"; then
         if [ "$1" = electd ]; then /usr/lib/electd/services.sh removing; else live_systemctl stop $(boot_units "$1"); fi
         systemctl --quiet disable $(boot_units "$1")
-        # Releases up to 0.9.0 enabled this helper too. systemctl would not disable it while it is masked.
-        [ "$1" != electd ] || rm -f /etc/systemd/system/multi-user.target.wants/electd-switch.service
+        # This helper may be enabled too. systemctl would not disable it while it is masked.
+        [ "$1" != electd ] || rm -f /etc/systemd/system/*.wants/electd-switch*.service
     fi
     remove <"$lists/$1.files"
     printf '%s\n' "/usr/lib/electd/$1.new" "/usr/lib/electd/$1.files" | remove

@@ -4,6 +4,7 @@
 # What the packages and install.sh do with the services of electd. It is installed as /usr/lib/electd/services.sh.
 #
 #   services.sh installed    after the files were installed or upgraded
+#   services.sh tie-helper   makes an enabled electd-switch start with the daemon, instead of at boot
 #   services.sh removing     before the files are removed
 #   services.sh downgrading  before a release without named instances is installed
 #   services.sh instances    prints the daemon's unit for each named instance that is set up
@@ -13,13 +14,19 @@ has_systemd() { [ -d /run/systemd/system ]; }
 
 unless_masked() { [ "$(systemctl show -P LoadState "$1")" = masked ] || echo "$1"; } # UNIT
 
+# Whether something other than an enabled electd.service starts the daemon, so that the job needs electd-switch to
+# start at boot by itself. That is either electd.socket, or a unit with another name whose daemon has made the socket.
+needs_boot_link() {
+    if systemctl --quiet is-enabled electd.service; then return 1; fi
+    if systemctl --quiet is-enabled electd.socket; then return 0; fi
+    [ -S /run/electd/electd.sock ] && ! systemctl --quiet is-active electd.socket
+}
+
 case $1 in
 installed)
     systemd-sysusers electd.conf
     systemd-tmpfiles --create electd.conf
-    # Up to release 0.9.2, this helper could be enabled, and then started at boot even if electd was disabled.
-    # systemctl would not disable it while it is masked.
-    rm -f /etc/systemd/system/multi-user.target.wants/electd-switch.service
+    "$0" tie-helper
     has_systemd || exit 0
     journalctl --update-catalog
     # Release 0.1.0 let more units run on followers. With this file, the upgrade stops none of them.
@@ -34,6 +41,15 @@ installed)
     systemctl try-restart --state=loaded electd.service \
         $(unless_masked electd-guard.service) $(unless_masked electd-switch.service) \
         'electd@*.service' 'electd-guard@*.service' 'electd-switch@*.service'
+    ;;
+tie-helper)
+    # Up to release 0.9.2, this link started the helpers even if electd was disabled.
+    link=/etc/systemd/system/multi-user.target.wants/electd-switch.service
+    [ -L $link ] || exit 0
+    if needs_boot_link; then exit 0; fi
+    # systemctl would not change the links of a helper that is masked.
+    mkdir -p /etc/systemd/system/electd.service.wants
+    mv $link /etc/systemd/system/electd.service.wants/
     ;;
 removing)
     if has_systemd; then

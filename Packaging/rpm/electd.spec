@@ -57,6 +57,7 @@ sed -i 's|^/etc/|%%config(noreplace) &|' electd.files
 if [ "$1" -eq 0 ]; then
     /usr/lib/electd/services.sh removing || :
     systemctl --no-reload disable %{units} electd-switch-root.socket $(/usr/lib/electd/services.sh instances) || :
+    rm -f /etc/systemd/system/*.wants/electd-switch*.service
 fi
 
 %postun

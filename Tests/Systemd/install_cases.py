@@ -9,7 +9,7 @@ import pytest
 from harness.paths import ROOT
 from harness.systemd.fleet import DIST, fleet, package, status
 from harness.systemd.setting_up import become, follow_readme, fresh_hosts, job_began_once, readme_hosts, serves
-from harness.systemd.units import invocations, own_processes
+from harness.systemd.units import invocations, own_processes, write_own_unit
 from harness.waiting import eventually
 
 pytestmark = pytest.mark.machines("installed")
@@ -161,6 +161,25 @@ def helpers_start_only_with_the_daemon(kind):
 
 @pytest.mark.case
 @pytest.mark.machines("bare")
+@pytest.mark.parametrize("kind", [pytest.param("deb", marks=pytest.mark.ci), "tar", "rpm"])
+def own_unit_gets_the_helpers(kind):
+    """an electd.service that does not want the helpers starts them if electd-switch is enabled, as Debian's is"""
+    machine = fleet.machines[0]
+    copy_files(machine, kind)
+    install_from(machine, kind)
+    write_own_unit(machine)
+    if kind != "deb":
+        does(machine, "systemctl enable electd-switch")
+    does(machine, "electctl create prod-db")
+    machine.reboot()
+    eventually("the helpers start at boot with the daemon", lambda: len(invocations(machine)) == 3)
+    does(machine, "systemctl preset-all")
+    remove_from(machine, kind)
+    assert not does(machine, "find /etc/systemd/system -name 'electd-switch*.service'").stdout
+
+
+@pytest.mark.case
+@pytest.mark.machines("bare")
 @pytest.mark.parametrize("kind", KINDS)
 def helpers_are_masked_in_advance(kind):
     """a first installation reports no error if the helpers are masked already, as they are after a purge"""
@@ -175,8 +194,8 @@ def helpers_are_masked_in_advance(kind):
 @pytest.mark.case
 @pytest.mark.machines("bare")
 @pytest.mark.parametrize("kind", ["tar", "rpm"])
-def upgrade_disables_the_helper(kind):
-    """an upgrade removes the link that the presets of a first boot made up to release 0.9.2, even beside a mask"""
+def upgrade_ties_the_helper(kind):
+    """an upgrade moves to electd.service the link that enabled the helper up to release 0.9.2, even beside a mask"""
     machine = fleet.machines[0]
     copy_files(machine, kind)
     install_from(machine, kind)
@@ -184,6 +203,7 @@ def upgrade_disables_the_helper(kind):
         does(machine, f"systemctl add-wants multi-user.target electd-switch.service; test -L {HELPER_LINK}; {more}")
         does(machine, KINDS[kind][1].replace("--install", "--reinstall"))
         assert not machine.file(HELPER_LINK).is_symlink()
+        assert machine.file(HELPER_LINK.replace("multi-user.target", "electd.service")).is_symlink()
     check_complete(machine)
 
 

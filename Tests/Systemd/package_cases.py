@@ -15,7 +15,7 @@ from harness.systemd.fleet import DIST, fleet, next_release, package, page, says
 from harness.systemd.jobs import UNIT, WANTED, runs_on
 from harness.systemd.lab import command
 from harness.systemd.releases import install_release, purge
-from harness.systemd.units import invocations, own_processes
+from harness.systemd.units import invocations, own_processes, write_own_unit
 from harness.waiting import eventually
 
 HELPERS = "electd-switch electd-guard"
@@ -35,11 +35,10 @@ def installed_unconfigured():
     """electd is inactive and not failed after `dpkg -i` without a configuration, and electctl exits with 69"""
     for machine in fleet.machines:
         fleet.install(machine)
-        states = {"electd.service": "enabled", "electd.socket": "enabled", "electd-switch.service": "static"}
-        for unit, state in states.items():
+        for unit in ("electd.service", "electd.socket", "electd-switch.service"):
             shown = machine.show(unit, "ActiveState", "Result", "UnitFileState")
             assert shown["ActiveState"] == "inactive", f"{unit} on {machine.name} is {shown}"
-            assert shown["UnitFileState"] == state, f"{unit} on {machine.name} is {shown}"
+            assert shown["UnitFileState"] == "enabled", f"{unit} on {machine.name} is {shown}"
         says_unreachable(machine)
         started = machine.run("systemctl", "start", "electd.service")
         assert started.returncode == 0, f"a start without a configuration fails: {started.stderr}"
@@ -178,6 +177,36 @@ def upgrade_ties_the_helpers_to_the_daemon():
         assert not own_processes(machine)
         machine.run("systemctl", "enable", "--now", "electd", check=True)
         eventually("the helpers start with the daemon", lambda one=machine: len(invocations(one)) == 3)
+
+
+@pytest.mark.case
+@pytest.mark.machines("bare")
+def upgrade_keeps_the_job_of_an_unusual_host():
+    """after an upgrade from 0.9.2 and a boot, the job also runs where no packaged electd.service is enabled"""
+    leader = install_release("2c3b5b52")
+    own_unit, socket_only = fleet.others(leader)
+    write_own_unit(own_unit)
+    socket_only.run("sh", "-ec", "systemctl disable electd; systemctl enable electd.socket", check=True)
+    for machine in (own_unit, socket_only):
+        fleet.install(machine)
+        machine.reboot()
+        eventually("the daemon and its helpers start", lambda one=machine: len(invocations(one)) == 3)
+        machine.run("electctl", "wait-ready", "--timeout", "30s", check=True)
+        fleet.transfer(machine)
+        fleet.job_runs_on(machine)
+
+
+@pytest.mark.case
+@pytest.mark.machines("bare")
+def upgrade_of_a_disabled_host():
+    """the helpers also stay off if electd was disabled just before the upgrade, and a purge leaves no link of theirs"""
+    machine = fleet.others(install_release("2c3b5b52"))[0]
+    machine.run("systemctl", "disable", "--now", "electd", check=True)
+    fleet.install(machine)
+    machine.reboot()
+    assert not own_processes(machine)
+    purge(machine)
+    assert not machine.run("find", "/etc/systemd", "/var/lib/systemd", "-name", "electd-switch.service*").stdout
 
 
 @pytest.mark.machines("bare")

@@ -21,6 +21,7 @@ SKIPPED = {
     "only_the_daemon_runs",
     "host_is_in_no_cluster",
     "helpers_start_only_with_the_daemon[deb]",
+    "own_unit_gets_the_helpers[deb]",
 }
 # These cases end all jobs of a host, by rescue mode or by removing the package.
 END_ALL_JOBS = {

@@ -54,6 +54,14 @@ def edit(machine, target, text):
     machine.run("systemctl", "daemon-reload", check=True)
 
 
+def write_own_unit(machine):
+    """Overrides electd.service with a unit of the operator's, which does not mention the helpers."""
+    packaged = machine.file("/usr/lib/systemd/system/electd.service").read_text()
+    assert " electd-switch.service" in packaged
+    machine.write(f"{UNITS}/electd.service", packaged.replace(" electd-switch.service", ""))
+    machine.run("systemctl", "daemon-reload", check=True)
+
+
 def assert_silent(machine, *names, seconds=3):
     since = boottime()
     time.sleep(seconds)
