@@ -31,6 +31,7 @@ def ended_in_order(machine):
 
 
 @pytest.mark.case
+@pytest.mark.ci
 def follower_shuts_down():
     """a follower whose shutdown waits for an unrelated unit does not take over"""
     with installed(APP | {"slow.service": NEIGHBOURS["slow.service"]}) as leader:
