@@ -23,9 +23,10 @@ SKIPPED = {
     "helpers_start_only_with_the_daemon[deb]",
     "own_unit_gets_the_helpers[deb]",
 }
-# These cases end all jobs of a host, by rescue mode or by removing the package.
+# These cases end all jobs of a host, by rescue mode, a shutdown or removing the package.
 END_ALL_JOBS = {
     "isolated",
+    "follower_shuts_down",
     "removed_and_purged",
     "newcomer_follows_the_readme",
     "installed_from_the_tar_file",
