@@ -15,15 +15,15 @@ import pytest
 
 from harness import pages
 from harness.hosts import Cluster
-from harness.interop.databases import DatabaseError, MariaDB, PostgreSQL, SQLite, printed
+from harness.interop.databases import DatabaseError, MariaDB, PgBouncer, PostgreSQL, SQLite, printed
 from harness.interop.servers import SERVERS, running
 from harness.machine import Network
 from harness.paths import ROOT
 from harness.waiting import eventually
 
-# The printed timeouts are 10 s, and the manual promises about 15 s. Without them, each wait lasts a minute or more.
+# The printed timeouts are 10 s, and the manual promises 15 s. Without them, each wait lasts a minute or more.
 TIMEOUT = 10
-LONGEST_WAIT = 20
+LONGEST_WAIT = 15
 
 DATABASE_SERVERS = [PostgreSQL, MariaDB]
 DATABASES = [*DATABASE_SERVERS, SQLite]
@@ -79,6 +79,58 @@ def sql_fence_accepts_a_healthy_leader(database):
 
 
 @pytest.mark.case
+@pytest.mark.ci
+@pytest.mark.parametrize("kind", DATABASES)
+def sql_fence_closes_before_the_first_read(database):
+    """two leaders number invoices: once the successor has passed the fence, what it reads can no longer change"""
+    old, new = database.connect(), database.connect()
+
+    def next_number():
+        return str(len(database.results()) + 1)
+
+    assert old.write(7)
+    assert old.write(7, next_number())
+    number_of_old = next_number()
+    assert new.write(8)
+    number_of_new = next_number()
+    assert not old.write(7, number_of_old)
+    assert new.write(8, number_of_new)
+    assert database.results() == [(7, "1"), (8, "2")]
+
+
+def commit_implicitly(database, leader):
+    leader.run("TRUNCATE results")
+
+
+def lose_a_deadlock(database, leader):
+    database.ask("CREATE TABLE queue (id integer PRIMARY KEY, owner integer)")
+    database.ask("INSERT INTO queue VALUES (1, 0), (2, 0)")
+    other = database.connect()
+    # InnoDB rolls back the transaction that has changed fewer rows.
+    other.run("INSERT INTO queue SELECT seq, 0 FROM seq_10_to_99")
+    other.run("UPDATE queue SET owner = 1 WHERE id = 2")
+    leader.run("UPDATE queue SET owner = 7 WHERE id = 1")
+    other.send("UPDATE queue SET owner = 1 WHERE id = 1")
+    with pytest.raises(DatabaseError, match="Deadlock"):
+        leader.run("UPDATE queue SET owner = 7 WHERE id = 2")
+
+
+@pytest.mark.case
+@pytest.mark.ci
+@pytest.mark.parametrize("kind", [MariaDB])
+@pytest.mark.parametrize("end_early", [commit_implicitly, lose_a_deadlock])
+def sql_fence_outlasts_its_transaction(database, end_early):
+    """MariaDB ends the leader's transaction, but the leader carries on after its successor has written"""
+    old = database.connect()
+    assert old.begin(7)
+    end_early(database, old)
+    assert database.connect().write(8, "new")
+    old.insert(7, "late")
+    assert not old.commit(7)
+    assert database.results() == [(8, "new")]
+
+
+@pytest.mark.case
 @pytest.mark.parametrize("kind", DATABASES)
 def sql_fence_survives_a_repeated_setup(database):
     """psql and sqlite3 go on to the INSERT although the table exists, and that must not let a former leader in"""
@@ -111,7 +163,7 @@ def sql_fence_keeps_a_healthy_connection(database):
     assert busy.begin(7)
     busy.run(f"SELECT {database.sleep}({TIMEOUT + 3})")
     busy.insert(7, "slow")
-    busy.commit()
+    assert busy.commit(7)
     assert resting.write(7, "after the rest")
     assert database.results() == [(7, "before the rest"), (7, "slow"), (7, "after the rest")]
 
@@ -125,7 +177,7 @@ def sql_fence_with_a_resting_reader(database, survives):
     reader.run("SELECT * FROM results")
     time.sleep(TIMEOUT + 3)
     with contextlib.nullcontext() if survives else pytest.raises(DatabaseError):
-        reader.commit()
+        reader.run("COMMIT")
 
 
 @pytest.mark.case
@@ -202,10 +254,53 @@ def fail_inside_a_transaction(database, cluster, network, failure, moment):
         old.process.kill()
     else:
         with pytest.raises(DatabaseError):
-            old.commit()
+            old.commit(epoch)
     # Not from the old host, where an ARP request from the time of the cut can still fail a new connection.
     assert not database.connect().write(epoch, "repeated")
     assert database.results() == [(new_epoch, "new")]
+
+
+@pytest.mark.case
+@pytest.mark.parametrize(
+    ("kind", "failure"),
+    [
+        (PostgreSQL, "freeze"),
+        (PostgreSQL, "cut"),
+        pytest.param(MariaDB, "freeze", marks=pytest.mark.ci),
+        (MariaDB, "cut"),
+        (PgBouncer, "freeze"),
+        pytest.param(PgBouncer, "cut", marks=pytest.mark.ci),
+    ],
+)
+def sql_fence_frees_the_successor_of_a_pool(database, network, kind, failure):
+    """a leader with five connections fails while one has the row and the others wait: they add no delay"""
+    threads = 5
+    waiters = (PgBouncer.SERVER_CONNECTIONS if kind is PgBouncer else threads) - 1
+
+    def has_written(epoch):
+        return (epoch, "pooled") in database.results()
+
+    def is_caught(process):
+        process.send_signal(signal.SIGCONT)
+        time.sleep(0.1)
+        process.send_signal(signal.SIGSTOP)
+        time.sleep(0.2)
+        return database.holders_and_waiters() == (1, waiters)
+
+    with database.pooled_writer(network.inside[0], 7, threads) as old:
+        eventually("the leader writes", lambda: has_written(7))
+        eventually("the leader freezes with a queue behind it", lambda: is_caught(old))
+        failed_at = time.monotonic()
+        if failure == "cut":
+            network.pull_out(0)
+            old.kill()
+        with database.pooled_writer(network.inside[1], 8, threads):
+            eventually("the successor writes", lambda: has_written(8), within=4 * LONGEST_WAIT)
+            waited = time.monotonic() - failed_at
+    print(f"   the successor has written after {waited:.1f} s", flush=True)
+    assert waited < LONGEST_WAIT
+    epochs = [epoch for epoch, _ in database.results()]
+    assert epochs == sorted(epochs)
 
 
 @pytest.mark.case

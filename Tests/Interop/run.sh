@@ -40,7 +40,10 @@ wanted() { # BEGINNING...: whether a case with such a name will run
 
 pytest=(Tests/Harness/pytest.sh interop Tests/Interop --ignore=Tests/Interop/Clients)
 cases=$("${pytest[@]}" "$@" --collect-only --verbosity=-1) || { echo "$cases"; exit 1; }
-unpack bin/prometheus prometheus
+# The fences, which CI runs alone, do without this large package.
+if grep :: <<<"$cases" | grep -v /fencing.py:: >/dev/null; then
+    unpack bin/prometheus prometheus
+fi
 if wanted haproxy_; then
     Packaging/need.sh liblua5.3-0 libopentracing-c-wrapper0 libpcre2-posix3 libssl3
     unpack sbin/haproxy haproxy
@@ -61,6 +64,11 @@ if wanted sql_fence_ a_store_refuses_late_writes; then
     unpack "lib/postgresql/*/bin/initdb" "postgresql-$major" "postgresql-client-$major"
     need_libraries_of mariadb-server-core
     unpack sbin/mariadbd mariadb-server-core
+fi
+if wanted sql_fence_frees_the_successor_of_a_pool; then
+    Packaging/need.sh python3-sqlalchemy
+    need_libraries_of pgbouncer
+    unpack sbin/pgbouncer pgbouncer
 fi
 if wanted redis_fence_; then
     Packaging/need.sh iproute2

@@ -30,6 +30,10 @@ def printed(beginning):
     return [statement.strip() for statement in code.split(";") if statement.strip()]
 
 
+def is_lock_timeout(error):
+    return "lock timeout" in str(error) or "Lock wait timeout" in str(error)
+
+
 class Connection:
     """A process with one connection to a database."""
 
@@ -37,6 +41,7 @@ class Connection:
         # The drivers are Debian's, so they belong to Debian's Python.
         words = [*inside, "/usr/bin/python3", "-B", TEST_PROGRAMS / "sql_client.py", kind, address]
         self.process = subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        self._needs_second_update = kind == "mariadb"
 
     def __enter__(self):
         return self
@@ -60,30 +65,47 @@ class Connection:
         self.send(statement)
         return self._answer()
 
+    def _passes(self, fence, epoch):
+        return self.run(fence.replace(":epoch", str(epoch)))["count"] > 0
+
     def begin(self, epoch):
         """Runs the printed transaction up to the place of the writes. Returns whether the fence accepts the epoch."""
-        begin, fence, _ = printed("BEGIN;")
-        self.run(begin)
-        return self.run(fence.replace(":epoch", str(epoch)))["count"] > 0
+        begin, fence, _, _ = printed("BEGIN;")
+        while True:
+            self.run(begin)
+            try:
+                return self._passes(fence, epoch)
+            except DatabaseError as error:
+                if not is_lock_timeout(error):
+                    raise
+                self.run("ROLLBACK")
 
     def insert(self, epoch, note):
         self.run(f"INSERT INTO results (epoch, note) VALUES ({epoch}, '{note}')")
 
-    def commit(self):
-        self.run(printed("BEGIN;")[-1])
+    def commit(self, epoch):
+        """Runs the rest of the printed transaction. Returns whether the fence still accepts the epoch."""
+        _, _, fence, commit = printed("BEGIN;")
+        is_accepted = not self._needs_second_update or self._passes(fence, epoch)
+        self.run(commit if is_accepted else "ROLLBACK")
+        return is_accepted
 
-    def write(self, epoch, note):
-        """Runs the whole transaction. Returns whether it has written."""
+    def write(self, epoch, note=None):
+        """Runs the whole transaction, with a write if there is a note. Returns whether it was committed."""
         if not self.begin(epoch):
             self.run("ROLLBACK")
             return False
-        self.insert(epoch, note)
-        self.commit()
-        return True
+        if note is not None:
+            self.insert(epoch, note)
+        return self.commit(epoch)
 
 
 class Database:
     """A database on the last host of a network, with the fence and a table `results`."""
+
+    # The beginnings of the printed settings: those to run once, and those for each connection.
+    role_settings = None
+    connection_settings = None
 
     def __init__(self, directory, network):
         self.directory = directory / "database"
@@ -99,6 +121,8 @@ class Database:
             self._start()
             self._owner = self._stack.enter_context(Connection(self.kind, self.address, self.inside))
             for statement in printed("CREATE TABLE fence"):
+                self.ask(statement)
+            for statement in printed(self.role_settings) if self.role_settings else []:
                 self.ask(statement)
             self.ask(f"CREATE TABLE results (id {self.serial} PRIMARY KEY, epoch bigint, note text)")
         except BaseException:
@@ -118,9 +142,25 @@ class Database:
     def connect(self, inside=None):
         """A writer's connection with the printed settings, from the host that `inside` enters."""
         connection = self._stack.enter_context(Connection(self.kind, self.address, inside or self.inside))
-        for statement in printed(self.settings) if self.settings else []:
+        for statement in self._connection_setup():
             connection.run(statement)
         return connection
+
+    def _connection_setup(self):
+        return printed(self.connection_settings) if self.connection_settings else []
+
+    @contextlib.contextmanager
+    def pooled_writer(self, inside, epoch, threads):
+        """An application whose threads run the printed transaction again and again, through SQLAlchemy's pool."""
+        _, first, second, _ = printed("BEGIN;")
+        work = [first, "INSERT INTO results (epoch, note) VALUES (:epoch, 'pooled')", second]
+        task = {"url": self.url, "setup": self._connection_setup(), "work": work, "epoch": epoch, "threads": threads}
+        words = [*inside, "/usr/bin/python3", "-B", TEST_PROGRAMS / "pooled_writer.py", json.dumps(task)]
+        with running(*words, log=self.log.with_name("writers.log")) as process:
+            try:
+                yield process
+            finally:
+                process.kill()
 
     def ask(self, statement):
         return [tuple(row) for row in self._owner.run(statement)["rows"]]
@@ -133,7 +173,7 @@ class Database:
 class PostgreSQL(Database):
     kind = "postgresql"
     serial = "bigserial"
-    settings = "-- PostgreSQL"
+    role_settings = "-- PostgreSQL"
     sleep = "pg_sleep"
     # The result begins after a second, and is too large for the buffers of TCP.
     large_query = "SELECT repeat('x', 1000000) FROM pg_sleep(1), generate_series(1, 64)"
@@ -147,15 +187,48 @@ class PostgreSQL(Database):
         server = self._serve(programs / "postgres", *options, ready="ready to accept connections")
         # After SIGTERM, the server would wait for its clients.
         self._stack.callback(server.send_signal, signal.SIGINT)
+        self.url = f"postgresql+psycopg2://job@{self.address}/postgres"
 
     def is_running(self, statement):
         return (statement,) in self.ask("SELECT query FROM pg_stat_activity WHERE state = 'active'")
+
+    def holders_and_waiters(self):
+        """How many connections rest in a transaction that has written, and how many wait for a lock."""
+        holds = "state = 'idle in transaction' AND backend_xid IS NOT NULL"
+        counts = f"count(*) FILTER (WHERE {holds}), count(*) FILTER (WHERE wait_event_type = 'Lock')"
+        return self.ask(f"SELECT {counts} FROM pg_stat_activity")[0]
+
+
+class PgBouncer(PostgreSQL):
+    """PostgreSQL, which pooled writers reach through PgBouncer in transaction mode."""
+
+    SERVER_CONNECTIONS = 3
+
+    def _start(self):
+        super()._start()
+        (self.directory / "users").write_text('"job" ""\n')
+        lines = [
+            "[databases]",
+            f"postgres = host={self.address}",
+            "[pgbouncer]",
+            f"listen_addr = {self.address}",
+            "unix_socket_dir =",
+            "auth_type = trust",
+            f"auth_file = {self.directory}/users",
+            "pool_mode = transaction",
+            f"default_pool_size = {self.SERVER_CONNECTIONS}",
+            # The pooler keeps replacing its connections, which would lose any setting that a client had made.
+            "server_lifetime = 0",
+        ]
+        (self.directory / "pgbouncer.ini").write_text("\n".join(lines) + "\n")
+        self._serve(SERVERS / "usr/sbin/pgbouncer", self.directory / "pgbouncer.ini", ready="process up")
+        self.url = f"postgresql+psycopg2://job@{self.address}:6432/postgres"
 
 
 class MariaDB(Database):
     kind = "mariadb"
     serial = "bigint AUTO_INCREMENT"
-    settings = "-- MariaDB"
+    connection_settings = "-- MariaDB"
     sleep = "sleep"
     large_query = "SELECT repeat('x', 1000000), sleep(seq = 1) FROM seq_1_to_64"
 
@@ -173,15 +246,19 @@ class MariaDB(Database):
             "--innodb-log-file-size=4M",
         ]
         self._serve(SERVERS / "usr/sbin/mariadbd", *options, ready="ready for connections")
+        self.url = f"mysql+pymysql://job@{self.address}/job"
 
     def is_running(self, statement):
         return (statement,) in self.ask("SELECT info FROM information_schema.processlist")
+
+    def holders_and_waiters(self):
+        counts = "count(IF(trx_rows_modified > 0, 1, NULL)), count(IF(trx_state = 'LOCK WAIT', 1, NULL))"
+        return self.ask(f"SELECT {counts} FROM information_schema.innodb_trx")[0]
 
 
 class SQLite(Database):
     kind = "sqlite"
     serial = "integer"
-    settings = None
 
     def _start(self):
         self.address = self.directory / "file"

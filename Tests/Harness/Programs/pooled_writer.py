@@ -1,0 +1,39 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Repeats one transaction in several threads, through SQLAlchemy's default pool, until the fence refuses it.
+
+The argument is a JSON object with the database's `url`, the `setup` of each connection, the statements of the `work`,
+the `epoch`, and the number of `threads`.
+"""
+
+import json
+import sys
+import threading
+import time
+from typing import Any
+
+import sqlalchemy
+
+task = json.loads(sys.argv[1])
+engine = sqlalchemy.create_engine(task["url"])
+
+
+@sqlalchemy.event.listens_for(engine, "connect")
+def set_up(connection: Any, _: Any) -> None:
+    for statement in task["setup"]:
+        connection.cursor().execute(statement)
+
+
+def write() -> None:
+    while True:
+        try:
+            with engine.begin() as connection:
+                for statement in task["work"]:
+                    if connection.execute(sqlalchemy.text(statement), {"epoch": task["epoch"]}).rowcount == 0:
+                        sys.exit("a newer leader has passed the fence")
+                    time.sleep(0.01)  # the application's own work
+        except sqlalchemy.exc.DBAPIError as error:
+            print(error.orig, file=sys.stderr)
+
+
+for _ in range(task["threads"]):
+    threading.Thread(target=write).start()
