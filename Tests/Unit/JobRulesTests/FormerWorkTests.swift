@@ -41,25 +41,28 @@ import Testing
     }
 
     @Test(
-        "HoldLimit= shortens the wait for a promise, but not for a lost page",
-        arguments: [0, 2, 7]
+        "HoldLimit= shortens neither the wait for a promise nor that for a lost page",
+        arguments: [(2, 0, 2), (0, 2, 2), (0, 7, 3)]
     )
-    func lostPage(end: Int) {
-        host.jobs = JobControl(holdLimit: .seconds(1))
-        stop(
-            after: PreviousProcess(promisedUntil: .never, lostPageEndsBy: host.now + .seconds(end))
+    func lostPage(promised: Int, lostPage: Int, wait: Int) {
+        host.jobs = JobControl(holdLimit: .zero)
+        let run = PreviousProcess(
+            promisedUntil: host.now + .seconds(promised),
+            lostPageEndsBy: host.now + .seconds(lostPage)
         )
-        expectStop(after: min(max(1, end), 3))
+        stop(after: run)
+        expectStop(after: wait)
     }
 
     @Test(
-        "a missing holder is awaited until the old lease ends, for HoldLimit= at most",
-        arguments: [(9, 9), (60, 20)]
+        "a missing holder is awaited until the old lease ends, whatever HoldLimit= is",
+        arguments: [0, 20]
     )
-    func missingHolder(lease: Int, wait: Int) {
-        stop(after: PreviousProcess(leaseEnd: host.now + .seconds(lease), holderCount: 1))
+    func missingHolder(holdLimit: Int) {
+        host.jobs = JobControl(holdLimit: .seconds(holdLimit))
+        stop(after: PreviousProcess(leaseEnd: host.now + .seconds(60), holderCount: 1))
         #expect(host.jobs.holderCount == 1, "another restart must wait too")
-        expectStop(after: wait)
+        expectStop(after: 60)
         #expect(host.jobs.holderCount == 0)
     }
 
