@@ -171,6 +171,9 @@ type grant struct {
 	sent      time.Time
 	workFor   time.Duration
 	endWithin time.Duration
+	// COMPAT(0.9.3): false on a daemon of that release, which may hand over after a restart before
+	// these times have passed.
+	outlastsConnection bool
 }
 
 // keepHolding calls KeepHold again and again. Closing the link lets go of the leadership.
@@ -182,23 +185,29 @@ func keepHolding(path string, grants chan<- grant) *link {
 		}
 	}
 	return keepConnected(path, func(ctx context.Context, c *connection) error {
-		for {
+		for isFirst := true; ; isFirst = false {
 			var reply struct {
 				State     string
 				Epoch     uint64
 				WorkFor   int64 `json:"work_for_ms"`
 				EndWithin int64 `json:"end_within_ms"`
+				Outlasts  bool  `json:"outlasts_connection"`
 			}
 			sent := time.Now()
 			if err := c.call("KeepHold", map[string]any{}, &reply); err != nil {
 				return err
 			}
+			// The wait for the first grant may have used up its time. The second one follows at once.
+			if isFirst && reply.State == "held" {
+				continue
+			}
 			deliver(ctx, grant{
-				state:     reply.State,
-				epoch:     reply.Epoch,
-				sent:      sent,
-				workFor:   time.Duration(reply.WorkFor) * time.Millisecond,
-				endWithin: time.Duration(reply.EndWithin) * time.Millisecond,
+				state:              reply.State,
+				epoch:              reply.Epoch,
+				sent:               sent,
+				workFor:            time.Duration(reply.WorkFor) * time.Millisecond,
+				endWithin:          time.Duration(reply.EndWithin) * time.Millisecond,
+				outlastsConnection: reply.Outlasts,
 			})
 		}
 	}, func(ctx context.Context, err error) {

@@ -65,20 +65,20 @@ def a_hung_daemon_is_noticed():
 
 @pytest.mark.case
 @pytest.mark.slow
-def a_crash_is_a_loss_at_once():
-    """a job has the whole rest of the lease to stop after a crash, even if a planned restart came before"""
-    with leading() as (_, host), electd.Hold() as hold:
+def a_crash_changes_no_deadline() -> None:
+    """a hold outlasts a crash if electd returns at once, and is otherwise lost with a third of the lease left"""
+    with leading("Lease=6s\nHeartbeat=100ms") as (_, host), electd.Hold() as hold:
         assert hold.next(PATIENCE).state == "held", "not held"
-        host.send(signal.SIGUSR1)
-        host.ended()
-        began = electd.now()
-        host.start()
-        eventually("the next run", lambda: (page := host.page()) and page.written_at > began)
-        assert hold.next(1.5) is None, "a notice after the restart"
         host.kill()
-        # Most of the 60 s of the grace are left, so a hold that waits for their end is too late here.
-        notice = hold.next(20)
+        host.start()
+        assert hold.next(6) is None, "a notice after the restart"
+        page = host.page()
+        assert hold.next(0.5) is None, "a notice before the crash"
+        host.kill()
+        notice = hold.next(PATIENCE)
         assert notice and notice.state == "lost", f"{notice}"
+        stop_at = page.valid_until - (page.valid_until - page.written_at) // 3
+        assert stop_at <= electd.now() < host.page().valid_until
 
 
 @pytest.mark.case

@@ -118,12 +118,10 @@ def watchers_reconnect_late() -> None:
 
 @pytest.mark.case
 @pytest.mark.slow
-def watchers_reconnect_too_late():
-    """a hold that a restarted electd has not granted gets no notice, so the lease page must end the command"""
-    # Neither a timer for the lease nor, with --no-wait, one for readiness wakes a watcher during the test.
-    with Checked("Program=app\nStrict=yes", election="Lease=60s\nHeartbeat=100ms\n[Node]\nHoldLimit=1s") as cluster:
+def watchers_reconnect_too_late() -> None:
+    """a lease that electd has renewed without knowing of the hold does not keep the command running"""
+    with Checked("Program=app\nStrict=yes", election="Lease=3s\nHeartbeat=100ms") as cluster:
         leader = cluster.start()
-        other = cluster.others(leader)[0]
         call(leader, "SetReady", name="app", ready=True, for_ms=60_000)
         eventually("the job may run", lambda: not status(leader).get("unready_reasons"))
         with started(leader, "run", "--no-wait", "--", *JOB) as electctl:
@@ -131,8 +129,6 @@ def watchers_reconnect_too_late():
             with suspended(electctl.pid), suspended(guard):
                 restart(leader)
                 call(leader, "SetReady", name="app", ready=False, for_ms=60_000)
-                time.sleep(2 * RECONNECT)
-            time.sleep(RECONNECT)
-            call(other, "SetReady", name="app", ready=True, for_ms=60_000)
-            cluster.led_by(other)
+                time.sleep(3 + RECONNECT)
             eventually("the end of the child", lambda: has_ended(child), within=10)
+            assert status(leader)["role"] == "leader"

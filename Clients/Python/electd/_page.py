@@ -51,6 +51,14 @@ class Answer(NamedTuple):
         """How long before the end of the leadership a process must exit, as in JobEnd.swift."""
         return min((self.valid_until - self.written_at) // 8, 250_000_000)
 
+    def extends_work(self, is_hold_granted: bool) -> bool:
+        """Whether this lease may move the deadlines of work, given the state of its hold after the page was read.
+
+        A restarted electd waits only for the leases that were given while the hold was known. The long one for a
+        planned restart is among them, but may be read only after the connection has ended.
+        """
+        return is_hold_granted or self.written_at <= self.restarted_at
+
 
 class Page:
     """The page with this path. Threads may share it."""

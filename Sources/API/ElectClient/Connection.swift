@@ -13,6 +13,7 @@ struct Connection: ~Copyable {
 
     /// Readable when data has arrived or the connection has closed.
     var descriptor: FileDescriptor { stream.descriptor }
+    var isOpen: Bool { stream.isOpen }
 
     /// How often a connect checks for cancellation while the queue of a hung daemon is full.
     /// poll(2) cannot wait for room in that queue.
@@ -141,6 +142,10 @@ struct Subscription: ~Copyable {
     private let call: [UInt8]
     private var connection: Connection?
     private var backoff = ConnectBackoff()
+    private var hasReply = false
+
+    /// Whether electd has replied to the latest call, and its connection is still open at this moment.
+    var isAnswered: Bool { mutating get { hasReply && connection?.isOpen == true } }
 
     /// Readable when `next` has something to return; nil without a connection.
     var descriptor: FileDescriptor? { mutating get { connection?.descriptor } }
@@ -170,6 +175,7 @@ struct Subscription: ~Copyable {
         do throws(ClientError) {
             guard let message = try connection?.next(deadline: end) else { return nil }
             backoff.end()
+            hasReply = true
             return message
         } catch {
             // An iterator can be used again after a cancelled wait, and must then miss nothing.
@@ -200,10 +206,11 @@ struct Subscription: ~Copyable {
         }
     }
 
-    private func called(
+    private mutating func called(
         _ connection: consuming Connection,
         until end: Instant
     ) throws(ClientError) -> Connection {
+        hasReply = false
         try connection.send(call, deadline: end)
         return connection
     }

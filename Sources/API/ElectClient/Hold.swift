@@ -43,8 +43,10 @@ public struct Hold: ~Copyable {
     }
 
     private enum Phase {
-        /// The program has no leadership, or none that the lease page can confirm.
+        /// The program has no leadership.
         case waiting
+        /// The hold is granted, but the lease page cannot be used to confirm it.
+        case unconfirmed
         /// The hold is granted. The reply's `validUntil` is kept up to date from the lease page.
         case held(HoldReply)
         /// electd has sent its last reply to the call.
@@ -64,6 +66,8 @@ public struct Hold: ~Copyable {
 
     /// The time between two reads of the page.
     private static let pollInterval = TimeSpan.milliseconds(20)
+    /// The time before the next claim, while electd refuses to let the job start.
+    private static let retryDelay = TimeSpan.milliseconds(100)
 
     /// Makes this host a candidate for a program, as `electctl run --as` does.
     ///
@@ -110,6 +114,9 @@ public struct Hold: ~Copyable {
     /// `next`.
     package var descriptor: FileDescriptor? { subscription.descriptor }
 
+    /// Whether electd knows of this hold at this moment, and so will announce its end.
+    package var isGranted: Bool { subscription.isAnswered }
+
     /// Returns the next notice, or nil after `timeout`. Waits forever if `timeout` is nil.
     ///
     /// - Throws: only permanent errors, such as missing permission.
@@ -132,6 +139,10 @@ public struct Hold: ~Copyable {
                 // loop if the page stays wrong.
                 letGo()
                 sleep(for: .milliseconds(1))
+            case .letGo where isWaiting && loss == .early:
+                // A restarted electd takes each caller for one that may still be working.
+                letGo()
+                sleep(for: max(.zero, min(Self.retryDelay, end - .now())))
             case .letGo(let reply):
                 protectJob(until: Instant(reply.letGoBy ?? reply.validUntil))
                 return notice
@@ -144,6 +155,8 @@ public struct Hold: ~Copyable {
         } while end > .now()
         return nil
     }
+
+    private var isWaiting: Bool { if case .waiting = phase { true } else { false } }
 
     private var held: HoldReply? { if case .held(let reply) = phase { reply } else { nil } }
 
@@ -162,7 +175,7 @@ public struct Hold: ~Copyable {
         if let held, held.epoch != reply.epoch { return false }
         page = try? LeasePageReader(path: LeasePageReader.path(beside: subscription.socket))
         guard page != nil, page?.obstacle == nil else {
-            phase = .waiting
+            phase = .unconfirmed
             page = nil
             return true
         }
@@ -179,8 +192,12 @@ public struct Hold: ~Copyable {
         // stays valid.
         if let fields = page?.read() {
             guard fields.answer == .leader, fields.epoch == reply.epoch else { return nil }
-            reply.validUntil = fields.validUntil
-            renewedAt = Instant(fields.writtenAt)
+            let isHoldGranted: Bool = isGranted
+            if loss == .atExpiry || page?.extendsWork(fields, isHoldGranted: isHoldGranted) == true
+            {
+                reply.validUntil = fields.validUntil
+                renewedAt = Instant(fields.writtenAt)
+            }
         }
         return .now() < stopAt(renewedAt, Instant(reply.validUntil)) ? reply : nil
     }

@@ -25,6 +25,8 @@ struct HoldSubscription: ~Copyable {
 
     var descriptor: FileDescriptor? { shared.state.withLock { $0.words.descriptor } }
 
+    var isAnswered: Bool { shared.state.withLock { $0.words.isAnswered } }
+
     func next(until end: Instant) throws(ClientError) -> [UInt8]? {
         try shared.state.withLock { (state) throws(ClientError) in
             state.unread.isEmpty ? try state.words.next(until: end) : state.unread.removeFirst()

@@ -114,8 +114,15 @@ public struct LeasePageReader: ~Copyable {
         return end.stopAt <= now && now < validUntil
     }
 
-    /// Changes whenever electd exits for a planned restart, but not when it crashes.
-    var restartedAt: UInt64 { page.load64(at: LeasePageLayout.restartedAtOffset, .acquire) }
+    /// Whether a reading may move the deadlines of work. That needs a lease which electd gave while
+    /// it knew of the work's hold, because a restarted electd waits for no other.
+    ///
+    /// - Parameter isHoldGranted: Whether the hold was still granted after the page had been read.
+    package func extendsWork(_ fields: LeaseFields, isHoldGranted: Bool) -> Bool {
+        // The long lease for a planned restart may be read only after the connection has ended.
+        let restartedAt: UInt64 = page.load64(at: LeasePageLayout.restartedAtOffset, .acquire)
+        return isHoldGranted || fields.writtenAt <= restartedAt
+    }
 
     /// Returns whether this host leads, with a lease that does not expire within `nanoseconds`. A
     /// hand-over can end it earlier, unless the program has a ``Hold``.

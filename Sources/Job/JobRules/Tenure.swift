@@ -46,6 +46,9 @@ package struct Tenure {
     /// How late the guard process may be with a signal before electctl sends that signal itself.
     package var tolerance: TimeSpan { killMargin / 3 }
 
+    /// How often to read the lease page, so that little of the last lease is missed if electd crashes.
+    package var pollInterval: TimeSpan { (validUntil - writtenAt) / 8 }
+
     private var killMargin: TimeSpan { validUntil - jobEnd.killAt }
 
     private var jobEnd: JobEnd {

@@ -43,6 +43,9 @@ public struct UnixStream: ~Copyable, Sendable {
         return got == -Int64(Errno.wouldBlock.rawValue) ? .wouldBlock : .closed
     }
 
+    /// Whether the other side still has the connection. This leaves unread data in place.
+    package var isOpen: Bool { send([]) != .closed }
+
     /// Sends as much as there is room for.
     public func send(_ bytes: [UInt8], from offset: Int = 0) -> SocketResult {
         precondition(offset <= bytes.count, "nothing at \(offset) of \(bytes.count)")

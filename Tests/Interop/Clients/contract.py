@@ -84,6 +84,12 @@ def every_client_keeps_the_contract():
     run_tables(rows.CURRENT, rows.ENDINGS)
 
 
+@pytest.mark.case
+def every_client_behaves_alike() -> None:
+    """a lost connection changes no deadline, and no work runs that electd does not know of"""
+    run_tables(rows.ALIKE)
+
+
 @pytest.mark.long
 def test_rolling_restart_with_each_library():
     """the priorities choose the successor of a program that was told to stop"""

@@ -128,21 +128,23 @@ extension ProcessTests {
             }
         }
 
-        @Test("a crash of electd cancels the work at once, and leaves it the rest of the lease")
+        @Test("a crash of electd changes neither deadline of the work")
         func crash() async throws {
             let cluster = try Cluster(["n1"], election: listed)
             let epoch = try cluster.startAll().epoch
             let host = cluster.hosts[0]
             let call = application.start(at: host.socket)
             try await application.wait(for: "work")
-            try host.crash()
             let page = try host.pageFields()
+            // Only a lease that the library has read before the crash counts.
+            try await Task.sleep(for: .milliseconds(500))
+            try host.crash()
             let end = JobEnd(
                 writtenAt: Instant(page.writtenAt),
                 validUntil: Instant(page.validUntil)
             )
             try await application.wait(for: "cancelled")
-            #expect(.now() < end.stopAt)
+            #expect(.now() >= end.stopAt)
             try await application.wait(for: "overrun \(epoch)")
             #expect(.now() >= end.killAt)
             application.record("may end")

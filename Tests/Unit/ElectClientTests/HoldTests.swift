@@ -44,15 +44,27 @@ struct HoldTests {
 
     @Test("letGo closes the connection, and the next claim uses another")
     func lettingGo() throws {
+        let held = word(.held)
         let letGo = word(.letGo)
         let next = word(.held, epoch: 5)
         // It serves one connection at a time, so the first must close before the second is served.
         let daemon = try FakeDaemon(in: directory.path) { connection, _ in
+            connection == 0 ? [step(held), step(letGo)] : [step(next)]
+        }
+        var hold = try Hold(socket: daemon.socket)
+        #expect(try notices(2, &hold) == [.held(held), .letGo(letGo)])
+        hold.letGo()
+        #expect(try notices(1, &hold) == [.held(next)])
+    }
+
+    @Test("a program that has not started its job is not told to stop it")
+    func nothingToStop() throws {
+        let letGo = word(.letGo)
+        let next = word(.held, epoch: 5)
+        let daemon = try FakeDaemon(in: directory.path) { connection, _ in
             connection == 0 ? [step(letGo)] : [step(next)]
         }
         var hold = try Hold(socket: daemon.socket)
-        #expect(try notices(1, &hold) == [.letGo(letGo)])
-        hold.letGo()
         #expect(try notices(1, &hold) == [.held(next)])
     }
 

@@ -14,7 +14,12 @@ struct WorkDeadlinesTests {
     private func time(_ milliseconds: Int) -> Instant { .zero + .milliseconds(milliseconds) }
 
     /// Each lease lasts for 1,200 ms.
-    private mutating func readPage(_ answer: LeaseAnswer, epoch: UInt64 = 3, writtenAt: Int) {
+    private mutating func readPage(
+        _ answer: LeaseAnswer,
+        epoch: UInt64 = 3,
+        writtenAt: Int,
+        extendsWork: Bool = true
+    ) {
         var page = LeaseFields(
             answer: answer.rawValue,
             words: Array(repeating: 0, count: LeasePageLayout.wordCount)
@@ -22,7 +27,7 @@ struct WorkDeadlinesTests {
         page.epoch = epoch
         page.writtenAt = UInt64(time(writtenAt))
         page.validUntil = UInt64(time(writtenAt + 1200))
-        deadlines.update(from: page)
+        deadlines.update(from: page, extendsWork: extendsWork)
     }
 
     private mutating func receive(_ state: HoldReply.State, letGoBy: Int? = nil) {
@@ -39,6 +44,15 @@ struct WorkDeadlinesTests {
         receive(.lost)
         readPage(.leader, writtenAt: 1000)
         #expect(deadlines.endBy == time(2050))
+    }
+
+    @Test("a lease from a daemon that does not know of the hold moves no deadline")
+    mutating func renewalWithoutHold() {
+        readPage(.leader, writtenAt: 500, extendsWork: false)
+        #expect(deadlines.stopAt == time(800))
+        #expect(deadlines.endBy == time(1050))
+        readPage(.follower, epoch: 4, writtenAt: 600, extendsWork: false)
+        #expect(deadlines.endBy <= .zero)
     }
 
     /// Renews the lease, as the supervisor sees it while the work is stopping.

@@ -91,4 +91,31 @@ import Testing
         stop(after: PreviousProcess(promisedUntil: .never))
         #expect(host.requests == ["stop"])
     }
+
+    @Test(
+        "a restart starts no forbidden work, but holds the leadership for work that is stopping",
+        arguments: [false, true]
+    )
+    func forbidden(isStrict: Bool) {
+        host.jobs = JobControl(holdLimit: .seconds(20), block: .stopping)
+        host.facts.leadership = .here(.init(epoch: 1, writtenAt: host.now, validUntil: .never))
+        host.facts.switchConnection = 8
+        var ready = ReadySettings()
+        ready.conditions = [ReadySettings.Condition(kind: .program, value: "database")]
+        ready.isStrict = isStrict
+        host.jobs.configure(ready, leads: true, at: host.now)
+        host.facts.election.isOff = !isStrict
+        let run = PreviousProcess(leaseEnd: host.now + .seconds(9), holderCount: 1)
+        host.jobs.resume(run, longestLease: .seconds(3), at: host.now)
+
+        let letGo = HoldUpdate(state: .letGo, epoch: 1, letGoBy: host.now + .seconds(20))
+        #expect(host.change { $0.jobs.hold(7) }.contains(.reply(letGo, to: 7)))
+        let held = HoldUpdate(state: .held, epoch: 1)
+        #expect(host.change { $0.jobs.hold(8) }.contains(.reply(held, to: 8)))
+        host.change { $0.jobs.close(8) }
+        host.pass(19_000)
+        #expect(host.jobs.local.isHeld)
+        host.change { $0.jobs.close(7) }
+        #expect(!host.jobs.local.isHeld)
+    }
 }

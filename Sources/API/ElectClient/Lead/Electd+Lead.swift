@@ -11,7 +11,7 @@ extension Electd {
     /// }
     /// ```
     ///
-    /// The call waits for electd to start, and the work continues through a planned restart of
+    /// The call waits for electd to start, and the work continues through a short restart of
     /// electd. A hand-over waits until the work has ended, so the work must await every task or
     /// thread that it starts. If several callers on the leader use this function, each runs its work.
     ///

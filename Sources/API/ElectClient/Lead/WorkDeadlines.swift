@@ -5,8 +5,8 @@ import Linux
 
 /// Decides when the work of one epoch is asked to stop, and by when it must have ended.
 ///
-/// Each renewal moves both deadlines, even while the work is stopping, so one late renewal does not
-/// end the process. This type reads no clock, which lets tests replay any sequence of events.
+/// Each renewal under a granted hold moves both deadlines, even while the work is stopping, so one late
+/// renewal does not end the process. This type reads no clock, which lets tests replay any events.
 struct WorkDeadlines {
     /// Why the work has run out of time.
     enum Overrun {
@@ -51,8 +51,10 @@ struct WorkDeadlines {
         giveUpAt = isLimited && !isHandingOver ? min(giveUpAt, now + Self.longestStop) : .never
     }
 
-    mutating func update(from page: LeaseFields) {
+    /// - Parameter extendsWork: See `LeasePageReader.extendsWork`.
+    mutating func update(from page: LeaseFields, extendsWork: Bool) {
         if page.answer == .leader, page.epoch == epoch {
+            guard extendsWork else { return }
             writtenAt = Instant(page.writtenAt)
             validUntil = Instant(page.validUntil)
             return

@@ -34,8 +34,8 @@ package struct PreviousProcess {
 
 /// How long a restarted daemon waits for the programs that held the leadership before the restart.
 struct FormerPrograms {
-    /// The deadline for programs that use Hold to reconnect. No program is asked to let go before
-    /// then, because a disconnected program would miss the request.
+    /// The deadline for programs that use Hold to reconnect. No hand-over begins before
+    /// then, because a disconnected program would miss the request to let go.
     var reconnectBy: Instant?
     /// How many holds there were, and the later deadline that applies until as many are back.
     var expected: (count: Int, until: Instant)?

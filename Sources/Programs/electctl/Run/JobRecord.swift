@@ -41,4 +41,14 @@ struct JobRecord: ~Copyable {
         get { Int32(bitPattern: memory.load32(at: 16, .acquire)) }
         nonmutating set { memory.store32(UInt32(bitPattern: newValue), at: 16, .release) }
     }
+
+    /// The times of the last lease that either process has read under a granted hold. A process whose
+    /// own hold is not granted follows these, because one hold is enough to cover the command.
+    var heldLease: (writtenAt: UInt64, validUntil: UInt64) {
+        get { (memory.load64(at: 24, .acquire), memory.load64(at: 32, .acquire)) }
+        nonmutating set {
+            memory.store64(newValue.validUntil, at: 32, .release)
+            memory.store64(newValue.writtenAt, at: 24, .release)
+        }
+    }
 }

@@ -36,7 +36,8 @@ class Row:
     build: typing.Callable[[pathlib.Path], list]
     # The name for `Program=`.
     program: str | None = "app"
-    outlasts_a_restart: bool = True
+    # Whether the client follows the lease in shared memory, instead of calling KeepHold.
+    reads_lease_page: bool = True
     # A web server, which keeps answering on the socket `http` after its work has ended.
     is_server: bool = False
     # Whether work that ignores the request to stop costs only a child process.
@@ -179,7 +180,7 @@ def in_swift(path, listing=SWIFT_LEAD):
 
 
 CURRENT = [
-    Row("run", under_run, program="run"),
+    Row("run", under_run, program="run", outlasts_an_overrun=True),
     Row("threads", lambda _: python(LEAD)),
     Row("asyncio", lambda _: python(LEADING)),
     Row("gevent", lambda _: python(GEVENT, LEAD)),
@@ -187,8 +188,13 @@ CURRENT = [
     Row("Hold-APScheduler", lambda _: python(SCHEDULER, HOLD)),
     Row("Hold-Swift", lambda path: [swift_program.build(SWIFT_JOB + SWIFT_HOLD, path, PROGRAMS)]),
     Row("Swift", in_swift),
-    Row("Go", in_go, outlasts_a_restart=False),
-    Row("Node", in_node, outlasts_a_restart=False, overrun_statuses=situations.NODE_OVERRUN),
+    Row("Go", in_go, reads_lease_page=False),
+    Row("Node", in_node, reads_lease_page=False, overrun_statuses=situations.NODE_OVERRUN),
+]
+ALIKE = [
+    dataclasses.replace(row, situations=situations.LOST_HOLD if "Hold" in row.name else situations.LOST_TOUCH)
+    for row in CURRENT
+    if row.name in ("run", "threads", "Swift", "Go", "Node", "Hold-eventlet", "Hold-Swift")
 ]
 
 

@@ -12,7 +12,7 @@ import time
 
 import electd
 
-from harness.clients.trial import LEASE, stopped_terminal
+from harness.clients.trial import LEASE, Trial, stopped_terminal
 from harness.electctl import does
 from harness.readiness import PLANNED_STOP
 from harness.socket_calls import call
@@ -62,8 +62,115 @@ def cut_and_transfer(trial):
 
 def killed_daemon(trial):
     trial.leader.kill()
+    killed_at = time.monotonic()
+    trial.wait_for_job("stops")
+    assert time.monotonic() - killed_at > LEASE / 4, "the lost connection has stopped the job early"
     trial.wait_for_job("works", above=trial.epoch)
     trial.leader.start()
+
+
+def restart(trial: Trial, number: int = signal.SIGUSR1) -> None:
+    """Restarts the leader's daemon, and returns when it answers again."""
+
+    def answers() -> bool:
+        with contextlib.suppress(electd.Unreachable):
+            return bool(electd.leader(socket=trial.leader.socket))
+        return False
+
+    trial.leader.send(number)
+    trial.leader.ended()
+    trial.leader.start()
+    trial.wait("the restarted daemon", answers)
+
+
+def states_since(trial: Trial, known: int) -> set[str]:
+    return {line.state for line in trial.lines()[known:]}
+
+
+def crash_and_return(trial: Trial) -> None:
+    """The service manager restarts a crashed daemon at once."""
+    known = len(trial.lines())
+    restart(trial, signal.SIGKILL)
+    time.sleep(LEASE)  # the lease from before the crash ends in this time
+    assert states_since(trial, known) == {"works"}, "the job was stopped"
+
+
+def paused_program(trial: Trial) -> None:
+    """Without the lease page, a program knows only its last reply when it continues, and may restart its work."""
+    known = len(trial.lines())
+    with trial.paused_program():
+        time.sleep(LEASE)
+    time.sleep(1)  # a request to stop would come now
+    if trial.row.reads_lease_page:
+        assert states_since(trial, known) == {"works"}, "the job was stopped"
+    assert trial.wait_for_job("works").epoch == trial.epoch, "the leadership has moved"
+
+
+def restarts_while_off(trial: Trial) -> None:
+    """One restart comes while the job is stopping, and another when only a slower program is left."""
+    with electd.Hold(socket=trial.leader.socket) as slower:
+        slower.next(LEASE)
+        call(trial.leader, "Set", jobs=False)
+        slower.next(LEASE)
+        trial.wait_for_job("stops")
+        known = len(trial.lines())
+        restart(trial)
+        trial.wait("the end of the job", lambda: "ended" in states_since(trial, known))
+        restart(trial)
+        time.sleep(2)  # the daemon expects its programs back in this time
+    assert "works" not in states_since(trial, known), "the job has started although it is off"
+    does(trial.leader, "set", "jobs=on")
+
+
+def paused_restart_and_off(trial: Trial) -> None:
+    """The restarted daemon renews the lease, but has never heard of the program, and cannot ask it to stop."""
+    row, leader = trial.row, trial.leader
+    with contextlib.nullcontext() if row.outlasts_an_overrun else trial.program_exits(*row.overrun_statuses):
+        with trial.paused_program():
+            restart(trial)
+            call(leader, "SetReady", name=row.program, ready=True, for_ms=LEASE * 1500)
+            call(leader, "Set", jobs=False)
+            time.sleep(LEASE)
+        time.sleep(2)
+        known = len(trial.lines())
+        time.sleep(1)
+        assert not states_since(trial, known), "the job runs although it is off"
+    if not row.outlasts_an_overrun:
+        trial.start_program(leader)
+    does(leader, "set", "jobs=on")
+
+
+def no_way_back(trial: Trial) -> None:
+    """The program cannot reconnect after a restart, and the new daemon is told to wait for no program."""
+    host = trial.cluster.others(trial.leader)[0]
+    link = host.runtime / "link.sock"
+    link.symlink_to(host.socket)
+    settings = host.configuration.read_text()
+    with trial.program_with_socket(host, link):
+        trial.wait("a transfer", lambda: trial.leader.electctl("transfer", host.name)[0] == 0)
+        trial.settle()
+        link.unlink()
+        host.configuration.write_text(settings + "[Node]\nHoldLimit=0\n")
+        restart(trial)
+        move_on(trial)
+    host.configuration.write_text(settings)
+    host.send(signal.SIGHUP)
+
+
+def only_the_socket(trial: Trial) -> None:
+    """As in a container that mounts nothing else. A client that needs the lease page must not start the work."""
+    host = trial.cluster.others(trial.leader)[0]
+    link = host.directory / "alone.sock"
+    link.hardlink_to(host.socket)
+    known = len(trial.lines())
+    with trial.program_with_socket(host, link):
+        time.sleep(3)  # a program that refuses to run never becomes ready
+        trial.leader.electctl("transfer", host.name)
+        trial.settle()
+        has_worked = any(line.host == host.name for line in trial.lines()[known:])
+        assert has_worked != trial.row.reads_lease_page
+        if has_worked:
+            transfer(trial)
 
 
 def hung_daemon(trial):
@@ -82,7 +189,7 @@ def restarted_daemons(trial):
         trial.settle()
     assert trial.epoch == epoch, "the leadership has moved"
     has_stopped = any(line.state == "stops" for line in trial.lines()[known:])
-    assert not (has_stopped and trial.row.outlasts_a_restart), "the job was stopped"
+    assert not has_stopped, "the job was stopped"
 
 
 def slow_restart_and_transfer(trial):
@@ -303,6 +410,20 @@ ALL = {
     "lost page, transfer": (lost_page_and_transfer, LEASE + SLACK),
     "killed program": (killed_program, SLACK),
 }
+# What happens when a program loses touch with electd. The result is the same for `electctl run` and every library,
+# apart from the two situations that ask `Row.reads_lease_page`.
+LOST_TOUCH = {
+    **{name: ALL[name] for name in ("no daemon yet", "transfer", "restart", "transfer after it")},
+    "crash, return": (crash_and_return, SLACK),
+    "paused": (paused_program, LEASE + SLACK),
+    "restarts while off": (restarts_while_off, LEASE),
+    "paused, restart, off": (paused_restart_and_off, 2 * LEASE + SLACK),
+    "only the socket": (only_the_socket, SLACK),
+    "no way back": (no_way_back, LEASE / 2 + SLACK),
+    **{name: ALL[name] for name in ("hung daemon", "killed daemon")},
+}
+# The low-level holds follow the same rule, but end no process.
+LOST_HOLD = {name: LOST_TOUCH[name] for name in ("no daemon yet", "crash, return", "restarts while off", "no way back")}
 # The ways in which the work or its program ends, for the clients that supervise the work.
 ENDINGS = {
     "no daemon yet": ALL["no daemon yet"],

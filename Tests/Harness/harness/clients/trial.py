@@ -12,15 +12,17 @@ started a scheduler or a child, and makes it fail while they are running.
 import contextlib
 import itertools
 import os
+import pathlib
 import signal
 import subprocess
 import termios
 import threading
 import typing
+from collections.abc import Iterator
 
 import electd
 
-from harness.hosts import Cluster
+from harness.hosts import Cluster, Host
 from harness.paths import PROGRAMS
 from harness.waiting import eventually
 
@@ -91,9 +93,9 @@ class Trial:
         listing = subprocess.run(["ps", "--format=state=", "--sid", sessions], capture_output=True, text=True)
         return set(listing.stdout.split()) == {"S"}
 
-    def start_program(self, host, stderr=None):
+    def start_program(self, host, stderr=None, socket=None):
         names = {
-            "ELECTD_SOCKET": str(host.socket),
+            "ELECTD_SOCKET": str(socket or host.socket),
             "HOST": host.name,
             "JOB_LOG": str(self._log),
             "JOB_STOP": str(self.row.time_to_stop),
@@ -117,6 +119,36 @@ class Trial:
         with contextlib.suppress(ProcessLookupError):
             os.killpg(program.pid, signal.SIGKILL)
         program.wait()
+
+    @contextlib.contextmanager
+    def program_with_socket(self, host: Host, socket: pathlib.Path) -> Iterator[None]:
+        """Replaces the program of a standby by one that has another path to electd, and that may exit."""
+        self.kill_program(host)
+        self.wait_for_readiness(host, False)
+        self.start_program(host, socket=socket)
+        self._may_exit = host
+        yield
+        self.kill_program(host)
+        self._may_exit = None
+        self.start_program(host)
+
+    def wait_for_readiness(self, host: Host, is_ready: bool) -> None:
+        def unready() -> list[str]:
+            return electd.status(socket=self.leader.socket).get("unready", [])
+
+        self.wait(f"a change in the readiness of {host.name}", lambda: (host.name not in unready()) == is_ready)
+
+    @contextlib.contextmanager
+    def paused_program(self) -> Iterator[None]:
+        """Suspends the leader's program with all its children, as a frozen container would be."""
+        session = str(self._programs[self.leader].pid)
+        processes = subprocess.check_output(["ps", "--format=pid=", "--sid", session]).split()
+        for process in processes:
+            os.kill(int(process), signal.SIGSTOP)
+        yield
+        for process in processes:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(int(process), signal.SIGCONT)
 
     def order(self, name):
         (self.leader.directory / name).touch()

@@ -21,6 +21,8 @@ final class Program {
 
     /// Nil unless the program holds the leadership.
     var tenure: Tenure?
+    /// Whether the present daemon has answered the call of `Hold`.
+    var isHoldGranted = false
     var isCommandRunning = false
     /// When the command exits, once it has got SIGTERM.
     var exitsAt: Instant?

@@ -22,7 +22,8 @@ extension World {
         switch hosts[host].jobRuntime.program.tenure?.decide(at: localTime(on: host)) {
         case .run(let until): keepCommandRunning(on: host, until: until)
         case .end(let killAt): stopCommand(on: host, killAt: killAt)
-        case nil: break
+        // The first reply was `let_go`, and there is no command to stop.
+        case nil: if hosts[host].jobRuntime.program.isHoldGranted { exitProgram(on: host) }
         }
     }
 
@@ -31,6 +32,7 @@ extension World {
         let program = hosts[host].jobRuntime.program
         let time = localTime(on: host)
         for update in readHoldUpdates(on: host) {
+            program.isHoldGranted = update.state != .lost
             if update.state == .held, program.tenure == nil {
                 program.tenure = Tenure(epoch: update.epoch, grace: nil)
             }
@@ -40,6 +42,9 @@ extension World {
             }
         }
         let leaderEpoch = leaseOnPage(of: host)?.epoch
+        // A restarted daemon's renewals count only once it has granted the hold again.
+        let extendsWork = program.isHoldGranted || hosts[host].process?.isStarted != true
+        guard extendsWork || leaderEpoch != program.tenure?.epoch else { return }
         program.tenure?.recordLease(
             leaderEpoch: leaderEpoch,
             writtenAt: hosts[host].jobRuntime.files.pageWrittenAt,
@@ -112,6 +117,7 @@ extension World {
     mutating func exitProgram(on host: Int) {
         let program = hosts[host].jobRuntime.program
         program.tenure = nil
+        program.isHoldGranted = false
         program.isCommandRunning = false
         program.exitsAt = nil
         releaseVirtualIP(on: host)
