@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Starts today's daemons on the files that an earlier release has stored. That needs no build of the release.
 
-Each archive in `Stored` has the configurations, keys and state of three hosts, and what they then reported.
+Each archive in `Stored` has the configurations, keys and state of three hosts, and what they then reported. Most also
+have the files of a removed host, and a rotated key. An archive lacks what its release could not do, such as a lock.
 To add that of a release, run:
 
     ELECTD_PROGRAMS=DIRECTORY unshare --map-root-user --net .venv/bin/python Tests/Loopback/stored_data.py
@@ -9,6 +10,7 @@ To add that of a release, run:
 
 import json
 import pathlib
+import shutil
 import subprocess
 
 import pytest
@@ -21,7 +23,7 @@ from harness.waiting import eventually
 
 ARCHIVES = pathlib.Path(__file__).with_name("Stored")
 # The state contains the addresses, so the hosts need a network namespace in which these ports are free.
-ENDPOINTS = ["127.0.0.1:7401", "127.0.0.1:7402", "127.0.0.1:7403"]
+ENDPOINTS = ["127.0.0.1:7401", "127.0.0.1:7402", "127.0.0.1:7403", "127.0.0.1:7404"]
 STORED_FIELDS = ("name", "identity", "role", "addresses", "labels", "priority", "drained")
 
 
@@ -47,15 +49,16 @@ def facts(host):
 @pytest.mark.usefixtures("own_namespaces")
 @pytest.mark.parametrize("archive", sorted(ARCHIVES.iterdir()), ids=lambda path: path.name)
 def stored_data_opens_whole(archive):
-    """the members, settings, history, lock and token of a cluster are all there, and it takes further changes"""
+    """the members, settings, history, keys, lock and token of a cluster are all there, and it takes further changes"""
     with Cluster(PROGRAMS, ENDPOINTS) as cluster:
-        first, second, _ = empty_hosts(cluster)
+        *members, removed = empty_hosts(cluster)
+        first, second, _ = members
         subprocess.run(["tar", "--no-same-owner", "-xf", archive, "-C", cluster.directory], check=True)
         recorded = json.loads((cluster.directory / "recorded.json").read_text())
-        for host in cluster.hosts:
+        for host in members:
             start(host)
-        cluster.agreed(above=recorded["epoch"] - 1)
-        for host in cluster.hosts:
+        cluster.agreed(members, above=recorded["epoch"] - 1)
+        for host in members:
             then = recorded[host.name]
             now = facts(host)
             assert (now["cluster"], now["members"]) == (then["cluster"], then["members"])
@@ -63,30 +66,60 @@ def stored_data_opens_whole(archive):
             assert now["settings"].items() >= then["settings"].items()
             for index, entry in enumerate(then["history"]):
                 assert now["history"][index].items() >= entry.items()
-        run(second, "join", recorded["token"])
-        does(second, "lock", "reboot", "--no-wait", status=3)
-        does(first, "unlock", "reboot")
+            assert "without_new_key" not in host.status()
+        if removed.configuration.exists():
+            removed.start()
+            assert removed.ended() == 77, removed.journal
+        if "token" in recorded:
+            run(second, "join", recorded["token"])
+        if recorded.get("is_locked", True):
+            does(second, "lock", "reboot", "--no-wait", status=3)
+            does(first, "unlock", "reboot")
         does(second, "lock", "reboot")
+        if "retired_key" in recorded:
+            key_file(first).write_text(recorded["retired_key"])
+            assert "this is the old cluster key" in does(first, "key", "rotate", status=5)
+
+
+def key_file(host):
+    return host.directory / "cluster.key"
+
+
+def rotate_key(first, *others):
+    """Returns the key that is retired."""
+    old = key_file(first).read_text()
+    does(first, "key", "rotate", str(key_file(first)))
+    for host in others:
+        shutil.copy(key_file(first), key_file(host))
+        does(host, "key", "rotate", str(key_file(host)))
+    eventually("the rotation ends", lambda: not any("without_new_key" in host.status() for host in (first, *others)))
+    return old
 
 
 def record():
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     with Cluster(PROGRAMS, ENDPOINTS) as cluster:
-        first, second, third = empty_hosts(cluster)
+        *members, removed = empty_hosts(cluster)
+        first, second, third = members
         token = set_up(first, "create stored").stdout
         set_up(second, "join", token)
         set_up(third, "join --witness", token)
+        set_up(removed, "join --observer", token)
+        does(first, "remove", removed.name)
+        removed.ended()
+        recorded = {"retired_key": rotate_key(*members)}
+        recorded["token"] = run(first, "token").stdout
         does(first, "set", "n2", "priority=200", "label=rack=7")
         does(first, "set", "admission=approve", "down-after=1min")
         does(first, "lock", "reboot")
         hand_over(first, second)
         does(first, "drain", "--force", "--yes")
-        eventually("all hosts agree", lambda: len({host.status()["decree"] for host in cluster.hosts}) == 1)
-        recorded = {"token": token, "epoch": second.status()["epoch"]}
-        for host in cluster.hosts:
+        eventually("all hosts agree", lambda: len({host.status()["decree"] for host in members}) == 1)
+        recorded["epoch"] = second.status()["epoch"]
+        for host in members:
             recorded[host.name] = facts(host)
         archive = ARCHIVES / f"{first.status()['version']}.tar.gz"
-        for host in cluster.hosts:
+        for host in members:
             host.kill()
         (cluster.directory / "recorded.json").write_text(json.dumps(recorded, indent=1))
         options = ["--exclude=run", "--exclude=journal", "-C", cluster.directory]
