@@ -14,7 +14,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-[ -n "${AGAINST:-}" ] || package=$(Packaging/old-release.sh last)
+[ -n "${AGAINST:-}" ] || package=$(Packaging/old-release.sh)
 
 programs=$(mktemp -d .build/bench.XXXXXX)
 disk=$(mktemp -d /var/tmp/electd-bench.XXXXXX)

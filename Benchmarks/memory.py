@@ -22,7 +22,7 @@ from news import Serf
 from harness.electctl import does
 from harness.hosts import Cluster
 from harness.paths import PROGRAMS
-from harness.releases import RELEASES, unpack
+from harness.releases import PREVIOUS, unpack
 
 ROUNDS = 7
 SETTLING = 3
@@ -64,11 +64,11 @@ def main(directory: pathlib.Path) -> None:
     own.mkdir()
     for name in ("electd", "electctl"):
         shutil.copy(f"{PROGRAMS}/{name}", own)
-    unpack(RELEASES[-1], directory)
+    unpack(directory)
     rounds = collections.defaultdict(list)
     for _ in range(ROUNDS):
         rounds["this build"].append(measure_electd(own))
-        rounds[RELEASES[-1]].append(measure_electd(directory))
+        rounds[PREVIOUS].append(measure_electd(directory))
         rounds["Serf"].append(measure_serf())
     for name, figures in rounds.items():
         idle, after = map(statistics.median, zip(*figures, strict=True))

@@ -27,7 +27,7 @@ news: $(DAEMON) $(VENV)/ready ## the time until all hosts know of a join, a stop
 
 memory: root $(DAEMON) $(VENV)/ready ## the daemon's resident memory, beside the last release and Serf
 	@Packaging/need.sh python3 procps serf
-	@Packaging/old-release.sh last
+	@Packaging/old-release.sh
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/memory.py
 
 lock-times: $(DAEMON) $(VENV)/ready ## the time to take a free lock and to pass a contended one, beside etcd

@@ -1,19 +1,12 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 #
-# Builds the package of each earlier release from its commit, into dist/old/COMMIT/, unless it is there already, and
+# Builds the package of the previous release from its commit, into dist/old/COMMIT/, unless it is there already, and
 # prints its path.
-#
-#   Packaging/old-release.sh [last]     `last` selects only the newest release
 set -eu
 cd "$(dirname "$0")/.."
 
-case "$*" in
-'') releases=$(cat Packaging/releases.txt) ;;
-last) releases=$(tail -n 1 Packaging/releases.txt) ;;
-*) echo "usage: Packaging/old-release.sh [last]" >&2 && exit 2 ;;
-esac
-# One tree serves all releases, so that their libraries are built once.
+release=$(cat Packaging/previous-release.txt)
 tree=$PWD/.build-old
 
 build() { # COMMIT
@@ -21,8 +14,6 @@ build() { # COMMIT
         echo "old-release: commit $1 is missing; use a full clone, or run 'git fetch --unshallow'"
         exit 1
     fi
-    # The scripts of the first releases do not install it.
-    Packaging/need.sh build-essential
     [ -d "$tree" ] || git clone --quiet --no-checkout . "$tree"
     git -C "$tree" checkout --quiet --detach "$1"
     # The release's own Makefile knows its programs and compiler flags. The caller's variables must not override them.
@@ -32,8 +23,6 @@ build() { # COMMIT
     mv "$tree"/dist/electd_*.deb "dist/old/$1/"
 }
 
-for release in $releases; do
-    ls "dist/old/$release"/electd_*.deb >/dev/null 2>&1 || build "$release" >&2
-    ls "dist/old/$release"/electd_*.deb
-done
+ls "dist/old/$release"/electd_*.deb >/dev/null 2>&1 || build "$release" >&2
+ls "dist/old/$release"/electd_*.deb
 rm -rf "$tree"

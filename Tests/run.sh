@@ -22,9 +22,6 @@ PATH=$PWD/.venv/bin:$PATH
 ELECTD_SWIFT=$(Packaging/swift.sh 2>/dev/null) || true
 export ELECTD_SWIFT
 
-# ALL=1 is how the scripts of earlier releases ask for more than the quick suite.
-[ -z "${ALL:-}" ] || set -- "${@:-long}"
-
 markers=()
 total=(python3 Tests/Harness/total.py)
 case "$*" in

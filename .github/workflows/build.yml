@@ -53,7 +53,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          # The tests take the clients of earlier releases from their commits.
+          # The tests take the clients of the previous release from its commit.
           fetch-depth: 0
       - run: sudo .ci/on-debian .ci/run
 

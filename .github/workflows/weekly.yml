@@ -34,7 +34,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          # The tests of upgrades build the earlier releases from their commits.
+          # The tests of upgrades build the previous release from its commit.
           fetch-depth: 0
       - run: |
           seed=$(date +%y%m%d)

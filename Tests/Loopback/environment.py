@@ -187,13 +187,10 @@ def restricted_namespaces_are_a_skip(tmp_path):
         ("make test", "test"),
         ("make test-slow", "slow"),
         ("make test-long", "long"),
-        ("make test ALL=1", "long"),
-        ("make test-slow ALL=1", "slow"),
-        ("ALL=1 Tests/run.sh", "long"),
     ],
 )
 def commands_choose_their_suite(tmp_path, command, suite):
-    """each command begins the suite that it asks for, also with the `ALL=1` of earlier releases"""
+    """each command begins the suite that it asks for"""
     (tmp_path / "Tests").mkdir()
     for file in ("Makefile", "Tests/run.sh"):
         shutil.copy(ROOT / file, tmp_path / file)

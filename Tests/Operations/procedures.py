@@ -293,7 +293,7 @@ def no_harm_if_the_standbys_lack_the_virtual_ip(site):
 
 @pytest.mark.case
 def upgrade_and_downgrade(site, tmp_path):
-    """The two packages differ only in their version. Tests/Systemd and Tests/Root try real earlier releases."""
+    """The two packages differ only in their version. Tests/Systemd and Tests/Root try the real previous release."""
     newer = next_release(package("electd"), tmp_path)
     db1, db2, db3 = site.members
     with applications.surviving(site.members), site.watched("upgrade", starts=1):

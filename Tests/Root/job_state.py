@@ -9,10 +9,9 @@ import time
 
 import pytest
 
-from harness.electctl import does, findings
+from harness.electctl import does
 from harness.hosts import Cluster
 from harness.paths import PROGRAMS
-from harness.releases import old_cluster
 from harness.waiting import eventually
 
 
@@ -82,38 +81,3 @@ def program_is_the_job():
         heir.kill()
         leader.start()
         eventually("an unknown state", lambda: leader.electctl("job")[0] == 4)
-
-
-@pytest.mark.case
-def job_among_old_hosts():
-    """under an old leader the state is unknown; a new leader knows it, and avoids the host that lacks the job"""
-    with old_cluster("Lease=2s") as cluster:
-        new, lacking, old = cluster.hosts
-        new.programs = lacking.programs = pathlib.Path(PROGRAMS)
-        cluster.start()
-
-        def transfer(host):
-            eventually("the transfer", lambda: lacking.electctl("transfer", "--to", host.name)[0] == 0)
-            eventually(f"{host.name} leads", lambda: cluster.agreed() is host)
-
-        transfer(old)
-        with running(new, "run", "--", "sleep", "600"):
-            assert "older release" in does(new, "job", status=4), new.status()
-            assert "job-unknown" in findings(new), "the doctor is silent"
-            transfer(new)
-            all_say([new, lacking], "running")
-            assert does(old, "leader") == new.name, old.status()
-            # Each release reads the status of the other.
-            for reader, host in ((old, new), (new, old)):
-                command = [reader.programs / "electctl", "status", "--socket", host.socket]
-                assert "Cluster  test" in subprocess.check_output(command, text=True), reader.name
-
-        # The leader becomes unready. The old host may have the job, so it goes before the next one in the list.
-        epoch = new.page().epoch
-        give_units(new)
-        assert cluster.agreed(above=epoch) is old and old.page().epoch == epoch + 1, new.journal
-        assert lacking.status().get("without_job") == [lacking.name], lacking.status()
-        # When the old leader dies, the unready host with the job comes to lead.
-        old.kill()
-        eventually("the host with the job leads", lambda: cluster.agreed([new, lacking], above=epoch + 1) is new)
-        assert not any("cannot read a message" in host.journal for host in cluster.hosts), old.journal

@@ -1,11 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Hosts of this release and of an earlier one in one cluster."""
+"""Hosts of this release and of the previous one in one cluster."""
 
-import os
 import pathlib
 import signal
-import subprocess
-import tempfile
 
 import pytest
 
@@ -13,7 +10,7 @@ from harness.electctl import does
 from harness.hosts import Cluster, free_ports
 from harness.lease_page import boottime
 from harness.paths import PROGRAMS
-from harness.releases import RELEASES, old_cluster, unpack
+from harness.releases import previous_programs
 from harness.setting_up import blank, assert_left, run, set_up
 from harness.socket_calls import call, names, status
 from harness.waiting import eventually
@@ -32,12 +29,9 @@ def restarted_with(programs, cluster):
 
 
 @pytest.mark.case
-@pytest.mark.parametrize("release", RELEASES)
-def back_to(release):
+def back_to_the_previous_release():
     """a cluster changes to this release, gets a new decree, and goes back, under the same leader and epoch"""
-    with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
-        last = pathlib.Path(name)
-        unpack(release, last)
+    with previous_programs() as last:
         with Cluster(last) as cluster:
             leader = cluster.start()
             restarted_with(PROGRAMS, cluster)
@@ -51,80 +45,9 @@ def back_to(release):
 
 
 @pytest.mark.case
-def voters_of_an_earlier_release():
-    """the job ends in the planned way before hosts of an earlier release become the majority of the voters"""
-    with tempfile.TemporaryDirectory(dir="/var/tmp") as name, Cluster(PROGRAMS, election="Lease=2s") as cluster:
-        last = pathlib.Path(name)
-        unpack("d4ef23d", last)
-        leader, *others = cluster.hosts
-        leader.init(cluster.members[:1])
-        leader.start()
-        cluster.agreed([leader])
-        # The job takes longer to end than a lease lasts, and then asks whether its host still leads.
-        electctl = str(leader.programs / "electctl")
-        script = f"trap 'sleep 3; {electctl} is-leader && echo ended; exit' TERM; echo began; sleep 60 & wait"
-        environment = {**os.environ, "ELECTD_SOCKET": str(leader.socket)}
-        command = [electctl, "run", "--", "sh", "-c", script]
-        with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True) as job:
-            job.stdout.readline()
-            for host in others:
-                host.programs = last
-                host.configuration.write_text(f"{host.configuration.read_text()}[Cluster]\nJoin={leader.endpoint}\n")
-                host.start()
-            assert "ended" in job.stdout.read(), f"the job did not end under its lease: {leader.journal}"
-        eventually("three voters", lambda: [m["role"] for m in leader.status()["members"]] == ["voter"] * 3)
-        assert cluster.agreed() is leader and leader.page().epoch == 1, f"{leader.name} no longer leads under epoch 1"
-
-
-@pytest.mark.case
-def commands_during_an_upgrade():
-    """labels can be set through an earlier daemon or leader, and a leader inherits the lease of an earlier page"""
-    with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
-        unpack("d4ef23d", pathlib.Path(name))
-        with Cluster(name, election="Lease=2s\nRestartGrace=60s") as cluster:
-            leader = cluster.start()
-            follower = cluster.others(leader)[0]
-            leader.programs = follower.programs = pathlib.Path(PROGRAMS)
-            does(leader, "set", "n1", "label=a=1")
-            follower.kill()
-            follower.start()
-            does(follower, "wait-leader")
-            does(follower, "set", "n1", "label=b=2")
-            # The follower may have the decree on its disk before the leader.
-            labels = follower.status()["members"][0]["labels"]
-            assert labels == {"a": "1", "b": "2"}, labels
-            leader.send(signal.SIGUSR1)
-            leader.ended()
-            # Without voters, only the page can give it a lease.
-            for host in cluster.others(leader):
-                host.kill()
-            leader.start()
-            does(leader, "wait-leader", "--self", "--timeout", "20s")
-
-
-@pytest.mark.case
-def readiness_among_old_hosts():
-    """an old leader ignores that a host is not ready, and an unready leader hands over to an old host"""
-    with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
-        unpack("d4ef23d", pathlib.Path(name))
-        with Cluster(name, election="Lease=2s") as cluster:
-            *old, new = cluster.hosts
-            new.programs = pathlib.Path(PROGRAMS)
-            new.configuration.write_text(new.configuration.read_text() + "[Ready]\nProgram=missing\n")
-            cluster.start()
-            eventually("an old host leads", lambda: cluster.agreed() in old)
-            epoch = new.page().epoch
-            eventually("the transfer", lambda: old[0].electctl("transfer", "--to", new.name)[0] == 0)
-            assert cluster.agreed(above=epoch + 1) is not new, "the host that is not ready leads"
-            assert not any("cannot read a message" in host.journal for host in cluster.hosts), (
-                "a host cannot read the messages of the other release"
-            )
-
-
-@pytest.mark.case
 def passing_host_among_old_hosts():
     """hosts of both releases lead in turn while a passing one stops and returns"""
-    with old_cluster("Lease=2s") as cluster:
+    with previous_programs() as last, Cluster(last, election="Lease=2s") as cluster:
         old, new, passing = cluster.hosts
         new.programs = passing.programs = pathlib.Path(PROGRAMS)
         cluster.start()
@@ -142,44 +65,10 @@ def passing_host_among_old_hosts():
 
 
 @pytest.mark.case
-def control_among_old_hosts():
-    """jobs=off names the host to upgrade, and a pause ends with the vote of an old host"""
-    with old_cluster("Lease=1s") as cluster:
-        old, first, second = cluster.hosts
-        first.programs = second.programs = pathlib.Path(PROGRAMS)
-        cluster.start()
-        for leader in (old, first):
-            eventually("the transfer", lambda: second.electctl("transfer", "--to", leader.name)[0] == 0)
-            cluster.agreed()
-            code, said = second.electctl("set", "jobs=off")
-            assert code == 5 and f"upgrade {old.name} first" in said, said
-        does(second, "drain", old.name)
-        does(second, "set", "jobs=off")
-        does(second, "undrain", old.name)
-        does(second, "pause", "--for", "1d")
-        first.kill()
-        does(second, "resume")
-        assert cluster.agreed([old, second]) is second, second.journal
-        for words in (["transfer"], ["drain"]):
-            code, said = second.electctl(*words)
-            assert code == 5 and f"upgrade {old.name} first" in said, said
-        # A downgraded host would continue the lease of the page, and start the job.
-        second.send(signal.SIGUSR1)
-        second.ended()
-        assert not second.page().holds(boottime()), "a restart leaves the lease on the page"
-        second.start()
-        assert cluster.agreed([old, second]) is second, second.journal
-        does(second, "set", "jobs=on")
-        eventually("the transfer", lambda: second.electctl("transfer", "--to", old.name)[0] == 0)
-        assert cluster.agreed([old, second]) is old, old.journal
-
-
-@pytest.mark.case
 def every_command_among_old_hosts():
-    """each command that changes the cluster works on hosts of this release and of 0.3.0, under a leader of either"""
+    """each command that changes the cluster works on hosts of both releases, under a leader of either"""
     endpoints = [f"127.0.0.1:{port}" for port in free_ports(16)]
-    with tempfile.TemporaryDirectory(dir="/var/tmp") as old, Cluster(PROGRAMS, endpoints) as cluster:
-        unpack("d61960b2", pathlib.Path(old))
+    with previous_programs() as old, Cluster(PROGRAMS, endpoints) as cluster:
         members, spares = cluster.hosts[:4], cluster.hosts[4:]
         for host, programs in zip(members, [old, PROGRAMS, old, PROGRAMS]):
             blank(host, programs)
@@ -199,11 +88,10 @@ def every_command_among_old_hosts():
 
 @pytest.mark.case
 def long_decrees_among_old_hosts():
-    """under a leader of this release or of 0.3.0, hosts change their release and catch up with decrees of 12 kB"""
+    """under a leader of either release, hosts change their release and catch up with decrees of 12 kB"""
     endpoints = [f"127.0.0.1:{port}" for port in free_ports(5)]
-    with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
-        old, new = pathlib.Path(name), pathlib.Path(PROGRAMS)
-        unpack("d61960b2", old)
+    with previous_programs() as old:
+        new = pathlib.Path(PROGRAMS)
         with Cluster(new, endpoints, election="Lease=2s\nHeartbeat=100ms") as cluster:
             hosts = cluster.hosts
             hosts[0].programs = hosts[2].programs = old

@@ -26,7 +26,7 @@ The parts of the run are in `harness.long_run`. These variables select it:
     JOB=0                a cluster without a job, in which only the readers and the lock remain
     STEPS="drain cable"  these steps of `harness.long_run.plan` instead of random ones, to repeat a failure
     BREAK=no_switch      how hosts break for good; see `harness.long_run.breakage`
-    PACKAGE=FILE         another Debian package, such as that of an earlier release
+    PACKAGE=FILE         another Debian package, such as that of the previous release
 """
 
 import collections

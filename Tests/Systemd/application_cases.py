@@ -22,7 +22,6 @@ ROUNDS = int(os.environ.get("ROUNDS", 2))
 pytestmark = [pytest.mark.machines("installed"), pytest.mark.timeout(600 + 20 * ROUNDS)]
 
 # The last release whose libraries end at any refusal of the socket.
-RELEASE = "14e8521f"
 USERS = {"nobody": "User=nobody\nPrivateTmp=yes\n", "dynamic": "DynamicUser=yes\nProcSubset=pid\n"}
 IN_GROUP = "SupplementaryGroups=electd\n"
 
@@ -137,11 +136,11 @@ def install_swift(machine, program):
 @pytest.mark.case
 @pytest.mark.services(lab="clients")
 def libraries_survive_starts(machine, tmp_path):
-    """so do follow and lead in all languages, and inside the group also the clients of an earlier release"""
+    """so do follow and lead in all languages, and inside the group also the clients of the previous release"""
     command(ROOT / "Packaging/need.sh", "git", "golang-github-robfig-cron-dev", "golang-go")
     # The released electctl contains the released Swift library.
-    releases.unpack(RELEASE, machine.file("/opt/apps"))
-    installing.run(f"git -C '{ROOT}' archive {RELEASE}:Clients | tar -x", tmp_path)
+    releases.unpack(machine.file("/opt/apps"))
+    installing.run(f"git -C '{ROOT}' archive {releases.PREVIOUS}:Clients | tar -x", tmp_path)
     released = {"old-run": f"/opt/apps/{RUN}"}
     current = {"follower": {"wait": WAIT}, "probe": {"run": RUN}}
     for program, lines in current.items():

@@ -200,22 +200,6 @@ def dependent_unit_refuses_the_option(hosts, key):
 
 
 @pytest.mark.case
-def custom_target_refuses_the_option(hosts):
-    """`electd-switch --target` refuses the option too, before the first start and while its units run"""
-    machine = hosts[0]
-    machine.write(f"{UNITS}/own.target", "[Unit]\nWants=work.service\n")
-    command = "/usr/sbin/electd-switch --target own.target"
-    edit(machine, "electd-switch.service", f"[Service]\nExecStart=\nExecStart={command}\n")
-    done = machine.run("electctl", "create", "prod-db", OPTION)
-    assert done.returncode == 5 and "--target" in done.stderr, done
-    token = machine.run("electctl", "create", "prod-db", check=True).stdout
-    wait_until_ticking(machine, "work")
-    done = machine.run("electctl", "join", OPTION, given=token)
-    assert done.returncode == 5 and "--target" in done.stderr, done
-    assert working() == [machine]
-
-
-@pytest.mark.case
 def image_gets_the_command(hosts):
     """where systemd is installed but does not run, the option prints a command that masks the helpers there"""
     machine = hosts[0]

@@ -13,11 +13,9 @@ from harness.systemd import ticks
 from harness.systemd.addresses import there_alone
 from harness.systemd.fleet import everywhere, fleet, page, status
 from harness.systemd.jobs import WANTED, runs_on
-from harness.systemd.releases import install_release
 from harness.systemd.units import (
     INSTALL,
     ONESHOT,
-    STORE,
     TICKS,
     UNITS,
     cut_off,
@@ -26,7 +24,6 @@ from harness.systemd.units import (
     installed,
     prints,
     transferred,
-    wait_until_promoted,
     wait_until_ticking,
 )
 from harness.waiting import eventually
@@ -338,37 +335,3 @@ def guard_of_a_second_cluster():
     assert leader.run("test", "-e", "/run/web-switch/permitted").returncode == 1, "its gate is open without a lease"
     leader.run("rm", "-r", "/run/web-switch", "/root/web.conf")
     assert leader.run(*guard, "/root/web.conf").returncode == 78, "it runs without knowing its cluster"
-
-
-@pytest.mark.case
-@pytest.mark.machines("bare")
-def upgrade_removes_the_commands():
-    """an upgrade takes the commands of 0.2.0 out of all gates, stops nothing, and keeps a promotion fenced"""
-    files = {
-        **STORE,
-        "srv-data.mount": MOUNT,
-        # Only systemd knows that this unit needs the mount, so its gate is in /etc.
-        "user.service": "[Service]\nWorkingDirectory=/srv/data\nExecStart=sleep 999\n",
-        "srv-data.mount.d/user.conf": "[Unit]\nWants=user.service\n",
-    }
-    shown = "systemctl cat promote user job | grep Exec.*=+"
-
-    def processes():
-        return leader.run("systemctl", "show", "-P", "InvocationID", "promote", "user", "job", "store").stdout
-
-    install_release("176cabd3")
-    with installed(files, switch="Fence=store.service") as leader:
-        process = wait_until_promoted(leader)
-        runs_on(leader, "user.service")
-        prints(leader, f"cat {UNITS}/user.service.d/zz-electd.conf", "ExecCondition=+")
-        before = processes()
-        for machine in fleet.machines:
-            fleet.install(machine)
-            eventually("the commands are gone", lambda m=machine: not m.run("sh", "-c", shown).stdout, within=15)
-            fleet.agreed()
-        assert processes() == before, "a unit was started again"
-        heir = transferred(leader)
-        assert leader.show("store", "MainPID") == process, "the service was killed after a good demotion"
-        wait_until_promoted(heir)
-        heir.write("/usr/local/bin/before-demotion", "exit 1")
-        wait_until_promoted(transferred(heir))

@@ -9,7 +9,7 @@ import pytest
 
 from harness import pages
 from harness.systemd.addresses import there_alone
-from harness.systemd.fleet import DIST, everywhere, fleet, next_release, package
+from harness.systemd.fleet import everywhere, fleet, next_release
 from harness.systemd.instances import INSTALL, SLEEPS, create
 from harness.systemd.jobs import runs_on
 from harness.systemd.network_watch import Holders
@@ -402,30 +402,6 @@ def labels_of_an_instance():
     value = "run 'systemctl stop electd' first"
     host.run("electctl", "--instance", "web", "set", host.name, f"label=hint={value}", check=True)
     prints(host, "electctl --instance web members --json", value)
-
-
-@pytest.mark.case
-def downgrade_with_an_instance():
-    """a release without instances neither keeps nor starts an instance's job, and still runs the default job"""
-    old = package("electd", DIST / "old/3569cfdd", "old-release")
-    write({"web.service": SLEEPS + INSTALL})
-    host = fleet.others(fleet.agreed())[0]
-    create()
-    everywhere("systemctl enable web")
-    move("web", host)
-    runs_on(host, "web")
-    fleet.install(host, old)
-    assert not host.is_active("web"), "the job runs without its daemon"
-    eventually(
-        "another host runs it",
-        lambda: any(machine.is_active("web") for machine in fleet.others(host)),
-        within=15,
-    )
-    fleet.transfer(host)
-    fleet.job_runs_on(host)
-    host.run("systemctl", "start", "web")
-    assert not host.is_active("web"), "the job has lost its gate"
-    fleet.install(host)
 
 
 @pytest.mark.case

@@ -140,23 +140,6 @@ def without_polkit():
 
 
 @pytest.mark.case
-def polkit_allows_no_more():
-    """polkit allows electd-switch of the last release only to start and stop one target"""
-    machine = fleet.ready()
-    for words in (
-        ["stop", "electd.service"],
-        ["restart", "electd-leader.target"],
-        ["start", "rescue.target"],
-    ):
-        done = machine.run(
-            "setpriv", "--reuid=electd-switch", "--clear-groups", "--no-new-privs", "--",
-            "systemctl", "--no-ask-password", *words,
-        )
-        assert done.returncode != 0, f"electd-switch may run systemctl {' '.join(words)}"
-    fleet.job_runs_on(machine)
-
-
-@pytest.mark.case
 @pytest.mark.ci
 def cable():
     """a disconnected leader stops the job, and another host runs it, also when the old leader is back"""

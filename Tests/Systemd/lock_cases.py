@@ -17,8 +17,8 @@ import pytest
 
 from harness import pages
 from harness.systemd import named
-from harness.systemd.fleet import DIST, fleet, package, page, status
-from harness.systemd.lab import Machine, command
+from harness.systemd.fleet import fleet, page, status
+from harness.systemd.lab import Machine
 from harness.systemd.units import INSTALL, UNITS, cut_off, installed
 from harness.waiting import PATIENCE, eventually
 
@@ -65,7 +65,7 @@ def locks(host: Machine) -> set[str]:
 
 
 @contextlib.contextmanager
-def working(host: Machine, context: str, rows: list[str], path: str) -> Iterator[Callable[[], None]]:
+def working(host: Machine, context: str, rows: list[str]) -> Iterator[Callable[[], None]]:
     """Starts each row in a unit of that name, and yields a function that lets the work end."""
     with contextlib.ExitStack() as stack:
         host.write(f"{ROWS}/work", WORK)
@@ -73,7 +73,7 @@ def working(host: Machine, context: str, rows: list[str], path: str) -> Iterator
             work = WRAPPERS[row.split("-")[1]].format(f"perl {ROWS}/work {row}")
             prefix = "electctl run --no-wait " * (context == "run")
             selection = f"export ELECTD_INSTANCE={named.INSTANCE}; " * bool(named.INSTANCE)
-            host.write(f"{ROWS}/{row}", f"{selection}PATH={path}:$PATH; exec {prefix}electctl lock {row} -- {work}\n")
+            host.write(f"{ROWS}/{row}", f"{selection}exec {prefix}electctl lock {row} -- {work}\n")
         gate = stack.enter_context(host.file(f"{ROWS}/gate").open("w"))
         fcntl.flock(gate, fcntl.LOCK_EX)
         if context == "leader-unit":
@@ -89,7 +89,7 @@ def working(host: Machine, context: str, rows: list[str], path: str) -> Iterator
         yield gate.close
 
 
-def check(context: str, event: str, rows: list[str], kept: set[str], within: float = 5, path: str = "/usr/bin") -> None:
+def check(context: str, event: str, rows: list[str], kept: set[str], within: float = 5) -> None:
     """No lock is free while its work lives, and all but the `kept` ones are free in time afterwards."""
     host = fleet.ready()
     other = fleet.others(host)[0]
@@ -106,7 +106,7 @@ def check(context: str, event: str, rows: list[str], kept: set[str], within: flo
             held()
             time.sleep(0.02)
 
-    with working(host, context, rows, path) as let_work_end:
+    with working(host, context, rows) as let_work_end:
         eventually("the other host knows all locks", lambda: locks(other) == set(rows))
         EVENTS[event](host)
         host.run("sh", "-c", "; ".join(ENDINGS[row.split("-")[0]].format(row) for row in rows))
@@ -172,22 +172,3 @@ def confined_unit_with_a_lock() -> None:
 def lock_ends_with_its_work(context: str, event: str) -> None:
     """only an electctl that is killed outside `run` and the leader units leaves its lock"""
     check(context, event, TABLE, ended_by("kill", "parent") if context == "plain" else set())
-
-
-@pytest.mark.case
-@pytest.mark.services(lab="locks")
-@pytest.mark.parametrize(
-    ("context", "event"), [("plain", "stop"), ("plain", "cut"), ("run", "nothing"), ("leader-unit", "nothing")]
-)
-@pytest.mark.parametrize("older", ["caller", "daemon"])
-def lock_with_the_last_release(older: str, context: str, event: str) -> None:
-    """with a caller or a daemon of 0.6.0, an electctl that survives still waits until it has released its lock"""
-    for host in fleet.machines:
-        command("dpkg-deb", "-x", package("electd", DIST / "old/3ecacd9c", "old-release"), host.root / "opt/old")
-        if older == "daemon":
-            drop_in = f"{UNITS}/electd.service.d/old.conf"
-            restart = "systemctl daemon-reload; systemctl restart electd; electctl wait-leader"
-            host.write(drop_in, "[Service]\nExecStart=\nExecStart=/opt/old/usr/sbin/electd\n")
-            host.run("sh", "-ec", restart, check=True)
-    path = "/opt/old/usr/bin" if older == "caller" else "/usr/bin"
-    check(context, event, TABLE, ended_by("kill", "parent"), path=path)

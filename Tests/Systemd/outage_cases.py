@@ -9,7 +9,7 @@ import time
 
 import pytest
 
-from harness.systemd.fleet import DIST, fleet, package, page, status
+from harness.systemd.fleet import fleet, page, status
 from harness.systemd.network_watch import GET, Answers
 from harness.systemd.setting_up import become, follow_readme, readme_hosts
 from harness.waiting import eventually
@@ -134,20 +134,3 @@ def standby_that_was_down_three_times(witness):
         install_bad_release(leader)
         time.sleep(1)
         assert_back_within(10, answers, began, "after the failure")
-
-
-@pytest.mark.case
-def beside_the_last_release():
-    """a job that fails on this release and on 0.5.0 is not passed back and forth between them"""
-    old = package("electd", DIST / "old/a3401571", "old-release")
-    with web_service(witness=True) as (servers, answers):
-        fleet.install(servers[1], old)
-        eventually("the standby follows", lambda: status(servers[1]).get("role") == "follower")
-        before = epoch()
-        install_bad_release(*reversed(servers))
-        eventually("the job moves", lambda: epoch() > before, within=TURN)
-        # A leader of 0.5.0 follows its own rules, and keeps the job as long as the virtual IP is up.
-        time.sleep(TURN)
-        repair(servers[1])
-        assert_back_within(10, answers, time.time(), "after the rollback")
-        assert epoch() == before + 1, "the leadership has moved again"

@@ -9,12 +9,12 @@ import time
 
 import pytest
 
-from harness.releases import RELEASES
+from harness.releases import previous_package
 from harness.systemd import ticks
-from harness.systemd.fleet import DIST, fleet, next_release, package, page, says_unreachable
+from harness.systemd.fleet import fleet, next_release, package, page, says_unreachable
 from harness.systemd.jobs import UNIT, WANTED, runs_on
 from harness.systemd.lab import command
-from harness.systemd.releases import install_release, purge
+from harness.systemd.releases import install_previous_release, purge
 from harness.systemd.units import invocations, own_processes, write_own_unit
 from harness.waiting import eventually
 
@@ -121,19 +121,18 @@ def http_service():
 
 
 @pytest.mark.case
-@pytest.mark.parametrize("commit", RELEASES)
 @pytest.mark.machines("bare")
-def upgraded_from(commit):
-    """the job keeps running during an upgrade from an earlier release, and follows the leader after that"""
-    leader = install_release(commit)
+def upgraded_from_the_previous_release():
+    """the job keeps running during an upgrade from the previous release, which leaves no dead link"""
+    leader = install_previous_release()
     for machine in fleet.machines:
+        # COMPAT(0.9.3): the upgrade must remove the link of this unit.
+        machine.run("systemctl", "enable", "--now", "electd-switch-root.socket", check=True)
         machine.run("rm", "-rf", ticks.LOG)
         machine.write(ticks.PROGRAM, ticks.SCRIPT)
         machine.write(UNIT, ticks.unit("ticking", WANTED, more="PartOf=electd-leader.target"))
         machine.run("systemctl", "enable", "ticking.service", check=True)
     try:
-        # The first release does not start a new unit before the next change of the leader.
-        leader.run("systemctl", "start", "ticking.service", check=True)
         runs_on(leader)
         epoch = page(leader).epoch
         for machine in [*fleet.others(leader), leader]:
@@ -141,6 +140,8 @@ def upgraded_from(commit):
             machine.run("electctl", "wait-ready", "--timeout", "30s", check=True)
             assert fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed"
             runs_on(leader)
+            assert not machine.run("find", "/etc/systemd/system", "-xtype", "l", "-name", "electd*").stdout
+            assert not machine.is_active("electd-switch-root.socket")
         assert len(ticks.runs([leader])) == 1, "the job was stopped or started again"
         for heir in (*fleet.others(leader), leader):
             fleet.transfer(heir)
@@ -155,9 +156,9 @@ def upgraded_from(commit):
 
 @pytest.mark.case
 @pytest.mark.machines("bare")
-def upgrade_ties_the_helpers_to_the_daemon():
-    """an upgrade from 0.9.2 keeps the job and any masks, and then the helpers no longer start without the daemon"""
-    leader = install_release("2c3b5b52")
+def upgrade_keeps_the_masks():
+    """an upgrade keeps the job and any masks, and the helpers do not start without the daemon"""
+    leader = install_previous_release()
     standby, masked = fleet.others(leader)
     masked.run("sh", "-ec", f"systemctl stop {HELPERS}; systemctl mask {HELPERS}", check=True)
     epoch = page(leader).epoch
@@ -182,11 +183,14 @@ def upgrade_ties_the_helpers_to_the_daemon():
 @pytest.mark.case
 @pytest.mark.machines("bare")
 def upgrade_keeps_the_job_of_an_unusual_host():
-    """after an upgrade from 0.9.2 and a boot, the job also runs where no packaged electd.service is enabled"""
-    leader = install_release("2c3b5b52")
+    """after an upgrade and a boot, the job also runs where no packaged electd.service is enabled"""
+    leader = install_previous_release()
     own_unit, socket_only = fleet.others(leader)
     write_own_unit(own_unit)
     socket_only.run("sh", "-ec", "systemctl disable electd; systemctl enable electd.socket", check=True)
+    # A host that has been upgraded often may still start the helper with this link.
+    for machine in (own_unit, socket_only):
+        machine.run("systemctl", "add-wants", "multi-user.target", "electd-switch.service", check=True)
     for machine in (own_unit, socket_only):
         fleet.install(machine)
         machine.reboot()
@@ -200,7 +204,7 @@ def upgrade_keeps_the_job_of_an_unusual_host():
 @pytest.mark.machines("bare")
 def upgrade_of_a_disabled_host():
     """the helpers also stay off if electd was disabled just before the upgrade, and a purge leaves no link of theirs"""
-    machine = fleet.others(install_release("2c3b5b52"))[0]
+    machine = fleet.others(install_previous_release())[0]
     machine.run("systemctl", "disable", "--now", "electd", check=True)
     fleet.install(machine)
     machine.reboot()
@@ -212,8 +216,7 @@ def upgrade_of_a_disabled_host():
 @pytest.mark.machines("bare")
 def test_upgraded_and_downgraded_again():
     """the steps of UPGRADING.md lead back to the last release, whose units need no file of the newer one"""
-    old = package("electd", DIST / "old" / RELEASES[-1], "old-release")
-    leader = install_release(RELEASES[-1])
+    leader = install_previous_release()
     machines = [*fleet.others(leader), leader]
     for machine in machines:
         fleet.install(machine)
@@ -221,35 +224,13 @@ def test_upgraded_and_downgraded_again():
     for machine in machines:
         machine.run("electctl", "ok-to-stop", "--wait", "--timeout", "1min", check=True)
         machine.run("systemctl", "stop", "electd", "electd-online.target", check=True)
-        machine.run("/usr/lib/electd/services.sh", "downgrading", check=True)
-        fleet.install(machine, old)
+        fleet.install(machine, previous_package())
         machine.run("systemctl", "start", "electd", check=True)
         machine.run("electctl", "wait-ready", "--timeout", "30s", check=True)
     eventually("all are online", lambda: all(one.is_active("electd-online.target") for one in machines))
     successor = fleet.others(fleet.agreed())[0]
     fleet.transfer(successor)
     fleet.job_runs_on(successor)
-
-
-@pytest.mark.case
-@pytest.mark.machines("bare")
-def key_rotates_after_the_last_upgrade():
-    """`electctl key rotate` is refused while a member runs the first release, which supports only one key"""
-    install_release("d1de0b7")
-    *upgraded, last = fleet.machines
-    for machine in upgraded:
-        fleet.install(machine)
-        fleet.agreed()
-    for machine in upgraded:
-        done = machine.run("electctl", "key", "rotate")
-        said = f"the release on {last.name} supports only one cluster key"
-        assert done.returncode == 5 and said in done.stderr, f"{machine.name} says {done}"
-    assert last.run("electctl", "leader").returncode == 0, f"{last.name} knows no leader"
-    fleet.install(last)
-    fleet.agreed()
-    upgraded[0].run("electctl", "key", "rotate", check=True)
-    for machine in fleet.machines:
-        purge(machine)
 
 
 # An address that no machine has right after its boot.
@@ -276,9 +257,8 @@ def removed_and_purged():
     """a removed package leaves its state for the next installation, and a purged one leaves no file"""
     leader = fleet.ready()
     machine = fleet.others(leader)[0]
-    machine.run("systemctl", "start", "electd-switch-root.socket", check=True)
     machine.run("dpkg", "-r", "electd", check=True)
-    for unit in ("electd.service", "electd-switch-root.socket"):
+    for unit in ("electd.service", "electd.socket"):
         assert not machine.is_active(unit), f"{unit} is still active"
     assert machine.file("/var/lib/electd/record").exists(), "the record is gone"
     fleet.install(machine)

@@ -7,9 +7,10 @@ import shutil
 import pytest
 
 from harness.electctl import advised
+from harness.releases import previous_package
 from harness.systemd.daemon import electctl
 from harness.systemd.effects import Effects, process
-from harness.systemd.fleet import DIST, fleet, package, status
+from harness.systemd.fleet import fleet, status
 from harness.systemd.lab import Machine, at_once
 from harness.systemd.setting_up import purge
 from harness.waiting import eventually
@@ -21,7 +22,7 @@ JOB = "[Service]\nExecStart=/usr/local/bin/the-one-job infinity\n[Install]\nWant
 
 def install(machine, old=False):
     machine.switch_on()
-    fleet.install(machine, package("electd", DIST / "old/176cabd3", "old-release") if old else None)
+    fleet.install(machine, previous_package() if old else None)
     shutil.copy(machine.root / "usr/bin/sleep", machine.root / "usr/local/bin/the-one-job")
     machine.write("/etc/systemd/system/one-job.service", JOB)
     machine.run("systemctl", "enable", "one-job", check=True)
@@ -102,32 +103,6 @@ def hosts_return_after_a_recovery():
             assert "add --yes" in electctl(machine, "join", token_of(h1), code=5), "join does not ask"
             electctl(machine, "join --yes", token_of(h1))
         assert job_process(h1) == job, "the job was interrupted"
-        fails_over(h1, watch)
-
-
-@pytest.mark.case
-def older_host_returns():
-    """a host of the last release gets no vote from the other one, and its join takes the new token"""
-    with cluster(old=[2]) as (h1, h2, h3, watch):
-        lose_majority(h1, h2, h3, watch)
-        gives_way(h3)
-        # h2 still runs in the old cluster, and sends its decree to the new identity of h3.
-        electctl(h3, "join --yes", token_of(h1))
-        h2.run("systemctl", "stop", "electd", check=True)
-        electctl(h2, "recover --follow --yes")
-        electctl(h2, "join", token_of(h1))
-        fails_over(h1, watch)
-
-
-@pytest.mark.case
-def older_host_survives():
-    """hosts give way to a survivor of the last release too, and follow with its token"""
-    with cluster(old=[1]) as (h1, h2, h3, watch):
-        lose_majority(h1, h2, h3, watch)
-        for machine in (h2, h3):
-            gives_way(machine)
-        for machine in (h2, h3):
-            electctl(machine, "join --yes", token_of(h1))
         fails_over(h1, watch)
 
 

@@ -7,7 +7,8 @@ import pytest
 
 from harness import pages
 from harness.paths import ROOT
-from harness.systemd.fleet import DIST, fleet, package, status
+from harness.releases import previous_package
+from harness.systemd.fleet import fleet, status
 from harness.systemd.setting_up import (
     UNITS,
     become,
@@ -110,12 +111,11 @@ def normal_steps_leave_no_warning_in_the_journal():
 
 
 @pytest.mark.case
-@pytest.mark.parametrize("release", ["176cabd3", "d61960b2"])
 @pytest.mark.machines("bare")
-def readme_then_upgrade(release):
-    """after README's steps with an older release, an upgrade interrupts neither job nor address, and both can move"""
-    db1, db2, db3 = fresh_hosts(package("electd", DIST / "old" / release, "old-release"))
-    follow_readme(any_release=True)
+def readme_then_upgrade():
+    """an upgrade of the previous release, set up as in README, keeps the job and address, and both can move"""
+    db1, db2, db3 = fresh_hosts(previous_package())
+    follow_readme()
     address = db1.show(UNITS[1], "MainPID")
     for machine in (db2, db1, db3):
         fleet.install(machine)
@@ -187,7 +187,7 @@ def joined_by_configuration_and_cloned():
     assert not starts_as_a_clone(db2)
     assert db2.show("electd.service", "ExecMainStatus") == {"ExecMainStatus": "78"}
     db2.run("systemctl", "restart", "electd", check=True)
-    # Earlier releases have left such members unbound, and they stay so.
+    # An old state directory may lack this file, and such a member stays unbound.
     db2.run("rm", "/var/lib/electd/machine", check=True)
     db2.run("systemctl", "restart", "electd", check=True)
     assert starts_as_a_clone(db2)

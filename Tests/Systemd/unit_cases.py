@@ -8,7 +8,6 @@ import pytest
 from harness.systemd import ticks
 from harness.systemd.fleet import everywhere, fleet, page, status
 from harness.systemd.jobs import WANTED, handing_over, runs_on
-from harness.systemd.releases import install_release
 from harness.systemd.units import (
     INSTALL,
     ONESHOT,
@@ -269,34 +268,6 @@ def blocked_without_the_package():
         eventually(
             "no gate is left in /etc", lambda: not list((machine.root / UNITS[1:]).glob("*/zz-electd.conf")), within=15
         )
-
-
-@pytest.mark.case
-@pytest.mark.machines("bare")
-def upgrade_stops_nothing():
-    """units that the second release let run on followers survive the upgrade, and the doctor names them"""
-    idle = "[Service]\nExecStart=sleep 999\n"
-    files = {
-        **SHELL,
-        "db@.service": f"[Unit]\nPartOf=db.service\n{idle}",
-        "wanted.service": idle,
-        "electd-leader.target.d/more.conf": "[Unit]\nWants=wanted.service\n",
-    }
-
-    def processes():
-        return [m.show(unit, "MainPID")["MainPID"] for m in fleet.machines for unit in ("db@main", "wanted")]
-
-    install_release("d4ef23d")
-    with installed(files) as leader:
-        everywhere("systemctl start wanted db@main")
-        before = processes()
-        for machine in fleet.machines:
-            fleet.install(machine)
-            fleet.agreed()
-        everywhere("systemctl restart electd-switch")
-        for machine in fleet.others(leader):
-            doctor_says(machine, "(electd-leader.target > db.service > db@main.service), and has run here since")
-        assert "0" not in before and processes() == before, f"{before} became {processes()}"
 
 
 @pytest.mark.case

@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 #
-# Reads status.env in the directory $1, as the manual of release 0.5.0 has shown.
+# Reads status.env in the directory $1, as a shell script would.
 # Exit 0 if this host leads, and 20 ms of its lease are left.
 guard=30000000
 status=$(dd if="$1/status.env" iflag=nofollow,nonblock \

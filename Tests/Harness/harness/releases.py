@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The programs of earlier releases, from `make old-release`."""
+"""The programs of the previous release, from `make old-release`."""
 
 import contextlib
 import pathlib
@@ -9,26 +9,28 @@ import tempfile
 
 import pytest
 
-from harness.hosts import Cluster
 from harness.paths import ROOT
 
-RELEASES = (ROOT / "Packaging/releases.txt").read_text().split()
+PREVIOUS = (ROOT / "Packaging/previous-release.txt").read_text().strip()
 
 
-def unpack(release, directory):
-    """Unpacks the programs of an earlier release into the directory."""
-    packages = sorted((ROOT / "dist/old" / release).glob("electd_*.deb"))
+def previous_package():
+    packages = sorted((ROOT / "dist/old" / PREVIOUS).glob("electd_*.deb"))
     if not packages:
-        pytest.skip(f"there is no package of {release}; run 'make old-release'")
-    subprocess.run(["dpkg-deb", "-x", packages[-1], directory / "package"], check=True)
+        pytest.skip(f"there is no package of {PREVIOUS}; run 'make old-release'")
+    return packages[-1]
+
+
+def unpack(directory):
+    """Unpacks the programs of the previous release into the directory."""
+    subprocess.run(["dpkg-deb", "-x", previous_package(), directory / "package"], check=True)
     for name in ("sbin/electd", "bin/electctl"):
         shutil.copy(directory / "package/usr" / name, directory)
 
 
 @contextlib.contextmanager
-def old_cluster(election):
-    """Three hosts of release 0.2.0 that have not been started."""
+def previous_programs():
+    """A directory with the programs of the previous release."""
     with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
-        unpack("176cabd3", pathlib.Path(name))
-        with Cluster(name, election=election) as cluster:
-            yield cluster
+        unpack(pathlib.Path(name))
+        yield pathlib.Path(name)

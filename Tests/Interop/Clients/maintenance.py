@@ -159,7 +159,7 @@ def servers_outlast_an_upgrade_of_released_daemons(stack, tmp_path):
         "Go": installing.go_program(tmp_path / "go", TEST_PROGRAMS / "server/main.go"),
         "Node": installing.node_program(tmp_path / "node", TEST_PROGRAMS / "server/main.mjs"),
     }
-    releases.unpack(releases.RELEASES[-1], tmp_path)
+    releases.unpack(tmp_path)
     with Cluster(tmp_path, election=USUAL_LEASE) as cluster:
         leader = cluster.start()
         queries = {name: serve(stack, cluster.hosts[0], command) for name, command in for_both_users(servers).items()}

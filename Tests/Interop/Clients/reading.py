@@ -162,7 +162,7 @@ def every_client_follows_the_leader(cluster, commands, strangers, daemon):
     local, second, third = cluster.hosts
     everybody = commands | strangers
     if daemon == "released":
-        releases.unpack(releases.RELEASES[-1], cluster.directory)
+        releases.unpack(cluster.directory)
         for host in cluster.hosts:
             host.programs = cluster.directory
     print()

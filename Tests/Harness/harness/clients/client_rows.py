@@ -9,7 +9,6 @@ import pathlib
 import re
 import subprocess
 import sys
-import textwrap
 import typing
 
 import pytest
@@ -18,7 +17,7 @@ from harness import pages, swift_program
 from harness.clients import installing, situations
 from harness.clients.trial import TIME_TO_STOP
 from harness.paths import PROGRAMS, ROOT, TEST_PROGRAMS
-from harness.releases import RELEASES
+from harness.releases import PREVIOUS
 
 # Debian's gevent, eventlet and APScheduler belong to Debian's Python.
 PYTHON = "/usr/bin/python3"
@@ -57,11 +56,6 @@ def with_work(text, pattern, work):
 def python(*parts, module=None):
     module = module or installing.python_package()
     return ["env", f"PYTHONPATH={module}:{TEST_PROGRAMS}", PYTHON, "-Bc", "\n".join(parts)]
-
-
-def loop_of_the_docstring(source):
-    loop = re.search(r"(?m)^    with electd.Hold\(.*:\n(        .*\n)+", source)[0]
-    return "import electd, signal, threading\n" + textwrap.dedent(loop)
 
 
 GEVENT = "import gevent.monkey; gevent.monkey.patch_all()"
@@ -221,9 +215,6 @@ DEPLOYMENTS = [
     if row.name in ("threads", "Swift", "Go", "Node")
 ]
 
-# Before this release, a program had to write its own loop instead of calling `lead`.
-FIRST_WITH_LEAD = RELEASES.index("a3401571")
-
 
 def git(*words):
     done = subprocess.run(["git", "-C", ROOT, *words], capture_output=True)
@@ -239,40 +230,8 @@ def released_module(release, path):
     return path
 
 
-def earlier():
-    """The documented loops of earlier releases. Releases with the same loop share a row."""
-
-    def row(name, build):
-        return Row(name, build, program=None, situations=situations.RELEASED)
-
-    def with_its_module(release, loop):
-        return row(f"module-{release}", lambda path: python(THREAD, loop, module=released_module(release, path)))
-
-    def with_todays_module(release, loop):
-        return row(f"Python-{release}", lambda _: python(THREAD, loop))
-
-    def with_todays_library(release, loop):
-        return row(f"Swift-{release}", lambda path: [swift_program.build(SWIFT_JOB + loop, path, PROGRAMS)])
-
-    modules, programs = [], {}
-    for release in RELEASES[:FIRST_WITH_LEAD]:
-        source = git("show", f"{release}:Sources/ElectClient/Hold.swift").decode()
-        loop = re.search(r"(?s)/// ```swift\n(.*?)/// ```", source)[1].replace("/// ", "")
-        programs[loop] = with_todays_library(release, loop)
-        if release != RELEASES[0]:  # it had no module for Python
-            loop = loop_of_the_docstring(git("show", f"{release}:Clients/Python/electd/__init__.py").decode())
-            programs[loop] = with_todays_module(release, loop)
-            modules.append(with_its_module(release, loop))
-    readme = git("show", "3569cfdd:Clients/Python/README.md").decode()
-    [tasks] = re.findall(r"(?s)```python\n(import asyncio.*?)```", readme)
-    main = "import job; asyncio.run(lead(job.work_until_cancelled))"
-    programs[tasks] = row("asyncio-3569cfdd", lambda _: python(tasks, main))
-    calls = [call for release in RELEASES[FIRST_WITH_LEAD:] for call in calls_of_lead(release)]
-    return [*modules, *programs.values(), *calls]
-
-
-def calls_of_lead(release):
-    """The first programs in the READMEs of a release that had `lead`.
+def earlier(release=PREVIOUS):
+    """The first programs in the READMEs of the previous release.
 
     They run with today's libraries, and that of Python also with its own module.
     """

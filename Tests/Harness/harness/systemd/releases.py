@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Installs an earlier release on the fleet."""
+"""Installs the previous release on the fleet."""
 
-from harness.systemd.fleet import DIST, fleet, package
+from harness.releases import previous_package
+from harness.systemd.fleet import fleet
 
 
 def purge(machine, name="electd"):
@@ -10,11 +11,8 @@ def purge(machine, name="electd"):
     machine.run("systemctl", "daemon-reload", check=True)
 
 
-def install_release(commit):
-    """Installs an earlier release on the bare machines, set up for hosts without polkit, and returns the leader."""
-    old = package("electd", DIST / "old" / commit, "old-release")
+def install_previous_release():
+    """Installs the previous release on the bare machines, and returns the leader."""
     for machine in fleet.machines:
-        fleet.install(machine, old)
-        machine.run("systemctl", "mask", "--now", "polkit.service", check=True)
-        machine.run("systemctl", "enable", "--now", "electd-switch-root.socket", check=True)
+        fleet.install(machine, previous_package())
     return fleet.ready()

@@ -7,7 +7,7 @@ import shutil
 from harness import pages
 from harness.paths import ROOT
 from harness.systemd.fleet import fleet
-from harness.systemd.units import INSTALL, edit
+from harness.systemd.units import edit
 from harness.waiting import eventually
 
 UNITS = ["one-job", "electd-address@10.0.0.100-24"]
@@ -49,7 +49,7 @@ def fresh_hosts(file=None, install=None):
     return fleet.machines
 
 
-def follow_readme(witness=False, any_release=False):
+def follow_readme(witness=False):
     """Sets up one host after the other, each with its job, and compares the last line of each command."""
     session = pages.example("README.md", "db1# electctl create ")
     token = ""
@@ -59,15 +59,10 @@ def follow_readme(witness=False, any_release=False):
             command, last = command.replace("join", "join --witness"), last.replace("voter", "witness")
         done = machine.run("sh", "-c", command, given=token, check=True)
         token = token or done.stdout
-        if not any_release:
-            assert machine.file("/var/lib/electd/machine").exists(), "nothing ties the state to its machine"
-            assert done.stderr.splitlines()[-1] == last, f"'{command}' says: {done.stderr}"
+        assert machine.file("/var/lib/electd/machine").exists(), "nothing ties the state to its machine"
+        assert done.stderr.splitlines()[-1] == last, f"'{command}' says: {done.stderr}"
         assert token.strip() not in machine.journal(), "the token is in the journal"
-        if any_release:
-            # This is how the README of earlier releases attaches the units.
-            machine.write("/etc/systemd/system/one-job.service", SERVICE + INSTALL)
-            machine.run("systemctl", "enable", "--now", *UNITS, check=True)
-        elif "witness" not in last:
+        if "witness" not in last:
             machine.write("/etc/systemd/system/one-job.service", SERVICE)
             edit(machine, "electd-leader.target", pages.example("electd.7", "[Unit]"))
         serves(fleet.machines[:1])
