@@ -16,6 +16,7 @@ package final class AddressReporter {
     package func report(_ address: String?) {
         due = address != nil ? .now() + .milliseconds(250) : .never
         _ = channel.takeReplies()
-        try? channel.send(HoldAddress(address: address).bytes())
+        // Without a reply, electd serves the call even if the caller has exited by then.
+        try? channel.send(Call(.holdAddress(address), oneway: true).bytes())
     }
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-public import Control
+package import Control
 import FoundationEssentials
 import Glibc
 import Linux
@@ -21,7 +21,7 @@ public final class FakeDaemon: Sendable {
     }
 
     /// Returns the steps for a call.
-    public typealias Script = @Sendable (_ connection: Int, _ call: Call) -> [Step]
+    package typealias Script = @Sendable (_ connection: Int, _ call: Call) -> [Step]
 
     /// The path of its socket.
     public let socket: String
@@ -29,10 +29,10 @@ public final class FakeDaemon: Sendable {
     private let received = Mutex<[Call]>([])
 
     /// Every call so far, in order.
-    public var calls: [Call] { received.withLock { $0 } }
+    package var calls: [Call] { received.withLock { $0 } }
 
     /// Listens in an existing directory.
-    public init(in directory: String, _ script: @escaping Script) throws {
+    package init(in directory: String, _ script: @escaping Script) throws {
         socket = directory + "/electd.sock"
         self.script = script
         let listener = try UnixListener(path: socket)

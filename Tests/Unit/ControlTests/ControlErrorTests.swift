@@ -51,10 +51,7 @@ struct ControlErrorTests {
                 .compactMap { $0.split(separator: " ")[1].split(separator: "(").first }
                 .map { "\(interface.rawValue).\($0)" }
         }
-        let served =
-            Method.allCases.map(\.rawValue) + [
-                SetReady.method, KeepHoldReply.method, HoldAddress.method,
-            ]
+        let served = Method.allCases.map(\.rawValue)
         #expect(Set(described) == Set(served))
     }
 

@@ -6,9 +6,6 @@
 /// Both durations count from the moment at which the program sent the call. They are therefore
 /// right on any monotonic clock, however late the reply is read.
 package struct KeepHoldReply: Hashable, Sendable, Decodable, JSONWritable {
-    /// The method is not a case of `Method`, for the same reason as `SetReady`.
-    package static let method = "io.electd.KeepHold"
-
     package var state: HoldReply.State
     package var epoch: UInt64
     /// When the program must begin to stop, in milliseconds; 0 unless the state is `held`.

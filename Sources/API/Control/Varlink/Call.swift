@@ -1,34 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// A call on the socket: the request, and how to reply.
-public struct Call: Hashable, Sendable {
-    public var request: Request
+package struct Call: Hashable, Sendable {
+    package var request: Request
     /// The caller accepts several replies, each but the last marked `continues`.
-    public var more: Bool
+    package var more: Bool
     /// The caller wants no reply, not even an error.
-    public var oneway: Bool
+    package var oneway: Bool
 
-    public init(_ request: Request, more: Bool = false, oneway: Bool = false) {
+    package init(_ request: Request, more: Bool = false, oneway: Bool = false) {
         self.request = request
         self.more = more
         self.oneway = oneway
     }
 
     /// The whole Varlink call, including its NUL.
-    public func bytes() -> [UInt8] {
-        Self.bytes(of: request.method.rawValue, more: more, oneway: oneway, request.write)
-    }
-
-    static func bytes(
-        of method: String,
-        more: Bool = false,
-        oneway: Bool = false,
-        _ parameters: (inout JSONWriter) -> Void
-    ) -> [UInt8] {
+    package func bytes() -> [UInt8] {
         var writer = JSONWriter()
         writer.object { writer in
-            writer.field("method", method)
-            writer.field("parameters") { parameters(&$0) }
+            writer.field("method", request.method.rawValue)
+            writer.field("parameters", request.write)
             if more { writer.field("more", true) }
             if oneway { writer.field("oneway", true) }
         }

@@ -6,28 +6,16 @@ import FoundationEssentials
 ///
 /// Clients ask for the leader again and again with the same bytes. So the decoder keeps the last
 /// message and its call, and does not parse an equal message again.
-public struct CallDecoder {
+package struct CallDecoder {
     private var lastMessage: [UInt8] = []
-    private var lastCall: AnyCall?
+    private var lastCall: Call?
     /// The number of messages that were parsed.
-    public private(set) var parsed = 0
+    package private(set) var parsed = 0
 
-    public init() {}
+    package init() {}
 
     /// Parses a message without its NUL. Close the connection after the error `malformed`.
-    public mutating func decode(_ message: [UInt8]) throws(CallFault) -> Call {
-        switch try decodeAny(message) {
-        case .request(let call): return call
-        case .setReady(_, let oneway):
-            throw CallFault(error: .methodNotFound(SetReady.method), oneway: oneway)
-        case .keepHold(let oneway):
-            throw CallFault(error: .methodNotFound(KeepHoldReply.method), oneway: oneway)
-        case .holdAddress(_, let oneway):
-            throw CallFault(error: .methodNotFound(HoldAddress.method), oneway: oneway)
-        }
-    }
-
-    package mutating func decodeAny(_ message: [UInt8]) throws(CallFault) -> AnyCall {
+    package mutating func decode(_ message: [UInt8]) throws(CallFault) -> Call {
         if let lastCall, message == lastMessage { return lastCall }
         parsed += 1
         let call = try parse(message)
@@ -45,7 +33,7 @@ private struct Head: Decodable {
     var upgrade: Bool?
 }
 
-private func parse(_ message: [UInt8]) throws(CallFault) -> AnyCall {
+private func parse(_ message: [UInt8]) throws(CallFault) -> Call {
     let data = Data(message)
     let head: Head
     do {
@@ -55,18 +43,8 @@ private func parse(_ message: [UInt8]) throws(CallFault) -> AnyCall {
     }
     let oneway = head.oneway ?? false
     do {
-        if head.method == SetReady.method {
-            return .setReady(try SetReady(parsing: data), oneway: oneway)
-        }
-        if head.method == KeepHoldReply.method {
-            try demandNoParameters(in: data)
-            return .keepHold(oneway: oneway)
-        }
-        if head.method == HoldAddress.method {
-            return .holdAddress(try HoldAddress(parsing: data), oneway: oneway)
-        }
         let method = try findMethod(head)
-        return .request(Call(try request(method, data), more: head.more ?? false, oneway: oneway))
+        return Call(try request(method, data), more: head.more ?? false, oneway: oneway)
     } catch {
         throw CallFault(error: error, oneway: oneway)
     }

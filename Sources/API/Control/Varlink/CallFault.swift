@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// Why a call cannot be served.
-public struct CallFault: Error, Hashable, Sendable {
-    public var error: ControlError
+package struct CallFault: Error, Hashable, Sendable {
+    package var error: ControlError
     /// The caller wants no reply, not even this error.
-    public var oneway: Bool
+    package var oneway: Bool
 }

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// The methods by name. The IDL describes them.
-public enum Method: String, CaseIterable, Hashable, Sendable {
+package enum Method: String, CaseIterable, Hashable, Sendable {
     case getLeader = "io.electd.GetLeader"
     case getStatus = "io.electd.GetStatus"
     case waitLeader = "io.electd.WaitLeader"
     case watch = "io.electd.Watch"
     case hold = "io.electd.Hold"
+    case keepHold = "io.electd.KeepHold"
+    case holdAddress = "io.electd.HoldAddress"
+    case setReady = "io.electd.SetReady"
     case transfer = "io.electd.Transfer"
     case getHistory = "io.electd.GetHistory"
     case listMembers = "io.electd.ListMembers"
@@ -27,5 +30,5 @@ public enum Method: String, CaseIterable, Hashable, Sendable {
     case getInterfaceDescription = "org.varlink.service.GetInterfaceDescription"
 
     /// Whether it returns a stream and therefore needs `more`.
-    public var streams: Bool { self == .watch || self == .hold }
+    package var streams: Bool { self == .watch || self == .hold }
 }

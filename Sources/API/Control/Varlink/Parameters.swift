@@ -93,7 +93,9 @@ extension Method {
     fileprivate var parameters: [String] {
         let common = ["force", "timeout_ms"]
         return switch self {
-        case .getLeader, .getStatus, .watch, .hold, .getInfo: []
+        case .getLeader, .getStatus, .watch, .hold, .keepHold, .getInfo: []
+        case .holdAddress: ["address"]
+        case .setReady: ["name", "ready", "reason", "for_ms"]
         case .listMembers, .getTiming, .getMetrics, .measure: []
         case .getInterfaceDescription: ["interface"]
         case .getHistory: ["limit"]
@@ -123,6 +125,9 @@ func request(_ method: Method, _ message: Data) throws(ControlError) -> Request 
     case .getStatus: .getStatus
     case .watch: .watch
     case .hold: .hold
+    case .keepHold: .keepHold
+    case .holdAddress: try .holdAddress(given.optional("address") { $0.utf8.count <= 64 })
+    case .setReady: try .setReady(given.setReady())
     case .getInfo: .getInfo
     case .listMembers: .listMembers
     case .getTiming: .getTiming
@@ -152,29 +157,16 @@ func clusterSettings(from decoder: any Decoder) throws -> ClusterSettings {
     try Parameters(from: decoder).clusterSettings()
 }
 
-func demandNoParameters(in message: Data) throws(ControlError) {
-    _ = try Parameters(message, names: [])
-}
-
-extension HoldAddress {
-    init(parsing message: Data) throws(ControlError) {
-        address = try Parameters(message, names: ["address"]).optional("address") {
-            $0.utf8.count <= 64
-        }
-    }
-}
-
-extension SetReady {
-    init(parsing message: Data) throws(ControlError) {
-        let given = try Parameters(message, names: ["name", "ready", "reason", "for_ms"])
-        name = try given.required("name")
-        isReady = try given.required("ready")
-        reason = try given.optional("reason")
-        milliseconds = try given.optional("for_ms") { (1...86_400_000).contains($0) }
-    }
-}
-
 extension Parameters {
+    func setReady() throws(ControlError) -> SetReady {
+        SetReady(
+            name: try required("name"),
+            isReady: try required("ready"),
+            reason: try optional("reason"),
+            milliseconds: try optional("for_ms") { (1...86_400_000).contains($0) }
+        )
+    }
+
     func waitLeader(timeout: UInt64?) throws(ControlError) -> WaitLeader {
         let kind: String = try optional("kind") ?? "any"
         let host: String? = try optional("host")

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A request to electd. The cases never change, because applications may switch over them.
-public enum Request: Hashable, Sendable {
+/// A request to electd.
+package enum Request: Hashable, Sendable {
     case getLeader
     case getStatus
     case waitLeader(WaitLeader)
@@ -9,6 +9,10 @@ public enum Request: Hashable, Sendable {
     case watch
     /// Holds this host's leadership while the connection is open.
     case hold
+    case keepHold
+    /// Says which virtual IP `electctl hold-address` has on this host; nil once it is removed.
+    case holdAddress(String?)
+    case setReady(SetReady)
     case transfer(Transfer)
     /// Returns the newest decrees, at most `limit`, or all if that is nil.
     case getHistory(limit: UInt64?)
@@ -21,13 +25,16 @@ public enum Request: Hashable, Sendable {
     case getInfo
     case getInterfaceDescription(interface: String)
 
-    public var method: Method {
+    package var method: Method {
         switch self {
         case .getLeader: .getLeader
         case .getStatus: .getStatus
         case .waitLeader: .waitLeader
         case .watch: .watch
         case .hold: .hold
+        case .keepHold: .keepHold
+        case .holdAddress: .holdAddress
+        case .setReady: .setReady
         case .transfer: .transfer
         case .getHistory: .getHistory
         case .listMembers: .listMembers
@@ -60,12 +67,14 @@ extension Change {
 
 extension Request: JSONWritable {
     /// Writes the parameters, without those that are nil.
-    public func write(to writer: inout JSONWriter) {
+    package func write(to writer: inout JSONWriter) {
         writer.object { writer in
             switch self {
             case .getLeader, .getStatus, .watch, .hold, .listMembers, .getTiming, .getMetrics,
-                .measure, .getInfo:
+                .measure, .getInfo, .keepHold:
                 break
+            case .holdAddress(let address): writer.field("address", address)
+            case .setReady(let report): report.writeFields(to: &writer)
             case .getHistory(let limit):
                 if let limit { writer.field("limit", limit) }
             case .change(let asked): asked.writeFields(to: &writer)

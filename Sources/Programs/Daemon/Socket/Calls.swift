@@ -24,6 +24,12 @@ extension ControlServer {
             send(snapshot(at: now), to: connection)
         case .hold:
             hold(on: connection)
+        case .keepHold:
+            keepHold(on: connection, at: now)
+        case .holdAddress(let address):
+            holdAddress(address, of: connection)
+        case .setReady(let report):
+            setReady(report, of: connection)
         case .transfer(let request):
             guard allows(connection, unless: request.to.flatMap(HostName.objection)) else { return }
             begin(.transfer(to: request.to), timeout: request.timeoutMilliseconds, of: connection)

@@ -135,7 +135,7 @@ final class ClientConnection {
     /// The result of parsing the next call from the input buffer.
     enum Next {
         case nothing
-        case call(AnyCall)
+        case call(Call)
         /// The input is not a valid call. The error is sent unless the call wants no reply.
         case fault(ControlError, isOneway: Bool)
     }
@@ -151,7 +151,7 @@ final class ClientConnection {
             incompleteSince = nil
             lineEndedAt = nil
             do throws(CallFault) {
-                let call = try decoder.decodeAny(frame)
+                let call = try decoder.decode(frame)
                 isUrgent = call.isUrgent
                 return .call(call)
             } catch {
@@ -167,7 +167,7 @@ final class ClientConnection {
     func previewNextCall() {
         var input = splitter
         guard let frame = try? input.next(), frame.count <= Self.previewLimit else { return }
-        isUrgent = (try? decoder.decodeAny(frame))?.isUrgent ?? false
+        isUrgent = (try? decoder.decode(frame))?.isUrgent ?? false
     }
 
     /// Rejects input that can never become a call. A web client sends no NUL and waits, but its
@@ -225,12 +225,12 @@ final class ClientConnection {
     }
 }
 
-extension AnyCall {
+extension Call {
     /// Whether a late reply can stop the leader's work, because a hold or a report would expire.
     fileprivate var isUrgent: Bool {
-        switch self {
-        case .keepHold, .holdAddress, .setReady: true
-        case .request(let call): call.request == .hold
+        switch request {
+        case .hold, .keepHold, .holdAddress, .setReady: true
+        default: false
         }
     }
 }

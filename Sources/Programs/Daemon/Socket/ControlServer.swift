@@ -244,16 +244,7 @@ final class ControlServer {
             switch connection.next(at: now) {
             case .nothing:
                 return updateInterest(connection)
-            case .call(.setReady(let call, let isOneway)):
-                connection.isOneway = isOneway
-                setReady(call, of: connection)
-            case .call(.keepHold(let isOneway)):
-                connection.isOneway = isOneway
-                keepHold(on: connection, at: now)
-            case .call(.holdAddress(let call, let isOneway)):
-                connection.isOneway = isOneway
-                holdAddress(call, of: connection)
-            case .call(.request(let call)):
+            case .call(let call):
                 begin(call, of: connection)
             case .fault(let error, let isOneway):
                 if case .malformed = error { connection.isEnding = true }
