@@ -8,7 +8,7 @@ import Systemd
 
 /// Answers the queries of a `UnitTracker` from lines in the format of testdata/systemd-*.txt.
 struct ScriptedSystemd {
-    var tracker = UnitTracker(UnitDefinitions(of: .default, target: Side.leader.target, fence: []))
+    var tracker = UnitTracker(UnitDefinitions(of: .default, fence: []))
     var kernel = UnitTracker.KernelState()
     /// The `Restart=` in a unit's own files. The bus does not tell `no` from a missing line.
     var ownRestart: [UnitName: RestartPolicy] = [:]

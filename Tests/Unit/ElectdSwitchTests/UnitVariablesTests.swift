@@ -6,7 +6,7 @@ import Testing
 
 @Suite("the variables that root takes from the daemon")
 struct UnitVariablesTests {
-    @Test("valid values are written as earlier releases wrote them, so an upgrade restarts no unit")
+    @Test("valid values keep their written form, so that an upgrade restarts no unit")
     func valid() {
         let variables = UnitVariables(cluster: "prod-db", leader: "db1")
         let names = "ELECTD_CLUSTER=prod-db\nELECTD_LEADER=db1\n"

@@ -11,7 +11,7 @@ import Testing
         #expect(Contents(text: text) == value)
     }
 
-    @Test("the files keep the bytes of release 0.3.0")
+    @Test("the files keep their bytes, which the next release takes over under a running job")
     func bytes() {
         check(["a.service", "b.mount"], "a.service\nb.mount\n")
         check(OpenGate(epoch: 7, since: 123), "7 123\n")
@@ -40,7 +40,7 @@ import Testing
         #expect(StopRequest { _ in false } == nil)
     }
 
-    @Test("each statement of the report keeps its line of release 0.3.0")
+    @Test("each statement of the report keeps its line")
     func report() {
         let lines: [String: UnitReport.Statement] = [
             "target a": .target(.closed),
@@ -147,7 +147,6 @@ import Testing
         let usual = "target electd-leader.target"
         #expect(hasJob("", generator: true) && !hasJob("", isConnected: true, generator: true))
         #expect(!hasJob(usual, generator: false) && hasJob(usual, generator: nil))
-        #expect(hasJob("target other.target", generator: false))
         files.units = .running(["a"])
         #expect(hasJob(usual, generator: false))
     }

@@ -77,12 +77,11 @@ import Testing
         expect(.open(.leader), .start(a), .startAlone(target), starting)
     }
 
-    @Test("a gate of an earlier release gets its variables, and the upgrade is forgotten")
+    @Test("an open gate whose variables are lost gets them again")
     mutating func upgrade() {
         runAll()
         seen.files.environments = [:]
-        seen.files.isUpgraded = true
-        expect(.setEnvironment(.leader, "7"), .inherit([]))
+        expect(.setEnvironment(.leader, "7"))
     }
 
     @Test("a script whose daemon has died is restarted with a warning")

@@ -80,12 +80,10 @@ extension LastStart {
 extension SwitchState {
     init(
         listed: [UnitName]? = nil,
-        markers: [UnitName: Marker] = [:],
-        inherited: [UnitName] = []
+        markers: [UnitName: Marker] = [:]
     ) {
         self.init()
         self.listed = listed
         self.markers = markers
-        self.inherited = inherited
     }
 }

@@ -247,11 +247,6 @@ struct SupervisorTests {
         seen.files = SwitchState()
         seen.units[target] = nil
         #expect(step(seen).contains(.stop("a.service", alone: false)))
-        seen.files.isUpgraded = true
-        #expect(step(seen) == [.inherit(["a.service"])])
-        seen.files = SwitchState(inherited: ["a.service"])
-        #expect(step(seen) == [])
-        #expect(seen.states == [.init(.inherited, "a.service", "\(target) > a.service")])
     }
 
     @Test("a running unit that leaves the target stays listed until it is enabled for the boot")

@@ -11,8 +11,7 @@ package import ElectTypes
 package struct UnitNote: Equatable {
     /// electd's conclusion about how one run of the unit has ended.
     package struct End: Equatable {
-        /// The raw values are stored in the file. Release 0.3.0 reads every value except `true` as
-        /// a failure.
+        /// The raw values are stored in the file.
         package enum Kind: String {
             /// A stop job has stopped the unit, a condition has skipped it, or it has exited
             /// cleanly and its `Restart=` does not ask for a restart.

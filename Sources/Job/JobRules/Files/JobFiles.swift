@@ -64,11 +64,9 @@ package struct JobFiles {
 
     /// Stores the report, and decides whether leader units are installed (`hasJob`).
     ///
-    /// While electd-switch is connected, they are installed if its report names a target. Release
-    /// 0.2.0 never names one, so the daemon does not expect regular reports from it. Without a
+    /// While electd-switch is connected, they are installed if its report names a target. Without a
     /// connection the report may be stale, so the result of electd's systemd generator is used
-    /// instead, unless the report names a custom target, or names the standard one while units are
-    /// still listed.
+    /// instead, unless the report names a target and units are still listed.
     ///
     /// - Parameter generatorFoundJob: Whether the generator has found leader units. Nil for a
     ///   daemon with a non-default runtime directory, which the generator does not serve.
@@ -78,9 +76,9 @@ package struct JobFiles {
         generatorFoundJob: @autoclosure () -> Bool?
     ) {
         self.report = report
-        let target = report.target?.unit
-        let mayBeOld = target.map { Instance(target: $0) != nil && units == .none } ?? true
-        hasJob = (mayBeOld && !isSwitchConnected ? generatorFoundJob() : nil) ?? (target != nil)
+        let namesTarget: Bool = report.target != nil
+        let mayBeStale: Bool = !isSwitchConnected && (!namesTarget || units == .none)
+        hasJob = (mayBeStale ? generatorFoundJob() : nil) ?? namesTarget
     }
 }
 

@@ -49,7 +49,6 @@ package struct UnitSet {
     package init(
         _ facts: [UnitName: UnitFacts],
         of instance: Instance = .default,
-        target: UnitName? = nil,
         fence: [UnitName] = []
     ) {
         self.facts = facts
@@ -61,13 +60,8 @@ package struct UnitSet {
             // The drop-ins of a template apply to its instances.
             if unit.template != unit { dependents[unit.template, default: []].append(unit) }
         }
-        leader = group(of: target ?? instance.target(.leader), dependents)
-        // Only the electd-switch that manages the standard leader target also manages follower
-        // units. One with a custom target does not.
-        follower.target = instance.target(.follower)
-        if leader.target == instance.target(.leader) {
-            follower = group(of: follower.target, dependents)
-        }
+        leader = group(of: instance.target(.leader), dependents)
+        follower = group(of: instance.target(.follower), dependents)
         for unit in fence {
             if let fault = fault(ofFence: unit) {
                 fenceFaults.append(.init(.badFence, unit, fault))

@@ -17,14 +17,6 @@ extension SetupOptions {
         try files.configuration.requireWritableDefaults(for: file)
         // Configuration management may have linked a unit without telling systemd.
         try service.systemctl("daemon-reload", [])
-        let switchUnit: String = Instance.current.unit(.electdSwitch)
-        let command: [String] = HostProbe.property("ExecStart", of: switchUnit) ?? []
-        if command.contains(where: { $0.hasPrefix("--target") }) {
-            throw Failure(
-                .refused,
-                "\(switchUnit) has the option --target, so this host has a job; leave out --daemon-only"
-            )
-        }
         let dependencies: String =
             "Wants,Requires,BindsTo,Upholds,ConsistsOf,BoundBy,RequiredBy,RequisiteOf,PropagatesStopTo"
         for target in Instance.current.targets {

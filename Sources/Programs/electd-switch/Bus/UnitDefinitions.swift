@@ -24,8 +24,8 @@ struct UnitDefinitions {
     /// can belong to the set although there was no reload.
     private var newlyLoadedUnits: Set<UnitName> = []
 
-    init(of instance: Instance, target: UnitName, fence: [UnitName]) {
-        self.set = UnitSet([:], of: instance, target: target)
+    init(of instance: Instance, fence: [UnitName]) {
+        self.set = UnitSet([:], of: instance)
         configuredFence = fence
     }
 
@@ -55,7 +55,7 @@ struct UnitDefinitions {
     /// Replaces `set` if the definitions are complete. Otherwise returns the units that are missing.
     mutating func rebuildSet(listed: [UnitName]) -> [UnitName] {
         let fence = configuredFence.map { realNames[$0] ?? $0 }
-        let new = UnitSet(facts, of: set.instance, target: set.leader.target, fence: fence)
+        let new = UnitSet(facts, of: set.instance, fence: fence)
         let unread = new.unread
         guard unread.isEmpty else { return unread }
         set = new

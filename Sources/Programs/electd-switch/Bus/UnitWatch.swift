@@ -24,8 +24,8 @@ struct UnitWatch: ~Copyable {
     /// Feeds the watchdog between the calls of a slow turn.
     private let notifier = Notifier()
 
-    init(of instance: Instance, target: UnitName, fence: [UnitName]) {
-        let definitions = UnitDefinitions(of: instance, target: target, fence: fence)
+    init(of instance: Instance, fence: [UnitName]) {
+        let definitions = UnitDefinitions(of: instance, fence: fence)
         tracker = UnitTracker(definitions, activeScopes: ControlGroups.scopes)
     }
 

@@ -55,7 +55,7 @@ extension World {
             closeHold(on: host)
         case .exit:
             kill(.electdSwitch, on: host, for: injectsFaults ? Self.switchStopDuration : .zero)
-        case .thaw, .inherit, .log, .warn: break
+        case .thaw, .log, .warn: break
         }
     }
 
