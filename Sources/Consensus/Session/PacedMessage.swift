@@ -3,8 +3,8 @@
 import ElectTypes
 import Paxos
 
-// Long messages without receipts: those to release 0.3.0 and older, and the proposal of the first
-// decree. All other decrees use `AcknowledgedMessage`.
+// Long messages without receipts: mainly the proposal of the first decree. All later decrees
+// use `AcknowledgedMessage`.
 //
 // The first copy of a long message leaves at once. If the caller sends the same bytes again, a link may
 // be too narrow for that: its queue would drop the same fragments each time, and heartbeats with them.

@@ -40,8 +40,6 @@ extension Ask {
         case .transfer, .remove, .drain, .undrain, .resume: break
         }
         if force { row.put(Tag.force, true) }
-        // The label keys go outside `Tag.change`, because an older release skips unknown fields
-        // here but rejects them inside the change.
         if case .set(_, let change) = command {
             for key in change.labelKeys { row.put(Tag.labelKey, key) }
         }
@@ -62,9 +60,8 @@ extension Ask {
             command = .set(name: name, change)
         }
         self.init(id: id, command: command, force: force)
-        guard let ticket = try Ticket(from: &row) else { return }
         attempt = Attempt(
-            ticket: ticket,
+            ticket: try Ticket(from: &row),
             since: try row.required(Tag.since).boundedNumber(),
             mayBeProposed: try row.optional(Tag.mayBeProposed)?.flag() ?? false
         )
@@ -77,8 +74,8 @@ extension Ticket {
         row.put(Tag.ticketTime, sentAt)
     }
 
-    fileprivate init?(from row: inout FieldReader) throws(FieldError) {
-        guard let ballot = try row.optional(Tag.ticketBallot)?.ballotOrZero() else { return nil }
+    fileprivate init(from row: inout FieldReader) throws(FieldError) {
+        let ballot = try row.required(Tag.ticketBallot).ballotOrZero()
         self.init(ballot: ballot, sentAt: try row.required(Tag.ticketTime).instant())
     }
 }
@@ -144,7 +141,6 @@ extension AskAnswer {
             row.put(Tag.request, id.number)
             row.put(Tag.outcome, OutcomeKind.refused.rawValue)
             row.put(Tag.sentence, explanation)
-            // An older release skips this field, and treats the answer as a refusal.
             if case .postponed = outcome { row.put(Tag.postponed, true) }
         case .noLeader, .unknown:
             row.put(Tag.request, id.number)

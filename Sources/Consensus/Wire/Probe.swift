@@ -7,8 +7,6 @@ public import Paxos
 //
 //      doctor's host ── Probe (prompts) ──▶ each member        each member probes all others
 //                    ◀── ProbeReply ──────                     and reports the results next time
-//
-// Older releases count them as unknown.
 
 /// An echo request that measures the round trip to a member.
 public struct Probe: Hashable, Sendable {
@@ -31,9 +29,9 @@ public struct ProbeReply: Hashable, Sendable {
     public var release: String
     /// The shortest recent round trips from the replying host to other members.
     public var trips: [Trip]
-    /// The newest slot on the disk of the replying host; nil from a release before 0.3.0.
+    /// The newest slot on the disk of the replying host.
     public var durableSlot: Slot?
-    /// Whether the replying voter has just written to its disk; nil from a release up to 0.6.0.
+    /// Whether the replying voter has just written to its disk; nil from an observer.
     public var canWrite: Bool?
 
     public struct Trip: Hashable, Sendable {

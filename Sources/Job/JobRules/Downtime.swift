@@ -28,7 +28,7 @@ package struct Downtime {
         package var host: String
         package var isOwn: Bool
         package var validUntil: Instant
-        /// Nil if the leader runs an older release, which does not report the state of its job.
+        /// Nil until the leader has reported the state of its job.
         package var job: JobState?
 
         package init(host: String, isOwn: Bool, validUntil: Instant, job: JobState?) {

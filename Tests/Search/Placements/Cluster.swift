@@ -32,7 +32,7 @@ struct Cluster {
             if hosts[leader].isWaiting { hosts[leader].health = .ready }
             guard let move = move(of: leader), let next = Self.nodes.firstIndex(of: move.successor)
             else { return true }
-            origin = .init(reason: hosts[leader].release == .v020 ? nil : move.reason)
+            origin = .init(reason: move.reason)
             leader = next
         }
         return false
@@ -40,8 +40,7 @@ struct Cluster {
 
     private func view(of reader: Int) -> Placement {
         let reports = hosts.indices.map { index in
-            var report = hosts[index]
-                .report(as: Self.nodes[index], to: hosts[reader].release, isOwn: index == reader)
+            var report = hosts[index].report(as: Self.nodes[index], isOwn: index == reader)
             report.priority = priorities[index]
             return report
         }
@@ -94,8 +93,7 @@ struct Cluster {
     /// Whether the last leader cannot run the job, although another host could.
     var missesAbleHost: Bool {
         if hasJob(leader), leader.health == .ready { return false }
-        let skipsDelay =
-            leader.release >= .v050 && [.cannotRun, .unitFails].contains(leader.health)
+        let skipsDelay = [.cannotRun, .unitFails].contains(leader.health)
         return hosts.contains { host in
             hasJob(host) && (host.health == .ready || (skipsDelay && host.isWaiting))
         }

@@ -129,6 +129,24 @@ struct StatusReportTests {
         #expect(leader.validUntil == 0)
     }
 
+    @Test("a voter with an old release is named with or without a quorum, and no network is blamed")
+    mutating func oldRelease() {
+        for (standing, reachable) in [(Standing.unsure, 1), (.leader, 2)] {
+            var facts = report.facts(
+                answer(standing, decree),
+                view(decree, reachable: reachable),
+                at: .zero
+            )
+            facts.withOldRelease = decree.state.members.map(\.id).filter { $0.name == "db3" }
+            let problems = Status(facts, at: .zero).diagnosis?.problems.map(\.text) ?? []
+            #expect(
+                problems.contains { $0.contains("db3 has release 0.3.0 or older") },
+                "\(problems)"
+            )
+            #expect(!problems.contains { $0.contains("network") })
+        }
+    }
+
     @Test("the reason for having no leader is a word and a sentence")
     mutating func reasons() {
         let founding = report.status(

@@ -70,10 +70,11 @@ import Testing
         #expect(send(ask(1, .drain(name: "n9"))) == .refused(reason))
     }
 
-    @Test("a follower turns a command away, even one of an older release without a ticket")
+    @Test("a follower turns a command away")
     func follower() {
+        let command = ask(1, drain)
         host = ThreeVoters.candidate { _, _ in nil }
-        #expect(send(Ask(id: RequestID(1), command: drain)) == .noLeader)
+        #expect(send(command) == .noLeader)
     }
 
     @Test("the log holds 256 commands, and knows that it is incomplete before them")

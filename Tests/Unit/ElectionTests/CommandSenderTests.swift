@@ -155,17 +155,6 @@ import Testing
         #expect(last.attempt?.since == 9 && results.isEmpty)
     }
 
-    @Test("a command that one leader may have got is not refused because the next is too old")
-    func olderLeader() {
-        var hello = Hello(run: 1, writeNumber: 1, heard: [], versions: 1...1)
-        hello.hints.hasJob = true
-        host.hear(.hello(hello), slot: 5, from: n1)
-        give(.settings([.jobs: 0]))
-        learn(6, leader: n3)
-        heartbeat(round: 6)
-        #expect(results == [.unknown])
-    }
-
     @Test("success is reported only when the decree is on this host's disk")
     func durableResult() {
         host = ThreeVoters.candidate(disk: .held) { _, _ in nil }

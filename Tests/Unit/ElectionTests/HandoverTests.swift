@@ -25,9 +25,9 @@ import Testing
     @Test("the job may start again after a change of voters has interrupted it")
     func newVoters() {
         let stage = Stage("cluster n1 n2:observer n3:observer")
-        stage.run("outdated n2 n3", "held n1", "ask n1 members n1 n2 n3", "advance 1s")
+        stage.run("held n1", "ask n1 members n1 n2 n3", "hold *>n1 ack", "advance 1s")
         #expect(stage["n1"].replica?.handover == .endingHolds(for: [.chosenDecree]))
-        stage.run("letgo n1", "advance 50ms")
+        stage.run("letgo n1", "unhold", "advance 50ms")
         #expect(stage["n1"].replica?.handover == .idle)
     }
 

@@ -84,24 +84,6 @@ import Placement
         )
     }
 
-    @Test("a host that has not announced the ability gets no inventory")
-    func olderHost() throws {
-        let index = try #require(stage["n2"].replica?.index(of: stage["n3"].member.id))
-        stage["n2"].replica?.peers[index].abilities = []
-        install("a.service", on: "n2")
-        #expect(stage.tells("n2 -> n1 inventory") && !stage.tells("n2 -> n3 inventory"))
-    }
-
-    @Test("an address counts as the job while a host of an older release may lead")
-    func olderDefinition() throws {
-        install("a.service", on: "n1", "n3")
-        install(address, on: "n2")
-        #expect(stage["n2"].replica?.placement.membersWithoutJob.map(\.name) == ["n2"])
-        let index = try #require(stage["n2"].replica?.index(of: stage["n3"].member.id))
-        stage["n2"].replica?.peers[index].abilities = []
-        #expect(stage["n2"].replica?.placement.membersWithoutJob == [])
-    }
-
     @Test("an inventory arrives after a long outage, and after a restart of either host")
     func repeated() {
         install("a.service", on: "n1", "n2", "n3")
@@ -128,7 +110,7 @@ import Placement
         arguments: ["timer", "socket", "path", "service"]
     )
     func services(kind: String) {
-        install(address, "a.mount", "a.automount", on: "n1", "n2")
+        install(address, "a.mount", "a.automount", on: "n1", "n2", "n3")
         #expect(stage["n4"].replica?.placement.membersWithoutJob == [])
         install("a.\(kind)", on: "n3")
         #expect(stage["n4"].replica?.placement.membersWithoutJob.map(\.name) == ["n1", "n2"])
@@ -160,7 +142,7 @@ import Placement
         #expect(stage.newest?.epoch == 1 && stage["n1"].job.state?.kind == .absent)
         stage.run("restart n1", "advance 3s")
         #expect(stage.newest?.epoch == 1)
-        // The daemon of an older release leaves no memory.
+        // The memory is lost at a reboot.
         stage["n1"].jobMemory = nil
         stage.run("restart n1", "advance 3s")
         #expect(stage.newest?.epoch == 1)
@@ -178,8 +160,10 @@ import Placement
         "a leader with only an address stops it for a host with the service, and waits after an abort"
     )
     func handsOver() {
-        stage.run("crash n3", "install n3 a.service")
+        // n1 is elected while it knows nothing of n3's units.
+        stage.run("ask n1 transfer n3", "advance 200ms", "crash", "install n3 a.service")
         install(address, on: "n1", "n2")
+        stage.run("start n1 n2", "advance 2s")
         // From here on, the test sets the state of the job.
         stage["n1"].hasJob = nil
         stage.run("held n1", "start n3")

@@ -21,12 +21,10 @@ import Testing
     /// Returns the base of each decree that n3 gets in reply; nil for a whole decree.
     private mutating func bases(
         at slot: Slot,
-        _ reason: Refusal.Reason = .behind,
-        _ abilities: Abilities = .all
+        _ reason: Refusal.Reason = .behind
     ) -> [Slot?] {
         let refusal = Refusal(ballot: .zero, promised: .zero, freeIn: .zero, reason: reason)
-        var message = Message(cluster: host.cluster, slot: slot, body: .refuse(refusal))
-        message.abilities = abilities
+        let message = Message(cluster: host.cluster, slot: slot, body: .refuse(refusal))
         let effects = host.step(.received(message, from: ThreeVoters.n3, session: .zero))
         return effects.messages.filter { $0.message.body.decree != nil }.map { $0.patch?.base }
     }
@@ -35,12 +33,6 @@ import Testing
     mutating func shown() {
         let replies = [bases(at: 4), bases(at: 5), bases(at: 5), bases(at: 6)]
         #expect(replies == [[nil], [5], [], [6]])
-    }
-
-    @Test("a host that was downgraded gets the whole decree at once")
-    mutating func downgrade() {
-        let replies = [bases(at: 6), bases(at: 6, .behind, [])]
-        #expect(replies == [[6], [nil]])
     }
 
     @Test("a host with another decree in that slot gets the whole decree, and no further patch")

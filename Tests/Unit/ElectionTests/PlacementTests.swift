@@ -83,12 +83,6 @@ import Placement
         #expect(memory(from: header + "avoided n2 unready 1 51")?.text == header)
     }
 
-    @Test("a host that release 0.7.0 has saved as proven counts as proven from now")
-    func olderMemory() {
-        let header = "epoch 7 n1 unreadyLeader\n"
-        #expect(memory(from: header + "proven n2\nreturned 9")?.text == header + "proven n2 50\n")
-    }
-
     @Test("it also returns if the complete host is the last to boot")
     func boot() {
         stage.run("crash n1", "crash n2")

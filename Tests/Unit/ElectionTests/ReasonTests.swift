@@ -48,12 +48,13 @@ import Testing
 
     @Test("a leader without the job hands over to a host that returns, even after its own restart")
     func restartedWithoutJob() {
-        stage.run("cluster n1 n2 n3:witness", "nounits n1 n3", "crash n2", "units n2", "advance 1s")
+        stage.run("cluster n1 n2 n3:witness", "nounits n1 n3", "ask n1 transfer n2", "advance 1s")
+        stage.run("crash n1 n2", "units n2", "start n1", "advance 2s")
         stage.run("restart n1", "advance 1s", "start n2", "advance 1s")
-        #expect(stage.leader == "n2" && stage.tells("epoch=2 cause=transfer"))
+        #expect(stage.leader == "n2" && stage.tells("epoch=4 cause=transfer"))
     }
 
-    @Test("any text fits into the field that older releases read")
+    @Test("any text fits into the field that stored decrees have")
     func long() throws {
         stage.run("cluster n1 n2 n3")
         var state = try #require(stage.newest)

@@ -65,12 +65,15 @@ struct StrangerTests {
         let decree = Decree(state, digest: ToyDigest.self)
         let written = fixture.receive(.decided(decree), slot: 6)
         #expect(written.records.count == 1)
-        let again = Ask(id: RequestID(77), command: .resume, force: false)
+        var again = Ask(id: RequestID(77), command: .resume, force: false)
+        let ticket = Ticket(ballot: .zero, sentAt: .zero)
+        again.attempt = Attempt(ticket: ticket, since: 5)
         let effects = fixture.receive(.ask(again), slot: 6)
         let answer = try #require(
             effects.messages.first { if case .answer = $0.message.body { true } else { false } }
         )
-        #expect(answer.message.body == .answer(AskAnswer(id: again.id, outcome: .done(slot: 6))))
+        let done = AskAnswer(id: again.id, outcome: .done(slot: 6), ticket: ticket)
+        #expect(answer.message.body == .answer(done))
         #expect(!fixture.host.sent.contains(answer))
         #expect(fixture.host.store().messages.contains(answer))
     }

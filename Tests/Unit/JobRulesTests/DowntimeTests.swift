@@ -69,7 +69,9 @@ import Testing
         #expect(host.ended == ["leader 60-70 a lost", "job 60-70 a lost"])
     }
 
-    @Test("the first start, a silent electd-switch and an older leader are not outages of the job")
+    @Test(
+        "the first start, a silent electd-switch and a leader that has reported no state are not outages of the job"
+    )
     func noOutage() {
         host.isUnsure(at: 1)
         host.hears("a", .starting, since: 2, at: 2)

@@ -13,7 +13,7 @@ private let address = HostReport.address
     /// `b` has the address too, and `c` has not been heard yet.
     private static func prepare(_ hosts: inout ThreeHosts) {
         hosts.b.install(service, address)
-        hosts.c.downgrade(hasJob: nil)
+        hosts.c.hideUnits(hasJob: nil)
     }
 
     /// `b` has led before `a`.
@@ -95,7 +95,7 @@ private let address = HostReport.address
                 $0.a.units = units.map { Inventory.Item($0) }
                 $0.a.hasJob = !units.isEmpty
                 $0.b.install()
-                $0.c.downgrade(hasJob: nil)
+                $0.c.hideUnits(hasJob: nil)
             }
             hosts.a.units = later.map { Inventory.Item($0) }
             hosts.a.hasJob = !later.isEmpty

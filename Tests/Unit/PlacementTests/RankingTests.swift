@@ -28,7 +28,7 @@ private let address = HostReport.address
         #expect(successor() == "c")
         #expect(successor { $0.c.fail() } == "b")
         #expect(successor { $0.c.install(service) } == "b")
-        #expect(successor { $0.b.downgrade(hasJob: true) } == "b")
+        #expect(successor { $0.b.hideUnits(hasJob: true) } == "b")
     }
 
     @Test("distrust counts after the units, and before the priority", arguments: [false, true])
@@ -55,7 +55,7 @@ private let address = HostReport.address
         #expect(successor(b: ["ping"], c: ["ping", "disk"]) { $0.c.recover() } == "c")
         #expect(successor(b: [], c: ["ping"]) == "c")
         #expect(successor(b: ["disk"], c: ["ping"]) == "b")
-        #expect(successor(b: [], c: ["ping"]) { $0.b.downgrade(hasJob: true) } == "b")
+        #expect(successor(b: [], c: ["ping"]) { $0.b.hideUnits(hasJob: true) } == "b")
         #expect(successor(b: [], c: ["ping"]) { $0.b.isReady = true } == "b")
     }
 
@@ -108,7 +108,7 @@ private let address = HostReport.address
         }
     }
 
-    @Test("an address is the job unless another host has a service, or might disagree")
+    @Test("an address is the job unless another host has a service")
     func lacksJob() {
         func lacking(_ change: (inout ThreeHosts) -> Void = { _ in }) -> [String] {
             ThreeHosts { $0.a.install(address) }.with(change).placement.membersWithoutJob.map(
@@ -117,13 +117,7 @@ private let address = HostReport.address
         }
         #expect(lacking() == ["a"])
         #expect(lacking { $0.a.isDrained = true } == [])
-        #expect(lacking { $0.c.downgrade(hasJob: true) } == [])
-        #expect(
-            lacking {
-                $0.c.downgrade(hasJob: true)
-                $0.c.isUp = false
-            } == ["a"]
-        )
+        #expect(lacking { $0.c.hideUnits(hasJob: true) } == ["a"])
         #expect(
             lacking {
                 $0.b.install(address)
@@ -150,7 +144,7 @@ private let address = HostReport.address
         #expect(differences() == ["\(address):ac"])
         #expect(differences { $0.c.isUp = false } == ["\(address):a"])
         #expect(differences { $0.c.isEligible = false } == ["\(address):a"])
-        #expect(differences { $0.c.downgrade(hasJob: true) } == ["\(address):a"])
+        #expect(differences { $0.c.hideUnits(hasJob: true) } == ["\(address):a"])
         #expect(differences { $0.c.install() } == ["\(service):c", "\(address):ac"])
         #expect(differences { $0.b.install(service, "electd-leader.target") } == [])
         #expect([hosts.a.id, hosts.b.id].map(hosts.placement.handicap) == [1, 0])

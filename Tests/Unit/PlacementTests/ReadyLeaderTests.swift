@@ -29,8 +29,8 @@ private let address = HostReport.address
     func unknownUnits() {
         var hosts = elected.with { $0.c.fail() }
         #expect(hosts.with { $0.b.install(address) }.move == "c no job")
-        #expect(hosts.with { $0.b.downgrade(hasJob: nil) }.move == "c no job")
-        #expect(hosts.with { $0.b.downgrade(hasJob: true) }.move == "b no job")
+        #expect(hosts.with { $0.b.hideUnits(hasJob: nil) }.move == "c no job")
+        #expect(hosts.with { $0.b.hideUnits(hasJob: true) }.move == "b no job")
         hosts.a.install(address)
         hosts.b.units = []
         #expect(hosts.move == "c no job")
@@ -56,7 +56,6 @@ private let address = HostReport.address
         }
         hosts.leader.job.state = JobState(.stopping)
         #expect(hosts.move == "b no job")
-        #expect(hosts.with { $0.c.downgrade(hasJob: true) }.move == nil)
     }
 
     @Test("after its units were removed, it hands over once nothing has run for 10 s")
@@ -164,18 +163,5 @@ private let address = HostReport.address
         hosts.a.install(service, address)
         #expect(hosts.move == nil && hosts.delay == .missingUnit)
         #expect(hosts.with { $0.a.isDrained = true }.move == "b priority")
-    }
-
-    @Test("a host of release 0.2.0 is avoided if it would pass the job on to a host without it")
-    func oldRelease() {
-        var hosts = hosts
-        hosts.c.priority = 2
-        hosts.c.install()
-        #expect(hosts.move == "b priority")
-        hosts.b.downgrade(hasJob: nil)
-        #expect(hosts.move == nil)
-        #expect(hosts.with { $0.c.isDrained = true }.move == "b priority")
-        #expect(hosts.with { $0.c.priority = 1 }.move == "b priority")
-        #expect(hosts.with { $0.c.install(service) }.move == "c priority")
     }
 }

@@ -81,14 +81,44 @@ import Wire
         let row = Row(sample.message.encoded)
         // These fields are optional.
         let optional: Set<UInt8> = [
-            1, 4, 30, 31, 32, 34, 35, 36, 39, 47, 48, 53, 54, 55, 56, 57, 58, 59, 60, 61, 64, 65,
-            66, 67, 71, 75, 80, 83, 84, 85, 86, 87, 92, 93, 94, 96, 97,
+            1, 4, 30, 31, 32, 34, 35, 36, 39, 47, 48, 51, 53, 54, 55, 56, 57, 58, 59, 60, 61, 64,
+            65,
+            66, 67, 71, 75, 83, 84, 85, 86, 87, 92, 93, 94, 96, 97,
         ]
         for (tag, _) in row.fields where !optional.contains(tag) {
             let isAccepted = sample.name == "promise-accepted" && tag == 18
             if isAccepted || (sample.name == "heartbeat-decree" && tag == 19) { continue }
             expect(row.removing(tag), is: .fields(.missing(tag: tag)))
         }
+    }
+
+    @Test(
+        "a message without all four abilities never reaches the replica",
+        arguments: MessageSample.all
+    )
+    func outdated(sample: MessageSample) throws {
+        let row = Row(sample.message.encoded)
+        for bytes in [row.removing(4)] + [7, 11, 13, 14].map({ row.replacing(4, [$0]) }) {
+            #expect(try Message.decode(bytes, digest: ToyDigest.self) == .outdatedSender)
+        }
+        let later = try Message.decode(row.replacing(4, [255]), digest: ToyDigest.self)
+        #expect(later == .message(sample.message))
+    }
+
+    @Test("the code of a job's reason decides, and a cause of a later release is shown as its text")
+    func reasonCode() throws {
+        func reason(_ fields: [(UInt8, String)]) throws -> JobReason? {
+            var job = Row([1, 0, 0, 0])
+            job.fields =
+                [(2, [UInt8](repeating: 0, count: 8))] + fields.map { ($0, Array($1.utf8)) }
+            let bytes = try sample("heartbeat-job").replacing(66, Array(job.bytes.dropFirst(4)))
+            guard case .heartbeat(let heartbeat) = try body(bytes) else { return nil }
+            return heartbeat.hints.job?.reason
+        }
+        #expect(try reason([(4, "masked"), (7, "frozen"), (8, "reworded")]) == JobReason(.frozen))
+        #expect(try reason([(7, "too-hot"), (8, "it is hot")]) == JobReason(.other("it is hot")))
+        // COMPAT(0.9.3): that release sends only the text.
+        #expect(try reason([(4, "masked")]) == JobReason(.masked))
     }
 
     @Test("the longest inventory fits into a message, and a longer one is refused")
@@ -165,7 +195,7 @@ import Wire
         #expect(try body(refused) == .joinAnswer(.refused(line)))
         let answered = try sample("answer-refused").replacing(42, forged)
         let answer = AskAnswer(id: RequestID(0x7E57), outcome: .refused(line))
-        #expect(try body(answered) == .answer(answer))
+        #expect(try body(answered) == Message.Body.answer(answer).withTicket)
         let names = try sample("canvass-genesis").replacing(53, Array("db1\n<3>".utf8))
         expect(names, is: .fields(.value(tag: 53)))
     }

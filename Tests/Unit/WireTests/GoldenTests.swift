@@ -25,7 +25,7 @@ import Wire
         #expect(arrival == .message(sample.message))
     }
 
-    @Test("the messages of every release are read")
+    @Test("the messages of every version of the protocol are read")
     func everyVersion() throws {
         #expect(try GoldenFile.versions() == GoldenFile.released("protocol"))
         for version in ProtocolVersion.supported {
@@ -34,8 +34,9 @@ import Wire
             for file in files {
                 let bytes = try #require(try file.bytes(), "\(file.path)")
                 #expect(bytes[0] == version, "\(file.path)")
-                if case .unknownKind = try Message.decode(bytes, digest: ToyDigest.self) {
-                    Issue.record("\(file.path) is of an unknown kind")
+                switch try Message.decode(bytes, digest: ToyDigest.self) {
+                case .unknownKind, .outdatedSender: Issue.record("\(file.path) is ignored")
+                default: break
                 }
                 kinds.insert(bytes[1])
             }
@@ -114,6 +115,8 @@ extension Layout {
     private static let job = Layout([
         1: Line("state", .text), 2: Line("since, ns", .number), 3: Line("unit", .text),
         4: Line("reason", .text), 5: Line("moves at, ns", .number), 6: Line("run", .row(item)),
+        7: Line("cause", .text), 8: Line("remark", .text), 9: Line("program", .text),
+        10: Line("aborted", .text), 11: Line("shared unit", .text), 12: Line("chains", .text),
     ])
 
     private static let kinds = [

@@ -27,12 +27,37 @@ struct MessageSample: CustomTestStringConvertible {
         self.name = name
         self.story = story
         let cluster = slot == 0 ? nil : Sample.genesis.cluster
-        message = Message(cluster: cluster, slot: slot, body: body)
+        message = Message(cluster: cluster, slot: slot, body: body.withTicket)
     }
 
     static let all: [MessageSample] =
         beforeStanding + phases + leases + asking + changing + joining + tables + inventories
-        + runs
+        + runs + named
+
+    private static var named: [MessageSample] {
+        var hello = Hello(run: 7, writeNumber: 12, heard: [], versions: 1...1)
+        hello.release = "0.10.0"
+        var reason = JobReason(.missingPrograms(["api", "worker"]))
+        reason.abortedHandover = "a.mount is busy"
+        reason.sharedUnit = JobReason.SharedUnit(name: "b.service", chains: "x > b, y > b")
+        let heartbeat = Heartbeat(
+            ballot: ballot,
+            slot: 1,
+            sentAt: sentAt,
+            lease: lease,
+            leaseLeft: .milliseconds(430),
+            table: [],
+            hints: HeartbeatHints(job: JobState(.failed, reason: reason))
+        )
+        return [
+            MessageSample("hello-release", "The sender names its release.", .hello(hello)),
+            MessageSample(
+                "heartbeat-job-reason",
+                "A reason with all its parts.",
+                .heartbeat(heartbeat)
+            ),
+        ]
+    }
 
     private static var inventories: [MessageSample] {
         let ack = InventoryUpdate(run: 7, topic: .timers, version: 3)
@@ -116,7 +141,6 @@ struct MessageSample: CustomTestStringConvertible {
         var offer = Canvass()
         offer.hints.canRunJob = true
         samples.append(MessageSample("canvass-offer", "db3 can run the job.", .canvass(offer)))
-        for index in samples.indices { samples[index].message.abilities = .tableChanges }
         return samples
     }
 
@@ -460,7 +484,7 @@ struct MessageSample: CustomTestStringConvertible {
         ),
         MessageSample(
             "heartbeat-job",
-            "The job has failed. The second member has no units, and the third is of an older release.",
+            "The job has failed. The second member has no units, and the third has not been heard.",
             .heartbeat(
                 Heartbeat(
                     ballot: ballot,
@@ -503,7 +527,7 @@ struct MessageSample: CustomTestStringConvertible {
         ),
     ]
 
-    private static let ticket = Ticket(
+    static let ticket = Ticket(
         ballot: Ballot(round: 2, owner: Sample.db1),
         sentAt: .zero + .milliseconds(1500)
     )
@@ -519,11 +543,6 @@ struct MessageSample: CustomTestStringConvertible {
             "ask-repeated",
             "A command is repeated for a leader that has restarted.",
             .ask(repeated)
-        ),
-        MessageSample(
-            "answer-ticket",
-            "An answer returns the ticket of the copy that it is for.",
-            .answer(AskAnswer(id: RequestID(0x7E57), outcome: .noLeader, ticket: ticket))
         ),
         MessageSample(
             "canvass-reply-resumed",
@@ -659,4 +678,19 @@ struct MessageSample: CustomTestStringConvertible {
         .downAfter: 4000, .admission: Admission.approve.number, .preemptAfter: 30_000,
         .protocolVersion: 1,
     ]
+}
+
+extension Message.Body {
+    /// The body with the ticket that every command and answer has on the wire.
+    var withTicket: Message.Body {
+        switch self {
+        case .ask(var ask):
+            ask.attempt = ask.attempt ?? Attempt(ticket: MessageSample.ticket, since: 1)
+            return .ask(ask)
+        case .answer(var answer):
+            answer.ticket = MessageSample.ticket
+            return .answer(answer)
+        default: return self
+        }
+    }
 }

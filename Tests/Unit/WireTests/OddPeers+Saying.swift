@@ -137,8 +137,12 @@ extension OddPeers {
             return .refuse(
                 Refusal(ballot: self.promised, promised: promised, freeIn: lease, reason: .promised)
             )
-        case 13: return .ask(Ask(id: request(), command: readable, force: chance.below(2) == 0))
-        case 14: return .answer(AskAnswer(id: request(), outcome: .done(slot: slot)))
+        case 13:
+            let ask = Ask(id: request(), command: readable, force: chance.below(2) == 0)
+            return Message.Body.ask(ask).withTicket
+        case 14:
+            return Message.Body.answer(AskAnswer(id: request(), outcome: .done(slot: slot)))
+                .withTicket
         default: return .join(Join(member: MemberEntry(id: node, role: .voter), versions: 1...1))
         }
     }

@@ -41,7 +41,7 @@ import Wire
         try Message.decode(bytes, bases: [PatchBase(base)], digest: ToyDigest.self)
     }
 
-    @Test("each message with a decree arrives unchanged, in a kind that older releases drop")
+    @Test("each message with a decree arrives unchanged, in a kind of its own")
     func kinds() throws {
         let base = Self.cluster(of: 5)
         let next = Self.decree(after: base) { $0.members[3].isUp = false }

@@ -35,8 +35,8 @@ public enum LeasePageLayout {
     public static let timeNamespaceOffset = 208
     /// The nanoseconds that the daemon's time namespace adds to `CLOCK_BOOTTIME`, 8 bytes, signed.
     public static let clockShiftOffset = 216
-    /// A copy of the namespace's inode, 8 bytes, which marks the clock shift as valid. Release
-    /// 0.1.0 writes neither the shift nor this copy.
+    /// A copy of the namespace's inode, 8 bytes, which marks the clock shift as valid. It is 0 if
+    /// the daemon does not know the shift.
     public static let shiftNamespaceOffset = 224
     /// When the daemon last ended for a planned restart, on `CLOCK_BOOTTIME`, 8 bytes.
     package static let restartedAtOffset = 232

@@ -5,7 +5,7 @@
 ///
 /// Time daemons slew `CLOCK_BOOTTIME`: systemd-timesyncd corrects an offset of 390 ms at 48,750
 /// ppm, chrony slews at up to 83,333 ppm. The bound covers both and the error of the oscillator.
-/// The leader alone applies it, so it also holds in clusters whose voters run an older release.
+/// The leader alone applies it.
 ///
 ///     voter, fast clock     |── grant ──────────────|    lease / (1 + rho) of true time
 ///     leader, slow clock   |── counted ─────────────|    counted / (1 - rho) of true time
@@ -15,7 +15,6 @@ public struct ClockBound: Hashable, Sendable {
 
     public static let slewed = ClockBound(ppm: 100_000)
 
-    /// Release 0.1.0 uses the cluster's `drift` setting in place of this bound.
     public init(ppm: Int64) { self.ppm = ppm }
 
     /// How long the leader counts a grant, from when it sent the request:

@@ -80,8 +80,7 @@ public struct MemberChange: Hashable, Sendable {
     public var addresses: [String]?
     public var labels: [Label]?
     /// The keys of the labels to replace or remove; if empty, all labels are replaced except the
-    /// claims to locks. `labels` still holds the complete list, because a leader of release 0.1.0
-    /// ignores this field.
+    /// claims to locks. Otherwise, only the entries of `labels` with these keys count.
     public var labelKeys: [String]
 
     /// The maximum count of `labelKeys`, which lets one command remove every label and add a full

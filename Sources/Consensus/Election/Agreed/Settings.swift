@@ -10,8 +10,7 @@ public struct Settings: Hashable, Sendable {
     public var configuredLeaseMilliseconds: UInt32?
     /// The longest time between two renewals: at most a third of the lease.
     public var heartbeatMilliseconds: UInt32
-    /// The error of clock rates that leaders of release 0.1.0 allow for. This release uses
-    /// `ClockBound`.
+    /// No rule uses this, because `ClockBound` is fixed. However, every stored decree has its tag.
     public var driftPPM: UInt32
 
     // Policies. The default holds if a decree has no value.
@@ -29,7 +28,7 @@ public struct Settings: Hashable, Sendable {
     /// How long a better candidate must answer before it takes over; 0 means never.
     public var preemptAfterMilliseconds: UInt32 = 0
     public var protocolVersion: UInt8 = 1
-    /// Whether the leader runs the job. A host of release 0.2.0 cannot lead while this is false.
+    /// Whether the leader runs the job.
     public var runsJobs = true
 
     public init(

@@ -26,7 +26,7 @@ public struct CanvassHints: Hashable, Sendable {
 }
 
 public struct HeartbeatHints: Hashable, Sendable {
-    /// The state of the leader's job, with times on the leader's clock; nil from an older release.
+    /// The state of the leader's job, with times on the leader's clock; nil until it is known.
     public var job: JobState?
 
     public init(job: JobState? = nil) { self.job = job }
@@ -42,10 +42,10 @@ public struct AckHints: Hashable, Sendable {
     public var isRecovering = false
     /// Whether the sender has recently missed three renewals of its lease as the leader.
     public var isSuspect = false
-    /// Whether the sender has leader units; nil from an older release.
-    public var hasJob: Bool?
+    /// Whether the sender has leader units.
+    public var hasJob: Bool
 
-    public init(isReady: Bool = true, hasJob: Bool? = nil) {
+    public init(isReady: Bool = true, hasJob: Bool = false) {
         self.isReady = isReady
         self.hasJob = hasJob
     }

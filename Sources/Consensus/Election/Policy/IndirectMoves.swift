@@ -24,7 +24,7 @@ extension Replica {
     /// Whether this host offers to take over a job that is down. The wait after an earlier failure is
     /// no obstacle, because it protects only a job that runs.
     var canRunJob: Bool {
-        let lacksUnits: Bool = job.report.local.hasJob == false && jobExists
+        let lacksUnits: Bool = !job.report.local.hasJob && jobExists
         return learner.decided != nil && !lacksUnits
             && (job.report.isReady || job.report.local.isRecovering)
     }

@@ -50,7 +50,7 @@ struct ProblemLog {
         // These are either routine, or have an event of their own.
         case .noLeader, .jobStarting, .jobStopping, .voterDown, .paused, .notReady,
             .jobNotInstalled, .noFailover, .runtimeUnwritable, .moveDelayed, .observerCutOff,
-            .countsAsDown, .nameConflict, nil:
+            .countsAsDown, .nameConflict, .oldRelease, nil:
             nil
         }
     }

@@ -16,7 +16,7 @@ extension Stage {
 
     func reportUnits(of host: Host) {
         updateJob(host) { job in
-            job.hasJob = host.hasJob
+            job.hasJob = host.hasJob == true
             job.units = host.units
         }
     }
@@ -43,7 +43,7 @@ extension Stage {
     /// The state of the job on this host; nil if the host is down, or reports nothing about a job.
     private func jobState(on host: Host) -> JobState.Kind? {
         guard let hasJob = host.hasJob, let replica = host.replica else { return nil }
-        let lacksService = host.job.hasJob == true && replica.placement.lacksServiceHere
+        let lacksService = host.job.hasJob && replica.placement.lacksServiceHere
         if host.isHeld || (hasJob && !lacksService) { return .running }
         // `absent` means that the cluster has a job which this host cannot run.
         return replica.jobExists ? .absent : JobState.Kind.none
