@@ -35,7 +35,8 @@ enum Check {
             !$0.name.hasPrefix("tag_") || member?.labels[String($0.name.dropFirst(4))] == $0.value
         }
         let serves = member.map { $0.role != .witness && $0.labels["noloadbalance"] != "true" }
-        let isReplica = role == .follower && serves == true && status?.failsCondition == false
+        let failsCheck = status?.unreadyCauses.contains(where: \.isFailingCheck)
+        let isReplica = role == .follower && serves == true && failsCheck == false
         let isPrimary = role == .leader && !isBlocked
         switch self {
         case .leader: return role == .leader
@@ -45,16 +46,6 @@ enum Check {
         case .replica: return isReplica && hasTags
         case .primaryOrReplica: return (isPrimary || isReplica) && hasTags
         case .noHost: return false
-        }
-    }
-}
-
-extension Status {
-    /// Whether a condition of `[Ready]` fails. The other reasons, such as the wait after a recovery,
-    /// only keep this host from leading.
-    fileprivate var failsCondition: Bool {
-        unreadyReasons.contains {
-            ["Unit=", "Link=", "Command=", "Program="].contains(where: $0.hasPrefix)
         }
     }
 }

@@ -27,6 +27,38 @@ extension FieldReader {
 private enum JobTag {
     static let state: UInt8 = 1, since: UInt8 = 2, unit: UInt8 = 3, reason: UInt8 = 4
     static let movesAt: UInt8 = 5, run: UInt8 = 6
+    static let cause: UInt8 = 7, remark: UInt8 = 8, program: UInt8 = 9, aborted: UInt8 = 10
+    static let sharedUnit: UInt8 = 11, chains: UInt8 = 12
+}
+
+extension JobReason {
+    fileprivate func encode(into row: inout FieldWriter) {
+        guard self != JobReason() else { return }
+        row.put(JobTag.cause, cause.code)
+        // A receiver that does not know the code shows this text.
+        let remark: String = JobReason(cause).text
+        if !remark.isEmpty { row.put(JobTag.remark, remark) }
+        for program in cause.programs { row.put(JobTag.program, program) }
+        if let abortedHandover { row.put(JobTag.aborted, abortedHandover) }
+        guard let sharedUnit else { return }
+        row.put(JobTag.sharedUnit, sharedUnit.name)
+        row.put(JobTag.chains, sharedUnit.chains)
+    }
+
+    /// Nil if the row gives no cause.
+    fileprivate init?(from row: inout FieldReader) throws(FieldError) {
+        guard let code = try row.optional(JobTag.cause)?.jobText() else { return nil }
+        let remark = try row.optional(JobTag.remark)?.jobText() ?? ""
+        let programs = try row.list(JobTag.program, atMost: Cause.programLimit, Field.jobText)
+        self.init(Cause(code: code, programs: programs, text: remark))
+        abortedHandover = try row.optional(JobTag.aborted)?.jobText()
+        guard let name = try row.optional(JobTag.sharedUnit)?.jobText() else { return }
+        sharedUnit = SharedUnit(name: name, chains: try row.required(JobTag.chains).jobText())
+    }
+}
+
+extension Field {
+    fileprivate func jobText() throws(FieldError) -> String { try line(atMost: JobState.textLimit) }
 }
 
 extension JobState {
@@ -37,12 +69,14 @@ extension JobState {
         row.put(JobTag.state, kind.rawValue)
         row.put(JobTag.since, since)
         if !unit.isEmpty { row.put(JobTag.unit, unit) }
+        // COMPAT(0.9.3): that release reads the reason only from this text.
         let text = reason.text
         if !text.isEmpty { row.put(JobTag.reason, text) }
         if let movesAt { row.put(JobTag.movesAt, movesAt) }
         for run in runs.prefix(Self.runLimit) {
             row.put(JobTag.run, Inventory.Item(run.name, time: run.id).encode)
         }
+        reason.encode(into: &row)
     }
 
     /// Decodes a job state. A state added by a newer release becomes `unknown` instead of an error,
@@ -50,16 +84,14 @@ extension JobState {
     init(from row: inout FieldReader) throws(FieldError) {
         let name = try row.optional(JobTag.state)?.text(atMost: Self.textLimit)
         let since = try row.required(JobTag.since).instant()
-        self.init(
-            name.flatMap(Kind.init) ?? .unknown,
-            unit: try row.optional(JobTag.unit)?.line(atMost: Self.textLimit) ?? "",
-            reason: JobReason(
-                text: try row.optional(JobTag.reason)?.line(atMost: Self.textLimit) ?? ""
-            ),
-            movesAt: try row.optional(JobTag.movesAt)?.instant()
-        )
-        self.since = since
+        let unit = try row.optional(JobTag.unit)?.jobText() ?? ""
+        // COMPAT(0.9.3): that release sends the reason only as this text.
+        let text = try row.optional(JobTag.reason)?.jobText() ?? ""
+        let movesAt = try row.optional(JobTag.movesAt)?.instant()
         let items = try row.rows(JobTag.run, atMost: Self.runLimit, Inventory.Item.init)
+        let reason = try JobReason(from: &row) ?? JobReason(text: text)
+        self.init(name.flatMap(Kind.init) ?? .unknown, unit: unit, reason: reason, movesAt: movesAt)
+        self.since = since
         runs = items.map { ScheduledRun(name: $0.name, id: $0.time) }
     }
 }

@@ -61,6 +61,10 @@ class Job:
     host: str | None = None
     unit: str | None = None
     reason: str | None = None
+    cause: str | None = None
+    programs: list[str] | None = None
+    cannot_move: bool | None = None
+    shared_unit: str | None = None
     next: str | None = None
 
 

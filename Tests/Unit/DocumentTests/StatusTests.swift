@@ -45,6 +45,9 @@ struct StatusTests {
         job.host = "db2"
         job.unit = "app.service"
         job.reason = "exit-code"
+        job.cause = .missingPrograms(["app"])
+        job.cannotMove = true
+        job.sharedUnit = "a.service"
         job.next = "it moves"
         job.movesAt = 1
         return job
@@ -66,6 +69,8 @@ struct StatusTests {
         status.runtimeError = "/run/electd: No space left on device"
         status.unready = ["db3"]
         status.unreadyReasons = ["a check"]
+        status.unreadyCauses = [UnreadyCause(.other("a check"))]
+        status.withOldRelease = ["db3"]
         status.readyAt = 1
         status.readyCommand = "systemctl restart electd.service"
         status.job = job

@@ -119,21 +119,19 @@ struct DoctorHereTests {
     @Test(
         "each reason for not being ready has its own advice",
         arguments: [
-            (
-                "it has just recovered, and must stay well for 5 s", "ready-recovering",
-                "wait, because"
-            ),
-            ("Command=true: no result from 'electctl check'", "not-ready", "run 'systemctl reload"),
-            ("Command=false: exit status 1", "not-ready", "run 'electctl check --once'"),
-            ("Program=app: no such program has reported", "not-ready", "start or repair"),
-            ("a.service kept failing (MoveAfter=)", "not-ready", "repair the unit"),
-            ("Unit=a.service: failed", "not-ready", "repair what has failed"),
-            ("a reason of a later release", "not-ready", "repair what has failed"),
+            ("recovering", "ready-recovering", "wait, because"),
+            ("no-result", "not-ready", "run 'systemctl reload"),
+            ("command", "not-ready", "run 'electctl check --once'"),
+            ("program", "not-ready", "start or repair"),
+            ("kept-failing", "not-ready", "repair the unit"),
+            ("unit", "not-ready", "repair what has failed"),
+            ("of-a-later-release", "not-ready", "repair what has failed"),
         ]
     )
-    func unready(reason: String, code: String, advice: String) throws {
+    func unready(cause: String, code: String, advice: String) throws {
         var status = FakeElectd.Samples.status()
-        status.unreadyReasons = [reason]
+        status.unreadyCauses = [UnreadyCause(.other("why"))]
+        status.unreadyCauses[0].code = cause
         let found = try #require(examine(readinessOf: status, nil, nil))
         #expect(codes(found) == [code])
         #expect(found.findings[0].remedy.hasPrefix(advice))

@@ -67,7 +67,7 @@ struct JobTests {
 
     @Test("each state has a line of its own, which no reader takes for a labelled one")
     func lines() {
-        let lines = JobState.Kind.allCases.map { line(JobState($0)) } + [line(nil)]
+        let lines = JobState.Kind.allCases.map { line(JobState($0)) }
         #expect(Set(lines).count == lines.count)
         #expect(lines.allSatisfy { $0.first?.isLowercase == true })
         #expect(line(JobState(.running)) == "the job runs on db2")

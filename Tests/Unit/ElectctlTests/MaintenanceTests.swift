@@ -60,12 +60,8 @@ struct MaintenanceTests {
         #expect(!isYes(survey { $0.status.members[2].role = .observer }.mayStop(name)))
     }
 
-    @Test(
-        "a host is back under a leader that is too old to report the job, but not under a silent one"
-    )
-    func olderLeader() {
-        let old = survey { $0.status.job = JobStatus(nil, in: $0.status) }
-        #expect(old.isBack() == .yes("db1 is up, and db2 leads"))
+    @Test("a host is not back while the state of the job is unknown")
+    func unknownJob() {
         #expect(!isYes(survey { $0.setJob(.unknown) }.isBack()))
     }
 

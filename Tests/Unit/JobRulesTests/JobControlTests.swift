@@ -104,7 +104,7 @@ import Testing
         host.jobs = JobControl(holdLimit: .zero)
         let effects = host.change { $0.state("electd:switch", "broken") }
         var job = LocalJob()
-        job.unreadyReason = .other("broken")
+        job.unreadyReason = .keptFailing(report: "broken")
         job.hasJob = true
         job.failures.preventsJob = true
         #expect(effects.prefix(2) == [.write(nil, nil), .ask(.update(job))])

@@ -51,7 +51,7 @@ import Testing
     func mainReason() {
         configureChecks()
         host.change { $0.state("electd:switch", "broken") }
-        #expect(host.jobs.local.unreadyReason == .other("broken"))
+        #expect(host.jobs.local.unreadyReason == .keptFailing(report: "broken"))
     }
 
     @Test(

@@ -4,11 +4,10 @@ import ElectTypes
 import Testing
 
 @Suite("reasons that travel as text") struct ReasonTextTests {
-    /// The texts are released, so they never change.
+    /// COMPAT(0.9.3): that release parses these texts, so they must not change yet.
     private static let causes: [(JobReason.Cause, String)] = [
         (.cannotEnd, "it cannot be ended"), (.notListening, "not-listening"), (.frozen, "frozen"),
         (.masked, "masked"), (.skipped, "skipped"), (.oneOffRun, "a one-off run"),
-        (.olderLeader, "the leader has an older release"),
         (.missingPrograms(["a", "b"]), "missing program: a b"),
         (.failingPrograms(["a"]), "failing program: a"),
         (.missingVirtualIP, "missing virtual IP"), (.missingService, "missing service"),

@@ -43,9 +43,7 @@ public struct JobState: Hashable, Sendable {
         self.kind = kind
         self.movesAt = movesAt
         self.unit = unit.shortened(toBytes: Self.textLimit)
-        let text = reason.text
-        let fits = text.utf8.count <= Self.textLimit
-        self.reason = fits ? reason : JobReason(text: text.shortened(toBytes: Self.textLimit))
+        self.reason = reason.shortened
     }
 
     package init(

@@ -128,7 +128,7 @@ package struct UnitFailures {
             )
             guard attempt != blamedAttempt else { return }
             blamedAttempt = attempt
-            let reason = UnreadyReason.keptFailing(unit: unit.text).text
+            let reason = "\(unit) kept failing (MoveAfter=)"
             let length = lengthOfVerdict(failingSince: since, at: now)
             verdict = (reason, length, now + length, gate?.epoch)
         } else if let (unit, _, until) = series {
