@@ -135,8 +135,7 @@ groups:
             They differ by {{ $value | humanizePercentage }}. Above 10 % two hosts could lead at once. Run
             'electctl doctor', and check the time daemons and the clock source of virtual machines.
 
-      # Without units, the cluster has a job if a permanent one ran during the last week. Up to release 0.4.0, any
-      # run counts as permanent. Release 0.2.0 has no state, only missing units.
+      # Without units, the cluster has a job if a permanent one ran during the last week.
       - record: leader:electd_job_down
         expr: |
           leader:electd_up and on (job, instance) electd_job_running == 0 and on (job, instance) (
@@ -144,8 +143,7 @@ groups:
               instance:electd_up and on (job, instance) (
                 electd_job_state{state=~"starting|stopping|failed|stopped"} == 1
                   or electd_job_state{state="unknown"} == 1 and on (job, instance) electd_is_leader == 1
-                  or electd_units{state="missing"} > 0
-                  or (max_over_time(electd_job_permanent[1w]) or max_over_time(electd_job_running[1w])) == 1
+                  or max_over_time(electd_job_permanent[1w]) == 1
               )
             )
           ) unless on (job, instance) electd_job_state{state="off"} == 1

@@ -28,8 +28,7 @@ def failed_host_is_avoided():
         preferred.send(signal.SIGCONT)
         eventually("the move is due", lambda: "delayed_move" in status(first))
         diagnosis = status(first)["diagnosis"]
-        assert "move-delayed" not in str(diagnosis["problems"])
-        (delay,) = diagnosis["more_problems"]
+        (delay,) = diagnosis["problems"]
         assert delay["code"] == "move-delayed" and "for a limited time" in delay["remedy"]
         eventually("the headline", lambda: does(first, "status").startswith("the cluster is healthy\n"))
         page = does(first, "status")

@@ -124,7 +124,7 @@ def test_rolling_restart_follows_priorities(order, reboots):
 
 @pytest.mark.slow
 def test_planned_stop_is_no_shutdown():
-    """the decree keeps the text that earlier releases know, but people are not told of a shutdown"""
+    """the decree keeps its stored text, but people are not told of a shutdown"""
     with Ranked() as cluster:
         cluster.begin()
         first, second, _ = cluster.hosts

@@ -178,7 +178,7 @@ def epoch_keeps_its_start():
         host.ended()
         host.start()
         does(host, "wait-leader")
-        assert f"\nEpoch    {host.page().epoch} since {start} (" in does(host, "status")
+        assert host.status()["epoch_since"] == start
         hand_over(leader, host)
         assert host.status()["epoch_since"] > start
 

@@ -97,7 +97,7 @@ public func prepareToBootstrap(
         let founders = try? directory.contents(StateFile.founders.name, limit: 1 << 20)
         if record.node.name == name, founders == list.lines { return .alreadyPrepared(record.node) }
         let found = try compare(record, path, name, list)
-        // Add the list if it is missing, as after release 0.1.0. Ignore errors, so that a full disk
+        // Add the list if it is missing from an old state directory. Ignore errors, so that a full disk
         // does not prevent the start that follows.
         if founders == nil { try? list.write(in: directory) }
         return found

@@ -92,7 +92,6 @@ class Diagnosis:
     severity: str
     text: str
     problems: list[Problem]
-    more_problems: list[Problem] | None = None
 
 
 @dataclasses.dataclass

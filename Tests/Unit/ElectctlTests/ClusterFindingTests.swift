@@ -47,18 +47,10 @@ struct ClusterFindingTests {
         #expect(Diagnosis(of: status, at: .zero).text == "\(problems[0].message); \(lock)")
     }
 
-    @Test("an older daemon's advice to recover is not repeated")
-    mutating func olderDaemon() {
-        status.answer.role = .unsure
-        status.text =
-            "no quorum; next: start them; if they stay down, see 'electctl recover --help'"
-        #expect(problems.map(\.message) == ["no quorum; next: start them"])
-    }
-
     @Test("a later release's problem is passed on and shown, until the status expires")
     mutating func unknownCodeSurvives() throws {
         let json: String =
-            #"{"severity":"warning","text":"it is hot","problems":[],"more_problems":["#
+            #"{"severity":"warning","text":"it is hot","problems":["#
             + #"{"code":"heat","fault":true,"message":"it is hot","remedy":"cool it"}]}"#
         status.diagnosis = try JSONDecoder().decode(Diagnosis.self, from: Data(json.utf8))
         #expect(String(decoding: status.json, as: UTF8.self).contains(json))

@@ -119,7 +119,7 @@ struct CommandTests {
     func status() throws {
         let output = try run("status", StatusReply(status: Samples.status()).reply())
         #expect(
-            output.contains("\nCluster  prod-db\nHost     db1, follower\nLeader   db2, epoch 418, ")
+            output.contains("\nCluster  prod-db\nLeader   db2, epoch 418\n")
         )
         #expect(output.hasSuffix("10.0.0.3:7377 [fd00::3]:7377\nexit 0\n"))
         #expect(!output.contains("\u{1B}"))

@@ -21,7 +21,7 @@ struct DoctorHereTests {
     }
 
     private func host(_ name: String, answered: Bool = true) -> MeasuredHost {
-        MeasuredHost(name: name, answered: answered, release: "0.1.0")
+        MeasuredHost(name: name, answered: answered, release: "1.1.0")
     }
 
     @Test("a missing permission is a refusal with advice; other errors are failures")
@@ -141,11 +141,27 @@ struct DoctorHereTests {
     func versions() {
         var hosts = [host("db1"), host("db2"), host("db3", answered: false)]
         hosts[2].release = nil
-        #expect(examine(versions: hosts, daemon: "0.1.0", program: "0.1.0").findings.isEmpty)
-        hosts[1].release = "0.0.9"
-        let found = examine(versions: hosts, daemon: "0.1.0", program: "0.2.0")
+        #expect(examine(versions: hosts, daemon: "1.1.0", program: "1.1.0").findings.isEmpty)
+        hosts[1].release = "1.0.9"
+        let found = examine(versions: hosts, daemon: "1.1.0", program: "1.2.0")
         #expect(codes(found) == ["version-daemon", "version-members"])
-        #expect(found.findings[1].message.hasSuffix("db1 0.1.0, db2 0.0.9"))
+        #expect(found.findings[1].message.hasSuffix("db1 1.1.0, db2 1.0.9"))
+    }
+
+    @Test(
+        "a host with a release before the previous one is a fault",
+        arguments: [
+            ("0.4.0", true), ("0.9.2", true), (Release.previous, false), (Release.version, false),
+        ]
+    )
+    func unsupported(release: String, isFault: Bool) {
+        var hosts = [host("db1"), host("db2")]
+        hosts[1].release = release
+        let faults = examine(versions: hosts, daemon: "1.1.0", program: "1.1.0").findings.filter(
+            \.isFault
+        )
+        #expect(faults.map(\.code) == (isFault ? ["version-unsupported"] : []))
+        #expect(faults.allSatisfy { $0.message.hasPrefix("db2 runs release \(release)") })
     }
 
     private func process(

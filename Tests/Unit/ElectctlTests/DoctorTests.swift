@@ -171,7 +171,7 @@ struct DoctorTests {
 
     private func host(_ name: String, answered: Bool = true, to others: String...) -> MeasuredHost {
         let ways = others.map { Way(to: $0, roundTrip: Self.trips) }
-        return MeasuredHost(name: name, answered: answered, release: "0.1.0", ways: ways)
+        return MeasuredHost(name: name, answered: answered, release: Release.version, ways: ways)
     }
 
     private func ways(_ hosts: MeasuredHost...) -> PathSnapshot {

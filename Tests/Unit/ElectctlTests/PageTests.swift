@@ -37,10 +37,8 @@ struct StatusPageTests {
                 db3 is down or cut off, so no other host may fail
                 Repair   start db3 or repair its network; if it is lost, run 'electctl join' on a new host
                 Cluster  prod-db
-                Host     db1, follower
-                Leader   db2, epoch 418, the lease has 412ms left
-                Quorum   2 of 3 voters reachable, 2 needed; no host may fail
-                Since    2026-11-21T01:20:01Z (3min): db2 leads under epoch 418: the lease of db3 expired
+                Leader   db2, epoch 418
+                Quorum   2 of 3 voters reachable, 2 needed
 
                   MEMBER  ROLE     STATE                     PRIORITY  ADDRESSES
                   db1     voter    up, this host                  100  10.0.0.1:7377
@@ -50,7 +48,7 @@ struct StatusPageTests {
         )
     }
 
-    @Test("a terminal gets each fact once, with the time for which the leader has led")
+    @Test("the page says for how long the leader has led, and what has last changed")
     func forPeople() {
         var (status, now) = status()
         var entry = Samples.history[1]
@@ -114,10 +112,8 @@ struct StatusPageTests {
                 Note     other hosts may still have a leader
                 Next     run 'electctl status' there
                 Cluster  prod-db
-                Host     db1, unsure
-                Leader   unsure, epoch 418 at least
+                Leader   unknown for 3min
                 Quorum   none: 1 of 3 voters reachable, 2 needed
-                Since    2026-11-21T01:20:01Z (3min): this host knows no leader
 
                   MEMBER  ROLE     STATE                     PRIORITY  ADDRESSES
                   db1     voter    up, this host                  100  10.0.0.1:7377
@@ -184,16 +180,15 @@ struct StatusPageTests {
         entry.reason = reason.isEmpty ? nil : reason
         func line() -> String {
             status.page(at: now, TerminalColours(isOn: false), newest: entry)
-                .first { $0.hasPrefix("Since") } ?? ""
+                .first { $0.hasPrefix("Changed") } ?? ""
         }
-        entry.time = "2026-11-20T09:00:00Z"
-        #expect(line().hasSuffix("\(sentence) (at 2026-11-20T09:00:00Z)"))
         entry.time = status.since
-        #expect(line() == "Since    2026-11-21T01:20:01Z (3min): \(sentence)")
+        #expect(line() == (cause == "down" ? "" : "Changed  3min ago: \(sentence)"))
+        #expect(entry.message == sentence)
         status.applicants = ["db4"]
         #expect(page(status, at: now).contains("db4 asks to join\nRepair   run 'electctl add db4'"))
         entry.decree += 1
-        #expect(line().hasSuffix(status.text), "the history is ahead of the status")
+        #expect(line().isEmpty, "the history is ahead of the status")
     }
 
     @Test("the previous outage is left out while there is no leader")
@@ -218,11 +213,11 @@ struct StatusPageTests {
         status.members[0].drained = true
         let lines = status.page(at: now, TerminalColours(isOn: false))
         #expect(
-            lines[9]
+            lines[7]
                 == "Paused   for another 1min 1s: no other member becomes leader automatically; see 'electctl resume --help'"
         )
-        #expect(lines[10] == "")
-        #expect(lines[12].hasPrefix("  db1     voter    up, drained, this host "))
+        #expect(lines[8] == "")
+        #expect(lines[10].hasPrefix("  db1     voter    up, drained, this host "))
         let later = status.page(at: now + 61 * second, TerminalColours(isOn: false))
         #expect(!later.contains { $0.hasPrefix("Paused") })
     }
@@ -233,11 +228,8 @@ struct StatusPageTests {
         status.answer = Samples.answer(.leader, leader: "db1")
         now = status.answer.validUntil
         let lines = status.page(at: now, TerminalColours(isOn: false))
-        #expect(lines[4] == "Host     db1, unsure")
-        #expect(
-            lines[5]
-                == "Leader   unsure, epoch 418 at least: the lease has expired, and electd has reported nothing since"
-        )
+        #expect(lines[0] == "the lease that this host knows has just expired")
+        #expect(lines[4].hasPrefix("Leader   unknown for "))
         #expect(!lines.contains { $0.hasPrefix("*") })
     }
 
@@ -266,10 +258,8 @@ struct StatusPageTests {
                 Note     other hosts may still have a leader
                 Next     run 'electctl status' there
                 Cluster  prod-db
-                Host     db1, unsure
-                Leader   unsure, and no cluster yet
+                Leader   unknown for 3min
                 Quorum   none: no voter is known yet
-                Since    2026-11-21T01:20:01Z (3min): this host knows no leader
 
                 This host is not a member of a cluster yet.
                 """
@@ -279,15 +269,16 @@ struct StatusPageTests {
     @Test("on a narrow terminal a long line continues below its text")
     func narrow() throws {
         var (status, now) = status()
-        status.text = "db3 silent for 41 s; next: start it, or mend the network to it"
+        status.unreadyReasons = [
+            "Command=ping: db3 was silent for 41 s, so start it, or mend the network to it"
+        ]
         let lines = status.page(at: now, TerminalColours(isOn: false))
         let folds = lines.flatMap { folded($0, width: 50) }
         #expect(folds.allSatisfy { $0.count <= 50 })
         #expect(
-            folds[8...10] == [
-                "Since    2026-11-21T01:20:01Z (3min): db3 silent",
-                "         for 41 s; next: start it, or mend the",
-                "         network to it",
+            folds[6...7] == [
+                "Ready    no: Command=ping: db3 was silent for 41",
+                "         s, so start it, or mend the network to it",
             ]
         )
         #expect(folds[3...5] == lines[2...4], "what fits is left as it is")
@@ -444,20 +435,9 @@ struct LookingTests {
         #expect(try run("timing --json", Samples.timing) == "\(json)\nexit 0\n")
     }
 
-    @Test("metrics are printed unchanged, and an older electd is an error with advice")
+    @Test("metrics are printed unchanged")
     func metrics() throws {
         let text = "# TYPE electd_epoch gauge\nelectd_epoch 8\n"
         #expect(try run("metrics", MetricsReply(text: text)) == text + "exit 0\n")
-        let directory = try TemporaryDirectory()
-        let daemon = try FakeDaemon(in: directory.path) { _, _ in
-            [.send(ControlError.methodNotFound("io.electd.GetMetrics").reply())]
-        }
-        #expect(
-            try electctl("metrics --socket \(daemon.socket)") == """
-                electctl: cannot read metrics, because electd is older than electctl: restart electd
-                exit 1
-
-                """
-        )
     }
 }

@@ -19,7 +19,7 @@ public struct ClusterSettings: Hashable, Sendable {
         get { values[.heartbeat] }
         set { values[.heartbeat] = newValue }
     }
-    /// The largest error of a clock's rate, in parts per million. Only release 0.1.0 uses it.
+    /// The largest error of a clock's rate, in parts per million. It has no effect.
     public var drift: UInt32? {
         get { values[.drift] }
         set { values[.drift] = newValue }

@@ -4,7 +4,7 @@
 public struct MeasureReply: Hashable, Sendable, Decodable, JSONWritable {
     /// The members in the decree's order.
     public var hosts: [MeasuredHost]
-    /// The daemon's files and addresses; nil from an older release.
+    /// The daemon's files and addresses.
     public var setup: Setup?
 
     public init(hosts: [MeasuredHost], setup: Setup? = nil) {

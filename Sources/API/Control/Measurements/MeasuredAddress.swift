@@ -8,7 +8,7 @@ public struct MeasuredAddress: Hashable, Sendable, Decodable, JSONWritable {
     public var answersFullSize: Bool
     /// Whether a datagram has come from this address since the daemon started.
     public var hasAnswered: Bool
-    /// How many short probes were sent; nil up to release 0.7.0.
+    /// How many short probes were sent.
     package var probes: Int?
     /// The share of those probes that packet loss has left without a reply.
     package var lossPercent: Int?

@@ -14,12 +14,11 @@ public struct MeasuredHost: Hashable, Sendable, Decodable, JSONWritable {
     public var clockErrorPPM: Int?
     /// The members that replied to it.
     public var ways: [Way]
-    /// The probe results for each address of the member. Nil for the host that serves the call, and
-    /// if the daemon is of an older release.
+    /// The probe results for each address of the member. Nil for the host that serves the call.
     public var addresses: [MeasuredAddress]?
     /// The slot of a decree that this member lacks, although another has had it for a second.
     public var missingDecree: UInt64?
-    /// Whether a test write to its disk has just succeeded; nil for an observer or an older release.
+    /// Whether a test write to its disk has just succeeded; nil for an observer or a silent host.
     package var canWrite: Bool?
 
     public init(

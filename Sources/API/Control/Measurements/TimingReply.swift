@@ -6,11 +6,11 @@ public struct TimingReply: Hashable, Sendable, Decodable, JSONWritable {
     public var lease: UInt64
     /// The time between two heartbeats, in milliseconds.
     public var heartbeat: UInt64
-    /// The largest error of a clock's rate, in parts per million. Only release 0.1.0 uses it.
+    /// The largest error of a clock's rate, in parts per million. It has no effect.
     public var drift: UInt64
     public var measured: [Measured]
     public var bounds: [Bound]
-    /// The margins for the job; nil if the daemon is of an older release.
+    /// The margins for the job.
     public var job: JobTiming?
 
     public init(

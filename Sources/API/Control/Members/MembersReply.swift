@@ -10,7 +10,7 @@ public struct MembersReply: Hashable, Sendable, Decodable, JSONWritable {
     public var announced: [AnnouncedHost]
     /// The rest of the current pause, in milliseconds; nil if there is none.
     public var pauseLeft: UInt64?
-    /// Until when `members` is current, on `CLOCK_BOOTTIME` in nanoseconds; nil before release 0.3.0.
+    /// Until when `members` is current, on `CLOCK_BOOTTIME` in nanoseconds.
     public var membersUntil: UInt64?
     /// The members that are up, but cannot do the leader's work.
     public var unready: [String] = []

@@ -6,7 +6,7 @@ import Election
 
 extension TimingReply {
     /// Examines how late the lease renewals were. Returns nil if this host has not led in the last
-    /// day, or its electd is too old to report that.
+    /// day.
     func examineRenewals(stopGuard: TimeSpan?) -> Examination? {
         guard let job, let delay = job.delay else { return nil }
         let late = roundedText(nanoseconds: delay)

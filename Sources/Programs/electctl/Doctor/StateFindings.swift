@@ -87,13 +87,10 @@ struct StateSnapshot {
                 remedy: "run 'electctl doctor' as root, or as a member of the group of the socket"
             )
         default:
-            // The daemon has replied with an error, usually because it is too old to know the method.
             .fault(
                 "daemon-unable",
                 daemon.description,
-                remedy:
-                    "if electd is of an older release, run 'systemctl restart electd'; otherwise run "
-                    + "'journalctl -u electd'"
+                remedy: "run 'journalctl -u electd'"
             )
         }
     }

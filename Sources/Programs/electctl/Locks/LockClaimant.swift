@@ -17,7 +17,7 @@ import Linux
 //
 // This is safe because the decrees form one sequence, and each has all labels. Of two holders, the
 // one that read the later decree would have seen the other's claim. No clock or lease is involved.
-// Step 4 is needed because the leaders of 0.6.0 accept every claim.
+// With step 4, the lock does not depend on the leader's refusal of a second claim.
 //
 // The claim for a command also has a `LockRecord`, with which the daemon can do step 5.
 
@@ -163,7 +163,7 @@ struct LockClaimant {
         while true {
             signals.sleep(for: TimeSpan(nanoseconds: .random(in: 0...backoff.nanoseconds)))
             if signals.interruption != nil { throw Failure(.failure) }
-            if let progress = try attempt(after: daemon.status().showingLocks()) {
+            if let progress = try attempt(after: daemon.status()) {
                 isCurrent = true
                 return progress
             }
@@ -206,13 +206,13 @@ struct LockClaimant {
         }
         record = newRecord
         canDaemonRelease = false
-        let after = try daemon.status().showingLocks()
+        let after = try daemon.status()
         guard rivals(in: after).isEmpty, let own = after.locks.first(where: { $0.key == label.key })
         else {
             backoff = Self.backoffs.delay(after: backoff)
             return try withdraw(on: host)
         }
-        // An older daemon ignores the record.
+        // The daemon says whether the holder is gone only if it has found the record.
         canDaemonRelease = own.isHolderGone != nil
         // After Ctrl-C, the caller must not go on with its work.
         if signals.interruption != nil { return try withdraw(on: host) }

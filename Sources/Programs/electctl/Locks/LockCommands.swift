@@ -88,8 +88,8 @@ struct UnlockCommand: ParsableCommand {
     func run() throws {
         var daemon: LocalDaemon = timeoutOption.daemon(at: socket.path)
         // Get the newest decree first, because a host that has just booted may not know its claim.
-        try remove([], on: daemon.status().showingLocks().selfName, at: daemon)
-        let status = try daemon.status().showingLocks()
+        try remove([], on: daemon.status().selfName, at: daemon)
+        let status = try daemon.status()
         let claims = status.claims(to: name)
         let freed = claims.filter { force || status.isHeldByThisHost($0) }
         let holders = claims.map(status.holder).joined(separator: "; ")

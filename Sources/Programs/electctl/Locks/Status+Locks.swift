@@ -23,18 +23,6 @@ extension LocalDaemon {
 }
 
 extension Status {
-    /// This status, unless the daemon is too old to tell claims from labels. Such a daemon would make
-    /// every lock look free.
-    func showingLocks() throws(ClientError) -> Status {
-        let hasClaimAsLabel = members.contains { member in
-            member.labels.pairs.contains {
-                LockClaim(key: $0.key, value: $0.value, on: member.name) != nil
-            }
-        }
-        if hasClaimAsLabel { throw .answered(.methodNotImplemented("locks")) }
-        return self
-    }
-
     func claims(to name: String) -> [LockClaim] { locks.filter { $0.name == name } }
 
     /// Whether the claim is that of this host itself, and not of one of its commands.

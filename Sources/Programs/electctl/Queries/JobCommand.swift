@@ -31,9 +31,7 @@ struct JobCommand: ParsableCommand {
         var job: JobStatus?
         func judge(_ status: Status) throws(ClientError) -> Verdict {
             job = status.job
-            guard let job else {
-                throw .answered(.unsure("this electd is too old to know the job; restart it"))
-            }
+            guard let job else { throw .answered(.unsure(status.text)) }
             let kind = job.kind
             // The diagnosis does not mention a job that does not exist.
             let line = kind == .none ? job.text : Diagnosis(of: status, at: .now()).line

@@ -63,9 +63,8 @@ func watchMembers(of daemon: LocalDaemon) throws {
 }
 
 extension Status {
-    /// When the member list expires. Older releases do not report that, so the lease stands in for
-    /// it.
+    /// When the member list expires.
     fileprivate var listEnd: Instant {
-        Instant(nanoseconds: Int64(clamping: membersUntil ?? answer.validUntil))
+        Instant(nanoseconds: Int64(clamping: membersUntil ?? 0))
     }
 }

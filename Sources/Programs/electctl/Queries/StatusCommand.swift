@@ -59,7 +59,7 @@ extension LocalDaemon {
 }
 
 extension Status {
-    /// - Parameter width: that of the terminal; nil if a script may read the page.
+    /// - Parameter width: that of the terminal; nil if the page goes into a pipe or a file.
     func page(
         at now: UInt64,
         _ paint: TerminalColours,
@@ -72,14 +72,10 @@ extension Status {
         change?.reason = newest?.reason.map(adaptAdvice)
         // The last outage is left out during a problem, or a reader would take it for the present one.
         let outage = diagnosis.mainProblem == nil ? lastOutage : nil
-        // The headline has no label, because scripts treat a line starting with `Job` as a fault.
         let head: [String] =
             [paint.headline(of: diagnosis)] + advice(diagnosis) + ["Cluster  \(cluster.printable)"]
         // These lines may quote a label, which must not be rewritten like advice.
-        let facts =
-            width == nil
-            ? factsForScripts(change, outage, at: now, paint)
-            : factsForPeople(change, outage, at: now, paint)
+        let facts = facts(change, outage, at: now, paint)
         let details: [[String]] = [
             pause(at: now, paint), lockLines, keyChange(paint),
             readiness(paint), wait(at: now), units.page(paint), [""],
@@ -96,7 +92,7 @@ extension Status {
     }
 
     /// The lines that say what neither the headline nor the table says.
-    private func factsForPeople(
+    private func facts(
         _ change: HistoryEntry?,
         _ outage: Outage?,
         at now: UInt64,
@@ -126,62 +122,12 @@ extension Status {
         return lines
     }
 
-    /// The same facts in the form that earlier releases have printed, which scripts may parse.
-    private func factsForScripts(
-        _ change: HistoryEntry?,
-        _ outage: Outage?,
-        at now: UInt64,
-        _ paint: TerminalColours
-    ) -> [String] {
-        // Add the time of the change if it precedes `since`, which is also reset by a restart or a
-        // loss of the quorum.
-        let event = change.map { $0.message + ($0.time < since ? " (at \($0.time))" : "") }
-        let reason = answer.role == .unsure ? "this host knows no leader" : event ?? text
-        let tolerance: String = "; \(counted(spare, "host")) may fail"
-        var lines = [
-            "Host     \(selfName.printable), \(standing(at: now, paint))",
-            "Leader   \(leadership(at: now, paint))",
-            "Quorum   \(majority(at: now, paint, adding: tolerance))",
-            "Since    \(since) (\(brief(now, minus: sinceBoottime))): \(reason)".printable,
-        ]
-        if answer.role(at: now) != .unsure, let epochSince {
-            let age = age(of: epochSince, at: now)
-            let doubt = missedElection ? " or earlier" : ""
-            lines.append("Epoch    \(answer.epoch) since \(epochSince.printable) (\(age))\(doubt)")
-        }
-        if let outage {
-            let age = brief(now, minus: outage.endedBoottime)
-            lines.append("Outage   \(outage.ended) (\(age)): \(outage.text)".printable)
-        }
-        return lines
-    }
-
     /// The age of a timestamp in whole seconds. `since` is known on both clocks, and connects them.
     private func age(of time: String, at now: UInt64) -> String {
         guard let known = unixSeconds(timestamp: since), let then = unixSeconds(timestamp: time)
         else { return "some time" }
         let seconds = known - then + Int((Instant(now) - Instant(sinceBoottime)).wholeSeconds)
         return TimeSpan.seconds(max(1, seconds)).roundedText
-    }
-
-    private func standing(at now: UInt64, _ paint: TerminalColours) -> String {
-        switch answer.role(at: now) {
-        case .leader: paint.good("leader")
-        case .follower: "follower"
-        case .unsure: paint.bad("unsure")
-        }
-    }
-
-    private func leadership(at now: UInt64, _ paint: TerminalColours) -> String {
-        if answer.role(at: now) != .unsure, let leader = answer.leader {
-            let left = brief(answer.validUntil, minus: now)
-            return
-                "\(paint.good(leader.printable)), epoch \(answer.epoch), the lease has \(left) left"
-        }
-        if answer.epoch == 0 { return "\(paint.bad("unsure")), and no cluster yet" }
-        let unsure = "\(paint.bad("unsure")), epoch \(answer.epoch) at least"
-        if answer.role == .unsure { return unsure }
-        return "\(unsure): the lease has expired, and electd has reported nothing since"
     }
 
     /// The line about a pause of failover. The reader may not know of the pause, although it can be

@@ -211,7 +211,7 @@ extension Record {
         }
         return """
             A host that returns and reaches \(node) stops voting. But if a majority of the old voters has \
-            a leader now, or returns and cannot reach \(node), or has a release before 0.3.0, \(twice). \
+            a leader now, or returns and cannot reach \(node), \(twice). \
             A host that was only cut off also stops voting when it first reaches \(node), unless it has a leader.
             """
     }

@@ -12,7 +12,6 @@ import StateStore
 ///
 /// If a space ends the addresses, the id (16) and generation (4) of the cluster follow, and a
 /// checksum of everything.
-/// Release 0.2.0 ignores the space, and all that follows the first checksum.
 ///
 /// Only letters and digits count, so a token survives line breaks, quotes and other encodings. The
 /// prefix and the length find it in any text that was copied with it.
@@ -21,7 +20,7 @@ struct Token: Equatable {
     var addresses: [Endpoint]
     /// The cluster keys, newest first. After `key rotate` they include the previous key.
     var keys: [ClusterKey]
-    /// The cluster's ID; nil before the cluster is created, and in tokens of release 0.2.0.
+    /// The cluster's ID; nil before the cluster is created, and in a stored token that lacks it.
     var clusterID: ClusterID?
     /// Shows whether the token is from before a recovery.
     var generation: UInt32 = 0

@@ -101,6 +101,6 @@ def diagnosis_symptoms() -> Iterator[str]:
             yield f"{machine.name} has no valid status"
             continue
         diagnosis = status["diagnosis"]
-        for problem in diagnosis["problems"] + diagnosis.get("more_problems", []):
+        for problem in diagnosis["problems"]:
             if problem["code"] not in REMINDERS:
                 yield f"{machine.name} says: {problem['message']}"
