@@ -3,11 +3,12 @@
 
 import re
 import shutil
+import subprocess
 
 import pytest
 
 from harness.paths import ROOT
-from harness.systemd.fleet import DIST, fleet, package, status
+from harness.systemd.fleet import DIST, fleet, status
 from harness.systemd.setting_up import become, follow_readme, fresh_hosts, job_began_once, readme_hosts, serves
 from harness.systemd.units import invocations, own_processes, write_own_unit
 from harness.waiting import eventually
@@ -21,6 +22,11 @@ OLD_SYSTEMCTL = """#!/bin/sh
 [ "$1" = try-restart ] || exit 0
 shift
 ! /bin/systemctl show -P LoadState "$@" | grep -x masked
+"""
+# Stands in for the daemon of a release that is too old.
+OLD_DAEMON = """#include <stdio.h>
+#include <unistd.h>
+int main(int count, char **words) { return count > 1 ? puts("0.9.2") < 0 : pause(); }
 """
 HELPER_LINK = "/etc/systemd/system/multi-user.target.wants/electd-switch.service"
 NEEDRESTART = "/etc/needrestart/conf.d/electd.conf"
@@ -150,7 +156,7 @@ def helpers_start_only_with_the_daemon(kind):
     install_from(machine, kind)
     does(machine, "electctl create prod-db")
     eventually("the helpers start with the daemon", lambda: len(invocations(machine)) == 3)
-    # A first boot applies the presets, and scripts for earlier releases may enable the helper.
+    # A first boot applies the presets, and a script may enable the helper.
     does(machine, "systemctl preset-all; systemctl enable --now electd-switch; systemctl disable --now electd")
     machine.reboot()
     assert not own_processes(machine)
@@ -195,7 +201,7 @@ def helpers_are_masked_in_advance(kind):
 @pytest.mark.machines("bare")
 @pytest.mark.parametrize("kind", ["tar", "rpm"])
 def upgrade_ties_the_helper(kind):
-    """an upgrade moves to electd.service the link that enabled the helper up to release 0.9.2, even beside a mask"""
+    """an upgrade moves to electd.service a link that starts the helper at boot, even beside a mask"""
     machine = fleet.machines[0]
     copy_files(machine, kind)
     install_from(machine, kind)
@@ -238,22 +244,6 @@ def purge_spares_a_later_installation(kind):
     before = does(db1, everything).stdout
     assert "so they stay" in does(db1, "apt-get purge --yes '~c'").stdout
     assert does(db1, everything).stdout == before
-    check_complete(db1)
-    check_failover_and_return(db1)
-
-
-@pytest.mark.case
-@pytest.mark.machines("bare")
-def old_purge_is_disarmed():
-    """after the steps of UPGRADING.md, not even the purge of release 0.9.1 harms a later installation"""
-    steps = re.search(r"`(rm /var/lib/dpkg/.*?)`", (ROOT / "UPGRADING.md").read_text())[1]
-    old = package("electd", DIST / "old/01b08813", "old-release")
-    db1, _, _ = fresh_hosts(old)
-    copy_files(db1, "tar")
-    follow_readme(any_release=True)
-    replace_package(db1, "tar")
-    does(db1, steps)
-    install_from(db1, "tar")
     check_complete(db1)
     check_failover_and_return(db1)
 
@@ -333,3 +323,32 @@ def presets_disable_no_member():
     db1.reboot()
     become(db1, "db1", "10.0.0.1")
     eventually("db1 leads again by itself", lambda: status(db1).get("role") == "leader")
+
+
+@pytest.mark.case
+@pytest.mark.ci
+@pytest.mark.machines("bare")
+def harmful_upgrade_is_refused():
+    """each installer refuses beside a running daemon that is too old or the option --target, and else goes on"""
+    drop_in = "/etc/systemd/system/electd-switch.service.d/own.conf"
+    for machine, kind in zip(fleet.machines, KINDS, strict=True):
+        copy_files(machine, kind)
+        install_from(machine, kind)
+        upgrade = KINDS[kind][1].replace("rpm --install", "rpm --upgrade --replacepkgs")
+        daemon = machine.root / "usr/sbin/electd"
+        daemon.unlink()
+        subprocess.run(["cc", "-xc", "-o", daemon, "-"], input=OLD_DAEMON, text=True, check=True)
+        does(machine, "systemd-run --unit=old --service-type=exec /usr/sbin/electd")
+        refuses(machine, upgrade, "cannot replace release 0.9.2 while it runs")
+        does(machine, "systemctl stop old")
+        machine.write(drop_in, "[Service]\r\nExecStart=\r\nExecStart=/usr/sbin/electd-switch \\\r\n  --target a.target")
+        refuses(machine, upgrade, f"that option is used in {drop_in}")
+        machine.write(drop_in, "[Service]\n# ExecStart=/usr/sbin/electd-switch --target a.target\n")
+        does(machine, upgrade)
+        assert does(machine, "electd --version").stdout == does(machine, "electctl --version").stdout
+
+
+def refuses(machine, upgrade, reason):
+    done = machine.run("sh", "-ec", f"cd /root; {upgrade}")
+    assert done.returncode != 0 and reason in done.stdout + done.stderr, done
+    assert does(machine, "electd --version").stdout == "0.9.2\n", "the daemon was replaced"
