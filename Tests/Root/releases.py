@@ -167,6 +167,7 @@ def change_members(asker, leader, token, first, second):
         blank(host, asker.programs)
         set_up(host, "join --observer", token)
     does(asker, "replace", first.name, "--by", second.name)
-    assert first.ended() == 77 and first.name not in names(leader), first.journal
+    assert first.ended() == 77, first.journal
     assert_left(second, run(second, "leave", status=None))
-    assert second.name not in names(leader), names(leader)
+    # The asker may have a decree on its disk before the leader has.
+    eventually("the leader lists neither", lambda: {first.name, second.name}.isdisjoint(names(leader)))
