@@ -9,6 +9,7 @@ import time
 
 import pytest
 
+from harness.paths import ROOT
 from harness.releases import previous_package
 from harness.systemd import ticks
 from harness.systemd.fleet import fleet, next_release, package, page, says_unreachable
@@ -215,18 +216,31 @@ def upgrade_of_a_disabled_host():
 
 @pytest.mark.machines("bare")
 def test_upgraded_and_downgraded_again():
-    """the steps of UPGRADING.md lead back to the last release, whose units need no file of the newer one"""
+    """the steps of UPGRADING.md lead from the previous release and back to it, whose units need no newer file"""
+
+    def printed(machine, line, more=""):
+        assert f"`{line}`" in (ROOT / "UPGRADING.md").read_text()
+        machine.run("sh", "-c", f"{line.replace('db2', machine.name)} {more}", check=True)
+
+    def install(machine, file, line):
+        shutil.copy(file, machine.root / "root/wanted.deb")
+        printed(machine, line, "--yes /root/wanted.deb")
+
     leader = install_previous_release()
     machines = [*fleet.others(leader), leader]
     for machine in machines:
-        fleet.install(machine)
-        machine.run("electctl", "wait-ready", "--timeout", "30s", check=True)
-    for machine in machines:
-        machine.run("electctl", "ok-to-stop", "--wait", "--timeout", "1min", check=True)
-        machine.run("systemctl", "stop", "electd", "electd-online.target", check=True)
-        fleet.install(machine, previous_package())
-        machine.run("systemctl", "start", "electd", check=True)
-        machine.run("electctl", "wait-ready", "--timeout", "30s", check=True)
+        printed(machine, "electctl ok-to-stop", "--wait --timeout 1min")
+        install(machine, fleet.package, "apt install")
+        printed(machine, "electctl wait-ready")
+        printed(machine, "electctl doctor")
+        if machine is machines[0]:
+            printed(machine, "electctl --all transfer --verify db2")
+    leader = fleet.agreed()
+    for machine in [*fleet.others(leader), leader]:
+        printed(machine, "electctl ok-to-stop --wait --timeout 1min && systemctl stop electd 'electd@*'")
+        install(machine, previous_package(), "apt install --allow-downgrades")
+        printed(machine, "systemctl start electd && electctl wait-leader")
+        printed(machine, "electctl doctor")
     eventually("all are online", lambda: all(one.is_active("electd-online.target") for one in machines))
     successor = fleet.others(fleet.agreed())[0]
     fleet.transfer(successor)
