@@ -343,7 +343,10 @@ def harmful_upgrade_is_refused():
         does(machine, "systemctl stop old")
         machine.write(drop_in, "[Service]\r\nExecStart=\r\nExecStart=/usr/sbin/electd-switch \\\r\n  --target a.target")
         refuses(machine, upgrade, f"that option is used in {drop_in}")
-        machine.write(drop_in, "[Service]\n# ExecStart=/usr/sbin/electd-switch --target a.target\n")
+        machine.write(drop_in, "[Service]\nEnvironment=OPTIONS=--target=a.target\n")
+        refuses(machine, upgrade, f"that option is used in {drop_in}")
+        machine.write(drop_in, "[Service]\nExecStart=\nExecStart=electd-switch \\\n# --target a.target\n\n")
+        machine.write("/etc/systemd/system/ship.service", "[Service]\nExecStart=ship electd-switch --target logs\n")
         does(machine, upgrade)
         assert does(machine, "electd --version").stdout == does(machine, "electctl --version").stdout
 
