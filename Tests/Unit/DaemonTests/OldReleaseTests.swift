@@ -52,10 +52,14 @@ struct OldReleaseTests {
     @Test("a member is named in the status and once in the journal, until it has been upgraded")
     func member() throws {
         try play { other.node.leader(at: .now()).role == .follower }
+        try play { leader.node.status(at: .now()).members.count == 2 }
         for _ in 0..<2 { try greet(leader, asOld: other) }
         let status = leader.node.status(at: .now())
         #expect(status.withOldRelease == ["db2"])
-        #expect(status.diagnosis?.text == "db2 has release 0.3.0 or older, which this host ignores")
+        #expect(
+            status.diagnosis?.text
+                == "db2 last ran release 0.3.0 or older, whose messages this host ignores"
+        )
         #expect(try leader.journal().ranges(of: "0.3.0 or older").count == 1)
         other.node.step(.connected(leader.node.me), at: .now())
         try play { leader.node.status(at: .now()).withOldRelease.isEmpty }
@@ -65,6 +69,6 @@ struct OldReleaseTests {
     func joining() throws {
         try greet(other, asOld: leader)
         let text = other.node.status(at: .now()).text
-        #expect(text.contains("db1 has release 0.3.0 or older") && !text.contains("firewall"))
+        #expect(text.contains("db1 last ran release 0.3.0 or older") && !text.contains("firewall"))
     }
 }
