@@ -8,7 +8,7 @@ public struct UnreadyCause: Hashable, Sendable, Decodable, JSONWritable {
     public var code: String
     public var text: String
 
-    /// Nil for a code that only another release knows.
+    /// Nil for a code that only a later release knows.
     package var kind: UnreadyReason.Code? { UnreadyReason.Code(rawValue: code) }
 
     /// Whether a health check of `[Ready]` fails, so that the host may be unfit even as a follower.
@@ -31,5 +31,15 @@ public struct UnreadyCause: Hashable, Sendable, Decodable, JSONWritable {
 extension UnreadyCause {
     package init(_ reason: UnreadyReason) {
         self.init(code: reason.code.rawValue, text: reason.text)
+    }
+
+    /// COMPAT(0.9.3): that release gives only the text, whose wording is known.
+    init(withoutCode text: String) {
+        let starts: [(String, UnreadyReason.Code)] = [
+            ("Unit=", .unit), ("Link=", .link), ("Command=", .command), ("Program=", .program),
+            ("it has just recovered", .recovering),
+        ]
+        let kind: UnreadyReason.Code = starts.first { text.hasPrefix($0.0) }?.1 ?? .other
+        self.init(code: kind.rawValue, text: text)
     }
 }
