@@ -52,6 +52,7 @@ tests:
       - { series: 'electd_has_leader{job="db",instance="b"}', values: 0x120 }
       - { series: 'electd_is_leader{job="db",instance="a"}', values: 1x120 }
       - { series: 'electd_job_running{job="db",instance="a"}', values: 0x120 }
+      - { series: 'electd_job_state{job="db",instance="a",state="failed"}', values: 1x120 }
       - { series: 'electd_voters{job="db",instance="a"}', values: 3x120 }
       - { series: 'electd_voters_needed{job="db",instance="a"}', values: 2x120 }
       - { series: 'electd_voters_reachable{job="db",instance="a"}', values: 2x120 }
@@ -213,15 +214,18 @@ tests:
       - { series: 'electd_build_info{job="db",instance="a",cluster="one"}', values: 1x200 }
       - { series: 'electd_has_leader{job="db",instance="a"}', values: 1x200 }
       - { series: 'electd_job_running{job="db",instance="a"}', values: 1x5 0x20 }
+      - { series: 'electd_job_permanent{job="db",instance="a"}', values: 1x5 0x20 }
       - { series: 'up{job="db",instance="b"}', values: 1x200 }
       - { series: 'electd_build_info{job="db",instance="b",cluster="one"}', values: 1x200 }
       - { series: 'electd_is_leader{job="db",instance="b"}', values: 0x5 1x20 }
       - { series: 'electd_job_running{job="db",instance="b"}', values: 0x25 }
+      - { series: 'electd_job_permanent{job="db",instance="b"}', values: 0x25 }
       - { series: 'up{job="db",instance="c"}', values: 1x200 }
       - { series: 'electd_build_info{job="db",instance="c",cluster="two"}', values: 1x200 }
       - { series: 'electd_has_leader{job="db",instance="c"}', values: 1x200 }
       - { series: 'electd_is_leader{job="db",instance="c"}', values: 1x25 }
       - { series: 'electd_job_running{job="db",instance="c"}', values: 0x25 }
+      - { series: 'electd_job_permanent{job="db",instance="c"}', values: 0x25 }
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 5m
@@ -369,6 +373,7 @@ tests:
       - { series: 'electd_has_leader{job="db",instance="a"}', values: 1x90 }
       - { series: 'electd_is_leader{job="db",instance="a"}', values: 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 }
       - { series: 'electd_job_running{job="db",instance="a"}', values: 1x2 0x8 1 0x7 1 0x13 1x9 }
+      - { series: 'electd_job_permanent{job="db",instance="a"}', values: 1x2 0x8 1 0x7 1 0x13 1x9 }
       - { series: 'electd_voters{job="db",instance="a"}', values: 3x90 }
       - { series: 'electd_voters_needed{job="db",instance="a"}', values: 2x90 }
       - { series: 'electd_voters_reachable{job="db",instance="a"}', values: 2x35 3x9 }
@@ -378,6 +383,7 @@ tests:
       - { series: 'electd_has_leader{job="db",instance="b"}', values: 1x90 }
       - { series: 'electd_is_leader{job="db",instance="b"}', values: 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1 0 }
       - { series: 'electd_job_running{job="db",instance="b"}', values: 1x2 0x32 1x9 }
+      - { series: 'electd_job_permanent{job="db",instance="b"}', values: 1x2 0x32 1x9 }
       - { series: 'electd_voters{job="db",instance="b"}', values: 3x90 }
       - { series: 'electd_voters_needed{job="db",instance="b"}', values: 2x90 }
       - { series: 'electd_voters_reachable{job="db",instance="b"}', values: 2x35 3x9 }
@@ -456,6 +462,7 @@ tests:
       - { series: 'electd_has_leader{job="db",instance="a"}', values: 1x90 }
       - { series: 'electd_is_leader{job="db",instance="a",team="x"}', values: 1x9 }
       - { series: 'electd_job_running{job="db",instance="a",team="x"}', values: 1 0x8 }
+      - { series: 'electd_job_permanent{job="db",instance="a",team="x"}', values: 1 0x8 }
     promql_expr_test:
       - expr: count by (instance, team) (ALERTS{alertstate="firing"})
         eval_time: 2m

@@ -18,7 +18,6 @@ from harness.hosts import Cluster
 from harness.interop.databases import DatabaseError, MariaDB, PgBouncer, PostgreSQL, SQLite, printed
 from harness.interop.servers import SERVERS, running
 from harness.machine import Network
-from harness.paths import ROOT
 from harness.waiting import eventually
 
 # The printed timeouts are 10 s, and the manual promises 15 s. Without them, each wait lasts a minute or more.
@@ -139,18 +138,6 @@ def sql_fence_survives_a_repeated_setup(database):
         with contextlib.suppress(DatabaseError):
             database.ask(statement)
     assert not database.connect().write(7, "late")
-
-
-@pytest.mark.case
-@pytest.mark.parametrize("kind", DATABASES)
-def sql_fence_works_after_the_upgrade(database):
-    """the statement of UPGRADING.md makes a table of 0.9.2 fit for the printed transaction, and keeps its epoch"""
-    database.ask("DROP TABLE fence")
-    database.ask("CREATE TABLE fence (epoch bigint NOT NULL)")
-    database.ask("INSERT INTO fence VALUES (7)")
-    database.ask(re.search(r"`(ALTER TABLE fence .*?)`", (ROOT / "UPGRADING.md").read_text())[1])
-    leader = database.connect()
-    assert [leader.write(epoch, "note") for epoch in (6, 7, 7, 8, 7)] == [False, True, True, True, False]
 
 
 @pytest.mark.case

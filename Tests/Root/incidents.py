@@ -156,7 +156,7 @@ def a_cut_off_leader_promises_nothing():
 
         def has_no_quorum():
             text = leader.electctl("status")[1]
-            assert not (re.search("(?m)^Leader +unsure", text) and "may fail" in text), text
+            assert not (re.search("(?m)^Leader +unknown", text) and "may fail" in text), text
             return re.search("(?m)^Quorum +none", text)
 
         eventually("the quorum is lost", has_no_quorum)

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The state of the job on real daemons, also beside hosts of release 0.2.0."""
+"""The state of the job on real daemons, also beside hosts of the previous release."""
 
 import contextlib
-import pathlib
 import signal
 import subprocess
 import time
@@ -12,6 +11,7 @@ import pytest
 from harness.electctl import does
 from harness.hosts import Cluster
 from harness.paths import PROGRAMS
+from harness.releases import previous_programs
 from harness.waiting import eventually
 
 
@@ -28,13 +28,6 @@ def running(host, *words):
 def all_say(hosts, state):
     for host in hosts:
         eventually(f"{host.name} says {state}", lambda: host.status()["job"]["state"] == state)
-
-
-def give_units(host):
-    """Writes the report of electd-switch. No electd-switch runs, so the host soon becomes unready."""
-    directory = pathlib.Path(f"{host.runtime}-switch")
-    directory.mkdir(exist_ok=True)
-    (directory / "report").write_text("target electd-leader.target\nidle app.service\n")
 
 
 @pytest.mark.case
@@ -81,3 +74,26 @@ def program_is_the_job():
         heir.kill()
         leader.start()
         eventually("an unknown state", lambda: leader.electctl("job")[0] == 4)
+
+
+@pytest.mark.case
+def job_among_old_hosts():
+    """under a leader of either release, each electctl gets the same reason for a failed job from each daemon"""
+    with previous_programs() as previous, Cluster(PROGRAMS, election="Lease=2s") as cluster:
+        old, new, _ = cluster.hosts
+        old.programs = previous
+        for host in cluster.hosts:
+            host.configuration.write_text(host.configuration.read_text() + "[Ready]\nProgram=app\n")
+        cluster.start()
+        for leader in (old, new):
+            expected = f"the job needs the program app, which the leader {leader.name} is not running"
+
+            def all_agree(leader=leader, expected=expected):
+                new.electctl("transfer", "--to", leader.name)
+                both = (old, new)
+                commands = [[a.programs / "electctl", "job", "--socket", b.socket] for a in both for b in both]
+                return all(expected in subprocess.run(one, capture_output=True, text=True).stdout for one in commands)
+
+            eventually(f"all know why the job is down on {leader.name}", all_agree)
+            assert new.status()["job"]["cause"] == "missing-programs"
+        assert not any("cannot read a message" in host.journal for host in cluster.hosts), old.journal
