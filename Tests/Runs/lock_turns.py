@@ -108,7 +108,7 @@ def cause(fault: str, network: Network, cluster: Cluster, chance: random.Random)
 
 
 def shows_no_claim(host: Host) -> bool:
-    """Older hosts show a claim as a label. The last fault may have restarted the daemon, which then does not answer."""
+    """The last fault may have restarted the daemon, which then does not answer."""
     with contextlib.suppress(OSError):
         return "electd.lock." not in str(status(host))
     return False

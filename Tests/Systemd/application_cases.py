@@ -21,7 +21,6 @@ from harness.waiting import eventually
 ROUNDS = int(os.environ.get("ROUNDS", 2))
 pytestmark = [pytest.mark.machines("installed"), pytest.mark.timeout(600 + 20 * ROUNDS)]
 
-# The last release whose libraries end at any refusal of the socket.
 USERS = {"nobody": "User=nobody\nPrivateTmp=yes\n", "dynamic": "DynamicUser=yes\nProcSubset=pid\n"}
 IN_GROUP = "SupplementaryGroups=electd\n"
 

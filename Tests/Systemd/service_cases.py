@@ -22,7 +22,7 @@ NAMES = {
     ADDRESS: "electctl",
 }
 CHECK = "[Ready]\nUnit=systemd-journald\n"
-# As in release 0.2.0. The shell does not use exec.
+# Commands that an operator's drop-in may have. The shell does not use exec.
 RELEASED = {
     "electd-check.service": "/bin/sh -c 'flock /run/check.lock /usr/bin/electctl check; exit'",
     "electd-address@.service": "/usr/bin/electctl hold-address --interface ${INTERFACE} %I",

@@ -44,8 +44,7 @@ public enum WantedCluster {
 }
 
 /// The voters on which `electctl recover` was run by mistake, while the cluster still had a leader
-/// (R25, recovery). An older release refuses a record with an unknown field, so they have a file of
-/// their own.
+/// (R25, recovery). A record with an unknown field is refused, so they have a file of their own.
 ///
 ///     cluster id │ public key │ public key │ …
 public enum OutlivedSurvivors {

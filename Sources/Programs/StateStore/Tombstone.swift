@@ -11,7 +11,7 @@ public struct Tombstone: Hashable, Sendable {
     /// Which host has left which cluster, why and when.
     public let text: String
     /// The host on which the cluster was recovered; nil after an ordinary removal. It is stored in
-    /// the file's second line, which older releases do not read.
+    /// the file's second line.
     public let survivor: String?
 
     private static let limit = 4096

@@ -32,7 +32,7 @@ struct TokenTests {
         )
     }
 
-    @Test("the id of the cluster follows where release 0.2.0 stops reading, under a checksum")
+    @Test("the id of the cluster follows the first part of the token, under a checksum")
     func clusterID() throws {
         var named = token
         named.clusterID = ClusterID([UInt8](repeating: 0xAB, count: 16))

@@ -84,7 +84,7 @@ struct LeaseLengthTests {
         while let field = try row.next() {
             if field.tag == Setting.downAfter.rawValue { written.append(try field.number()) }
         }
-        #expect(written == [500, longer.leaseMilliseconds], "release 0.1.0 uses the last one")
+        #expect(written == [500, longer.leaseMilliseconds], "the last one is in force")
 
         stage.run("trip 1ms", "advance 5s", "ask n1 set lease=500ms", "advance 1s")
         #expect(try settings(stage).downAfter == .milliseconds(500))
