@@ -18,8 +18,9 @@ public struct LeaderReply: Hashable, Sendable, Decodable {
     /// The boot id of the clock that `validUntil` refers to, as in
     /// `/proc/sys/kernel/random/boot_id`.
     public var bootID: String
-    /// The end of validity on `CLOCK_BOOTTIME`, in nanoseconds; 0 while unsure. It is guaranteed
-    /// for `leader`, and a hint for `follower`.
+    /// When the answer expires at the latest, on `CLOCK_BOOTTIME` in nanoseconds; 0 while unsure.
+    /// Another host can lead before then, because a hand-over waits only for those who hold the
+    /// leadership.
     public var validUntil: UInt64
 
     public init(

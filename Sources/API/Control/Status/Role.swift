@@ -2,7 +2,7 @@
 
 /// The role of a host, as far as it knows.
 public enum Role: String, CaseIterable, Hashable, Sendable, Decodable {
-    /// This host leads until its lease ends.
+    /// This host led when electd answered. A hand-over can end that before the answer expires.
     case leader
     /// Another host leads, as far as this host knows.
     case follower

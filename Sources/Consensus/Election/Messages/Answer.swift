@@ -5,7 +5,7 @@ public enum Standing: UInt8, Hashable, Sendable, CustomStringConvertible {
     /// This host lags, is cut off, or has just started.
     case unsure = 0
     case follower = 1
-    /// This host leads, but only until the lease ends at `Answer.validUntil`.
+    /// This host leads, at most until the lease ends at `Answer.validUntil`.
     case leader = 2
 
     public var description: String {
@@ -23,8 +23,9 @@ public struct Answer: Hashable, Sendable {
     public var standing: Standing
     /// The newest decree on this host's disk; nil before the first decree.
     public var decree: Decree?
-    /// When the answer ends. For `leader` this is a promise (R14, who leads), for `follower` a
-    /// hint, and for `unsure` it is `zero`.
+    /// When the answer expires. For `leader` it is the end of the lease (R14, who leads), but a
+    /// hand-over withdraws the answer earlier (R18, release), and a copy does not learn of that. For
+    /// `follower` it is an estimate, and for `unsure` it is `zero`.
     public var validUntil: Instant
 
     public init(standing: Standing, decree: Decree?, validUntil: Instant) {
