@@ -45,7 +45,7 @@ func currentStatus(socket string) (s status, isCurrent bool) {
 // process. The result names no leader in every case of doubt. The error wraps the refusal only if
 // waiting cannot help.
 //
-// status.json has the details, but it outlives its daemon, and is refreshed only a few times in a
+// status.json has the details, but it can outlive its daemon, and is refreshed only a few times in a
 // lease. So it names a leader only as long as the lease page confirms that leadership.
 func publicStatus(socket string, refused error) (status, error) {
 	for {
@@ -75,6 +75,21 @@ func publicStatus(socket string, refused error) (status, error) {
 			return s, nil
 		}
 	}
+}
+
+// publicStatusOrUnsure is like publicStatus, but has no leader and no members after a failure of electd,
+// when systemd has deleted status.json. It is for a single query, because a follower keeps the last
+// members.
+func publicStatusOrUnsure(socket string, refused error) (status, error) {
+	s, err := publicStatus(socket, refused)
+	if !errors.Is(err, os.ErrNotExist) {
+		return s, err
+	}
+	page, pageErr := readPage(socket, nil)
+	if pageErr != nil || page == (leasePage{}) {
+		return s, err
+	}
+	return status{Epoch: page.Epoch, Decree: page.Decree}, nil
 }
 
 func unusable(err, refused error) error {

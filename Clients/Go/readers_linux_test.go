@@ -19,11 +19,11 @@ import (
 )
 
 type row struct {
-	Name                          string
-	Status                        map[string]any
-	Page                          map[string]int64
-	Socket, Link, Chown, Truncate string
-	View, Members, Forbidden      string
+	Name                                  string
+	Status                                map[string]any
+	Page                                  map[string]int64
+	Socket, Link, Chown, Truncate, Delete string
+	View, Members, Forbidden              string
 }
 
 type table struct {
@@ -136,6 +136,8 @@ func (f *fixture) tamper(r row) {
 		must(f.T, os.Symlink("target", f.directory+r.Link))
 	case r.Truncate != "":
 		must(f.T, os.Truncate(f.directory+r.Truncate, 0))
+	case r.Delete != "":
+		must(f.T, os.Remove(f.directory+r.Delete))
 	case r.Chown != "":
 		if os.Chown(f.directory+r.Chown, os.Geteuid()+1, -1) != nil {
 			f.Skip("needs root")
@@ -177,7 +179,7 @@ func (f *fixture) expect(viewResult, membersResult string) {
 }
 
 func resultIfForbidden(socket string) string {
-	s, err := publicStatus(socket, os.ErrPermission)
+	s, err := publicStatusOrUnsure(socket, os.ErrPermission)
 	if err != nil {
 		return "error"
 	}

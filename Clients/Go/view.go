@@ -67,7 +67,7 @@ func askForStatus(ctx context.Context, path string, timeout time.Duration) (stat
 		return c.call("GetStatus", map[string]any{}, &reply)
 	})
 	if isForbidden(err) {
-		reply.Status, err = publicStatus(path, err)
+		reply.Status, err = publicStatusOrUnsure(path, err)
 	}
 	if err == nil {
 		return reply.Status, nil

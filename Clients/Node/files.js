@@ -63,7 +63,7 @@ function currentStatus(socket) {
  * Answers from the files that every user may read, after the socket has refused this process. The result
  * names no leader in every case of doubt. An error has the refusal's code only if waiting cannot help.
  *
- * status.json has the details, but it outlives its daemon, and is refreshed only a few times in a lease.
+ * status.json has the details, but it can outlive its daemon, and is refreshed only a few times in a lease.
  * So it names a leader only as long as the lease page confirms that leadership.
  * @param {string} socket
  * @param {NodeJS.ErrnoException} refusal
@@ -84,6 +84,36 @@ function publicStatus(socket, refusal) {
     if (boottime() < validUntil / 1e6) return { ...status, valid_until_boottime_ns: validUntil };
     // An answer that has expired during the reading may show only that this process was paused.
     if (validUntil / 1e6 <= began) return { ...status, leader: null };
+  }
+}
+
+/**
+ * Like `publicStatus`, but has no leader and no members after a failure of electd, when systemd has deleted
+ * status.json. It is for a single query, because a follower keeps the last members.
+ * @param {string} socket
+ * @param {NodeJS.ErrnoException} refusal
+ * @returns {Status}
+ */
+function publicStatusOrUnsure(socket, refusal) {
+  try {
+    return publicStatus(socket, refusal);
+  } catch (error) {
+    const page = Object(error).code === "ENOENT" && explained(refusal, () => readBeside(socket, "lease", readPage));
+    if (!page) throw error;
+    return {
+      self: "",
+      role: "unsure",
+      cause: "silent",
+      leader: null,
+      leader_address: null,
+      leader_labels: {},
+      epoch: page.epoch,
+      decree: page.decree,
+      boot_id: "",
+      valid_until_boottime_ns: 0,
+      settings: { lease_ms: 0 },
+      members: [],
+    };
   }
 }
 
@@ -164,4 +194,4 @@ function explained(refusal, read) {
   }
 }
 
-module.exports = { currentStatus, lastStatus, publicStatus };
+module.exports = { currentStatus, lastStatus, publicStatus, publicStatusOrUnsure };

@@ -5,7 +5,7 @@ const { performance } = require("node:perf_hooks");
 const timers = require("node:timers/promises");
 const { isDeepStrictEqual } = require("node:util");
 const { boottime } = require("./clock.js");
-const { currentStatus, lastStatus, publicStatus } = require("./files.js");
+const { currentStatus, lastStatus, publicStatus, publicStatusOrUnsure } = require("./files.js");
 const { Link, RECONNECT_MS, isForbidden, isPermanent, sleep, socketPath } = require("./link.js");
 const { log } = require("./log.js");
 const { noteLeader, waitForLeader } = require("./wait.js");
@@ -68,7 +68,7 @@ async function askForStatus(options) {
     return await watch.status(options.timeout ?? REPLY_TIMEOUT_MS);
   } catch (error) {
     if (!isForbidden(Object(error))) throw error;
-    return publicStatus(watch.path, Object(error));
+    return publicStatusOrUnsure(watch.path, Object(error));
   } finally {
     watch.close();
   }

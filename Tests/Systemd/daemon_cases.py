@@ -351,6 +351,38 @@ def stopped_by_a_wrong_configuration():
     fleet.ready()
 
 
+def claims_to_lead(machine):
+    """The claims to lead in both status files, for a reader that checks no expiry."""
+    script = "grep -ho -e '\"role\":\"leader\"' -e 'ROLE=leader' /run/electd/status.json /run/electd/status.env"
+    return machine.run("sh", "-c", script).stdout.split()
+
+
+def restart_with_a_typo(machine):
+    machine.run("sh", "-c", "echo Leese=1s >>/etc/electd/electd.conf; systemctl restart electd.service")
+
+
+def crash_until_the_start_limit(machine):
+    machine.write("/etc/systemd/system/electd.service.d/limit.conf", "[Unit]\nStartLimitBurst=3\n")
+    kill = "systemctl kill -s KILL electd.service"
+    script = f"systemctl daemon-reload; until systemctl is-failed -q electd.service; do {kill}; sleep 0.01; done"
+    machine.run("sh", "-c", script)
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("fail", [pytest.param(restart_with_a_typo, marks=pytest.mark.ci), crash_until_the_start_limit])
+def failed_daemon_leaves_no_answer(fail):
+    """once the leader's daemon has failed for good, its status files are gone, and only its successor's say leader"""
+    leader = fleet.ready()
+    epoch = page(leader).epoch
+    assert len(claims_to_lead(leader)) == 2
+    fail(leader)
+    successor = fleet.agreed(fleet.others(leader), above=epoch)
+    assert claims_to_lead(leader) == []
+    eventually("the successor's files say leader", lambda: len(claims_to_lead(successor)) == 2)
+    assert page(leader).epoch == epoch, "the lease page was touched"
+    assert leader.run("runuser", "-u", "nobody", "--", "electctl", "is-leader").stdout.strip() == "unsure"
+
+
 @pytest.mark.case
 def removed():
     """the daemon of a removed host exits with 77 and is not restarted, and electctl exits with 69"""
@@ -377,6 +409,7 @@ def removed():
     eventually("the daemon has ended again", lambda: machine.show("electd.service", *ended) == ended)
     assert starts_of(machine) == before, "systemd has restarted the daemon"
     says_unreachable(machine)
+    assert '"cause":"removed"' in machine.run("cat", "/run/electd/status.json").stdout, "the last status is gone"
     said = machine.journal("-u", "electd", "-n", "20")
     assert f"{machine.name} was removed from the cluster lab" in said, f"the journal says {said}"
 

@@ -10,7 +10,7 @@ const test = require("node:test");
 const table = require("../../readers.json");
 const { getMembers, getView } = require("..");
 const { boottime, timeNamespace } = require("../clock.js");
-const { publicStatus } = require("../files.js");
+const { publicStatusOrUnsure } = require("../files.js");
 
 const BOOT_ID = fs.readFileSync("/proc/sys/kernel/random/boot_id", "latin1").trim();
 const TMPFS = 0x01021994;
@@ -52,6 +52,7 @@ function publish(directory, row) {
 function tamper(directory, row) {
   if (row.socket) fs.renameSync(`${directory}/electd.sock`, `${directory}/${row.socket}`);
   if (row.truncate) fs.truncateSync(`${directory}/${row.truncate}`);
+  if (row.delete) fs.unlinkSync(`${directory}/${row.delete}`);
   if (row.chown) fs.chownSync(`${directory}/${row.chown}`, 1, -1);
   if (row.link) {
     fs.renameSync(`${directory}/${row.link}`, `${directory}/target`);
@@ -77,7 +78,7 @@ async function expectResults(socket, row) {
 
 function resultIfForbidden(socket) {
   try {
-    const status = publicStatus(socket, new Error("forbidden"));
+    const status = publicStatusOrUnsure(socket, new Error("forbidden"));
     return `${status.leader ?? "unknown"} ${fromNow(0) < status.members_until_boottime_ns}`;
   } catch {
     return "error";

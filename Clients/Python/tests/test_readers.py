@@ -69,6 +69,8 @@ def tamper(directory: Path, row: dict[str, Any]) -> None:
         (directory / name).symlink_to("target")
     if name := row.get("truncate"):
         os.truncate(directory / name, 0)
+    if name := row.get("delete"):
+        (directory / name).unlink()
     if name := row.get("chown"):
         try:
             os.chown(directory / name, os.geteuid() + 1, -1)
@@ -95,8 +97,9 @@ def result_of(query: Callable[..., electd.View | electd.MemberList], path: Path)
 
 
 def result_if_forbidden(path: Path) -> str:
+    files = _files.PublicFiles(str(path), electd.Unreachable("Unreachable", "", {"errno": errno.EACCES}))
     try:
-        status = _files.PublicFiles(str(path), electd.Unreachable("Unreachable", "", {"errno": errno.EACCES})).status()
+        status = files.status_or_unsure()
     except electd.Unreachable:
         return "error"
     return f"{status['leader'] or 'unknown'} {_view.members_of(status).is_current}".lower()

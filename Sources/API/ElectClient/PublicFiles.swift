@@ -6,8 +6,8 @@ import SystemPackage
 
 /// Reads the status from the files that every user may read, for when the socket cannot be used.
 ///
-/// `status.json` has the details, but it outlives its daemon, and is refreshed only a few times in
-/// a lease. So it names a leader only as long as the lease page confirms that leadership.
+/// `status.json` has the details, but it can outlive its daemon, and is refreshed only a few times
+/// in a lease. So it names a leader only as long as the lease page confirms that leadership.
 ///
 /// The daemon's user can write anything into these files. They are therefore opened through
 /// `Directory`, with a limit on their size, and believed no more than a reply on the socket.
@@ -71,6 +71,17 @@ package struct PublicFiles {
         return status.withdrawnIfExpired()
     }
 
+    /// Like `status()`, but `unsure` and without members after a failure of the daemon, when systemd
+    /// has deleted `status.json`. It is for a single query, because a follower keeps the last members.
+    func statusOrUnsure() throws(ClientError) -> Status {
+        do { return try status() } catch {
+            guard case .answered(.unsure(Self.missingStatus)) = error,
+                let page = try trustedPage().fields
+            else { throw error }
+            return Status(unsureBeside: page)
+        }
+    }
+
     /// The lease page; nil if it is missing, half written, or of another boot or clock.
     private func trustedPage() throws(ClientError) -> (fields: LeaseFields?, obstacle: Problem?) {
         do throws(SystemError) {
@@ -82,18 +93,42 @@ package struct PublicFiles {
         }
     }
 
+    fileprivate static let missingStatus =
+        "electd has published no status.json, so it has failed or not started yet; if this lasts, "
+        + "see 'systemctl status electd'"
+
     private func unreadable(_ name: String, _ errno: Errno) -> ClientError {
+        if errno == .noSuchFileOrDirectory { return .answered(.unsure(Self.missingStatus)) }
         let forbidden = ClientError.unreachable(socket: socket, .permissionDenied)
         if errno == .permissionDenied { return forbidden }
-        return .answered(
-            .unsure(
-                "electd has published no \(name) (\(errno)), so it may not have started yet; \(forbidden)"
-            )
-        )
+        return .answered(.unsure("cannot use \(name) (\(errno)), and \(forbidden)"))
     }
 }
 
 extension Status {
+    fileprivate init(unsureBeside page: LeaseFields) {
+        self.init(
+            version: "",
+            cluster: "",
+            clusterID: "",
+            selfName: page.selfName,
+            answer: LeaderReply(
+                role: .unsure,
+                epoch: page.epoch,
+                decree: page.decree,
+                bootID: "",
+                validUntil: 0
+            ),
+            sequence: 0,
+            since: "",
+            sinceBoottime: 0,
+            quorum: Quorum(needed: 0, reachable: 0, voters: 0),
+            members: [],
+            cause: NoLeaderCause.silent.rawValue,
+            text: PublicFiles.missingStatus
+        )
+    }
+
     var isExpired: Bool { answer.role != answer.role(at: UInt64(.now())) }
 
     /// This status, but `unsure` if its answer has expired.
@@ -136,7 +171,7 @@ extension Electd {
                 return try electd.status()
             }
         } catch  where error.isForbidden {
-            return try PublicFiles(beside: socket).status()
+            return try PublicFiles(beside: socket).statusOrUnsure()
         }
     }
 }

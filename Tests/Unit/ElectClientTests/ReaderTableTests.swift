@@ -16,7 +16,7 @@ struct ReaderTableTests {
         let name, view, members: String
         let status: [String: JSON]?
         let page: [String: Int64]?
-        let socket, link, chown, truncate, forbidden: String?
+        let socket, link, chown, truncate, delete, forbidden: String?
 
         var testDescription: String { name }
     }
@@ -109,6 +109,7 @@ struct ReaderTableTests {
     private func tamper(_ row: Row) throws -> Bool {
         if let name = row.socket { _ = unsafe rename(path("electd.sock"), path(name)) }
         if let name = row.truncate { _ = unsafe truncate(path(name), 0) }
+        if let name = row.delete { _ = unsafe unlink(path(name)) }
         if let name = row.link {
             _ = unsafe rename(path(name), path("target"))
             _ = unsafe symlink("target", path(name))
@@ -151,7 +152,7 @@ struct ReaderTableTests {
         #expect(view == table.results[row.view])
         let members = try await result { describe(try await Electd.members(socket: socket)) }
         #expect(members == table.results[row.members])
-        let forbidden: String? = (try? PublicFiles(beside: socket).status()).map { status in
+        let forbidden: String? = (try? PublicFiles(beside: socket).statusOrUnsure()).map { status in
             "\(status.answer.leader ?? "unknown") \(ClusterMembers(status).isCurrent)"
         }
         if let expected = row.forbidden { #expect((forbidden ?? "error") == expected) }
