@@ -65,6 +65,16 @@ struct MovingTextTests {
 
 @Suite("status.env", .startsProcesses)
 struct StatusEnvironmentTests {
+    @Test("a variable that two labels would share is left out", arguments: ["db_port", "DB.Port"])
+    func ambiguousLabels(rival: String) {
+        var status = Samples.status
+        status.answer.leaderLabels = Labels(
+            ["db-port", "web-port", rival].map { Labels.Pair(key: $0, value: "1") }
+        )
+        let lines = String(decoding: status.environment, as: UTF8.self).split(separator: "\n")
+        #expect(lines.filter { $0.contains("_LABEL_") } == ["ELECTD_LEADER_LABEL_WEB_PORT=1"])
+    }
+
     @Test("every key is present, with quotes where they are needed")
     func golden() {
         #expect(
