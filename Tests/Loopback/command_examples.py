@@ -60,12 +60,12 @@ def running(host, script):
 
 
 @pytest.mark.case
-@pytest.mark.example("electctl.1", "electctl create ", "(umask ", "electctl join ", "electctl wait-ready --")
+@pytest.mark.example("electctl.1", "electctl create ", "electctl token ", "electctl join ", "electctl wait-ready --")
 def creates_and_joins():
     """create, token and join make three voters, and only root can read the token"""
     db1.does(example("electctl create "))
     start(db1)
-    db1.does(example("(umask "))
+    db1.does(example("electctl token "))
     assert (world_.directory / "token.txt").stat().st_mode & 0o777 == 0o600
     for host in (db2, db3):
         host.does(example("electctl join "))

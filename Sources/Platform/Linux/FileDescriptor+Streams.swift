@@ -2,6 +2,7 @@
 
 // Pipes, terminals and the standard streams. Unlike a `File`, they have no offsets, and may block.
 
+import CLinux
 import Glibc
 package import SystemPackage
 
@@ -25,6 +26,12 @@ extension FileDescriptor {
             bytes += chunk
         }
         throw SystemError("read", "", .fileTooLarge)
+    }
+
+    /// Sets mode 0600 if this is a regular file. Pipes and terminals stay as they are.
+    package func makePrivate() throws(SystemError) {
+        let file: Stat = try checked("stat") { try self.stat() }
+        if file.type == .regular { try checked(clinux_set_mode(rawValue, 0o600), "chmod") }
     }
 
     /// Makes a single system call, and returns whether it has written all bytes.

@@ -53,6 +53,20 @@ func standardOutput(page lines: [String]) {
     standardOutput(data: lines.flatMap { line in width.map { folded(line, width: $0) } ?? [line] })
 }
 
+/// Prints a line that contains the cluster key. A file that the shell has created for it is usually
+/// readable by all users, so that is changed first.
+func standardOutput(secret bytes: [UInt8]) {
+    do { try FileDescriptor.standardOutput.makePrivate() } catch {
+        standardError(
+            "electctl: warning: cannot give the output file mode 0600 (\(error.errno)); it contains "
+                + "the cluster key, so make sure that other users cannot read it"
+        )
+    }
+    standardOutput(bytes)
+}
+
+func standardOutput(secret line: String) { standardOutput(secret: Array(line.utf8)) }
+
 func standardError(_ line: String) {
     writeLine(Array(adaptAdvice(line).utf8), to: .standardError)
 }

@@ -62,9 +62,9 @@ struct KeyCommand: ParsableCommand {
                         $0.field("key_file", file)
                     }
                 }
-                standardOutput(writer.bytes)
+                file == "-" ? standardOutput(secret: writer.bytes) : standardOutput(writer.bytes)
             } else if file == "-" {
-                standardOutput(key.base64Text)
+                standardOutput(secret: key.base64Text)
             } else {
                 standardOutput(
                     "created the cluster key \(file): copy it to the other hosts, and keep it secret"

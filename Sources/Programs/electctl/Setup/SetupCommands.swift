@@ -66,7 +66,7 @@ struct CreateCommand: ParsableCommand {
             leads. Only the token goes to standard output. It contains the key: keep it secret.
 
             Example:
-              (umask 077; electctl create prod >token)
+              electctl create prod >token
             """
     )
 
@@ -96,7 +96,7 @@ struct CreateCommand: ParsableCommand {
         let step =
             isOutputTerminal ? "paste this secret token:" : "give it the secret token"
         standardError("run 'electctl join' on each other host, and \(step)")
-        standardOutput(try Token(of: host.configuration).text)
+        standardOutput(secret: try Token(of: host.configuration).text)
         standardError(outcome)
     }
 
@@ -177,7 +177,7 @@ struct TokenCommand: ParsableCommand {
     @OptionGroup var file: ConfigurationOption
 
     func run() throws {
-        standardOutput(try Token(of: file.read()).text)
+        standardOutput(secret: try Token(of: file.read()).text)
     }
 }
 
