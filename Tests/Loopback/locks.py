@@ -99,6 +99,19 @@ def a_crowd_needs_few_decrees(hosts, tmp_path):
 
 
 @pytest.mark.case
+def a_nested_lock_fails_at_once(host) -> None:
+    """a locked script that takes the same lock again fails instead of waiting for itself, but may take another"""
+
+    def nested(name: str) -> tuple[int, str]:
+        return finish(host, "lock", "deploy", "--", "sh", "-c", f"{PROGRAMS}/electctl lock {name} -- true; exit $?")
+
+    code, said = nested("deploy")
+    assert code == HELD and "already runs under the lock deploy" in said, said
+    assert nested("migrate")[0] == 0
+    wait_until_released(host)
+
+
+@pytest.mark.case
 def the_leader_refuses_a_rival(hosts):
     """a second claim is refused, unless a host repeats its own lock without a command"""
     leader, other, _ = hosts

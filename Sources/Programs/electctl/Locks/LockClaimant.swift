@@ -163,12 +163,27 @@ struct LockClaimant {
         while true {
             signals.sleep(for: TimeSpan(nanoseconds: .random(in: 0...backoff.nanoseconds)))
             if signals.interruption != nil { throw Failure(.failure) }
-            if let progress = try attempt(after: daemon.status()) {
+            let status: Status = try daemon.status()
+            try refuseNesting(in: status)
+            if let progress = try attempt(after: status) {
                 isCurrent = true
                 return progress
             }
             try checkDeadline()
         }
+    }
+
+    /// A holder that waits for this process would never release the lock, and so block all hosts.
+    /// The lock is not re-entrant, because parallel children would then run together.
+    private func refuseNesting(in status: Status) throws(Failure) {
+        guard let outer = rivals(in: status).first(where: status.enclosesThisProcess) else {
+            return
+        }
+        throw Failure(
+            .no,
+            "this command already runs under the lock \(name), and would wait for it forever: "
+                + "\(status.holder(of: outer)); remove the inner 'electctl lock'"
+        )
     }
 
     /// Steps 1 to 4. Returns nil if the caller must begin again.

@@ -28,6 +28,13 @@ extension Status {
     /// Whether the claim is that of this host itself, and not of one of its commands.
     func isHeldByThisHost(_ claim: LockClaim) -> Bool { claim.host == selfName && claim.pid == nil }
 
+    /// Whether this process runs under the claim. The holder may be in another PID namespace, so an
+    /// ancestor with its ID must also be an electctl.
+    func enclosesThisProcess(_ claim: LockClaim) -> Bool {
+        guard claim.host == selfName, let pid = claim.pid else { return false }
+        return CurrentProcess.ancestors.contains(pid) && ProcessStatus(of: pid)?.name == "electctl"
+    }
+
     /// Says who holds the lock, for how long, and whether that holder is gone or down.
     func holder(of claim: LockClaim) -> String {
         let owner = claim.pid.map { "process \($0) on \(claim.host)" } ?? claim.host
@@ -45,8 +52,7 @@ extension Status {
 
     /// What `ok-to-stop` adds to its answer. It leaves out the locks under which it runs itself.
     var noteOnLockedCommands: String {
-        let ancestors: [Int32] = CurrentProcess.ancestors
-        return locks.filter { $0.host == selfName && $0.pid.map(ancestors.contains) == false }
+        locks.filter { $0.host == selfName && $0.pid != nil && !enclosesThisProcess($0) }
             .map { "; note that a command holds a lock here: \(holder(of: $0))" }.joined()
     }
 }
