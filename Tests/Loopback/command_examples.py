@@ -143,11 +143,12 @@ def drains_and_pauses():
 @pytest.mark.case
 @pytest.mark.example("electctl.1", "electctl lock deploy -- systemctl ")
 @pytest.mark.example("locks", "electctl lock reboot ")
-@pytest.mark.example("electctl.1", "electctl ok-to-stop ", "electctl wait-ready &&")
+@pytest.mark.example("electctl.1", "electctl lock upgrade ", "electctl wait-ready &&")
 def restarts_and_reboots_in_turn():
     """a command's lock ends with the command, whereas a host's lock outlasts its daemon until unlock"""
     assert "systemctl restart web deploy\n" in db3.does(example("electctl lock deploy -- systemctl "))
-    assert "systemctl reboot\n" in db3.does(example("electctl ok-to-stop "))
+    assert "systemctl reboot upgrade\n" in db3.does(example("electctl lock upgrade "))
+    db3.does("electctl wait-ready && electctl unlock upgrade")
     assert "systemctl reboot reboot\n" in db3.does(pages.example("locks", "electctl lock reboot "))
     db3.stop()
     assert db2.run("electctl lock --no-wait reboot true")[0] == 3
