@@ -71,7 +71,8 @@ def history_has_the_reason():
         third = fleet.others(leader)[1]
         ignored = "[Node]\nPriority=99\nAddress=10.88.0.77\n"
         leader.write(DROP_IN, f"{ignored}[Ready]\nUnit=absent\nFailures=1\nInterval=200ms\n")
-        leader.run("systemctl", "reload", "electd", check=True)
+        assert leader.run("systemctl", "reload", "electd").returncode == 1, "the reload accepts ignored lines"
+        leader.run("systemctl", "restart", "electd", "electd-check", check=True)
         eventually("another leader", lambda: fleet.agreed() is not leader)
         eventually("the reason", lambda: "leader was not ready: Unit=absent" in electctl(third, "status"))
         assert f"set {leader.name} address=10.88.0.77" in warnings(leader), warnings(leader)

@@ -7,7 +7,9 @@ import ElectTypes
 package struct IgnoredLine: Hashable, Sendable {
     package let key: ConfigurationKey
     package let message: String
-    /// The arguments of `electctl set` that apply the line.
+    /// What the line asks for, such as `lease=5s`.
+    let assignment: String
+    /// The arguments of `electctl set` that apply the line, together with any that it depends on.
     package let arguments: String
 
     package var remedy: String {
@@ -32,13 +34,27 @@ extension Configuration {
             + ignoredLines(beside: settings?.values ?? [:])
     }
 
-    /// Returns the line `Address=` if it differs from the agreed addresses. `electctl doctor` has a
-    /// separate finding for that line.
-    package func ignoredAddress(of name: String, agreed: [String]) -> IgnoredLine? {
+    /// All ignored lines, including `Address=`, for which `electctl doctor` has a separate finding.
+    ///
+    /// - Parameter old: leaves out the lines that this configuration has too. They differ from the
+    ///   cluster after an `electctl set`, which is no mistake.
+    package func ignoredLines(in status: Status, editedSince old: Configuration? = nil)
+        -> [IgnoredLine]
+    {
+        guard let own = status.members.first(where: { $0.name == status.selfName }) else {
+            return []
+        }
+        var lines = ignoredLines(of: own, settings: status.settings)
+        if let line = ignoredAddress(of: own) { lines.append(line) }
+        let unchanged: [String] = old?.ignoredLines(in: status).map(\.assignment) ?? []
+        return lines.filter { !unchanged.contains($0.assignment) }
+    }
+
+    private func ignoredAddress(of member: Member) -> IgnoredLine? {
         let own = addresses.map(\.description)
-        guard Set(own) != Set(agreed) else { return nil }
-        let arguments = "\(name) address=\(own.joined(separator: ","))"
-        return ignored(.address, "address=\(agreed.joined(separator: ","))", arguments)
+        guard Set(own) != Set(member.addresses) else { return nil }
+        let arguments = "\(member.name) address=\(own.joined(separator: ","))"
+        return ignored(.address, "address=\(member.addresses.joined(separator: ","))", arguments)
     }
 
     private func ignoredLines(beside agreed: SettingsChange) -> [IgnoredLine] {
@@ -59,7 +75,8 @@ extension Configuration {
             let together = pair.contains { $0.key == line.key } ? pair : [line]
             let arguments = together.map { $0.setting.assignment($0.value) }.joined(separator: " ")
             return agreed[line.setting].flatMap {
-                ignored(line.key, line.setting.assignment($0), arguments)
+                let assignment = line.setting.assignment(line.value)
+                return ignored(line.key, line.setting.assignment($0), assignment, via: arguments)
             }
         }
     }
@@ -73,17 +90,26 @@ extension Configuration {
             return IgnoredLine(
                 key: .label,
                 message: "Label= has \(text), but the cluster has \(theirs)",
+                assignment: "label=\(text)",
                 arguments: "\(name) label=\(text)"
             )
         }
     }
 
-    private func ignored(_ key: ConfigurationKey, _ agreed: String, _ arguments: String)
-        -> IgnoredLine?
-    {
+    private func ignored(
+        _ key: ConfigurationKey,
+        _ agreed: String,
+        _ assignment: String,
+        via arguments: String? = nil
+    ) -> IgnoredLine? {
         places[key].map { place in
             let message = "\(place): \(key.name)= has no effect, because the cluster has \(agreed)"
-            return IgnoredLine(key: key, message: message, arguments: arguments)
+            return IgnoredLine(
+                key: key,
+                message: message,
+                assignment: assignment,
+                arguments: arguments ?? assignment
+            )
         }
     }
 }

@@ -13,10 +13,8 @@ extension Node {
             publisher.published.standing != .unsure
         else { return }
         let status = status(at: .now())
-        guard let own = status.members.first(where: { $0.name == name }) else { return }
+        guard status.members.contains(where: { $0.name == name }) else { return }
         settings.configurationToCompare = nil
-        var lines = file.ignoredLines(of: own, settings: status.settings)
-        if let line = file.ignoredAddress(of: name, agreed: own.addresses) { lines.append(line) }
-        for line in lines { warn("\(line.message); \(line.remedy)") }
+        for line in file.ignoredLines(in: status) { warn("\(line.message); \(line.remedy)") }
     }
 }

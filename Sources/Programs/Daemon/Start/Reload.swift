@@ -31,11 +31,11 @@ final class Reload {
             if old.userProblem(exists: Launch.hasUser) == nil { try configuration.requireUser() }
             read = try RunSettings(configuration, startup.environment)
         } catch {
-            node.log(.error, error.message)
-            node.log(.error, "the configuration was not reloaded: the old one stays in force")
-            return false
+            return refuse(because: [error.message])
         }
         let current = read.configuration
+        let edits: [String] = ignoredEdits(in: current)
+        guard edits.isEmpty else { return refuse(because: edits) }
         let credential = startup.environment.credentialsDirectory.map(ClusterKey.credentialPath)
         let isOtherFile = read.key != last.key
         last = (current, read.key)
@@ -43,19 +43,6 @@ final class Reload {
         if !later.isEmpty {
             let keys = later.map(\.description).joined(separator: ", ")
             node.log(.warning, "restart electd to apply the change of \(keys)")
-        }
-        if current.nodeName != started.nodeName {
-            node.log(
-                .warning,
-                "Name= in [Node] is \(current.nodeName), and this host is \(started.nodeName): put that "
-                    + "name back, because electd would not start again"
-            )
-        }
-        if current.clusterName != old.clusterName {
-            node.log(
-                .warning,
-                "the change of Name= in [Cluster] has no effect: a cluster keeps its name"
-            )
         }
         node.reload(current)
         let isNewKey = isOtherFile && node.adoptKey(read.key)
@@ -67,5 +54,36 @@ final class Reload {
             }
         node.log(.info, "the configuration was reloaded; the cluster key \(key)")
         return true
+    }
+
+    private func refuse(because reasons: [String]) -> Bool {
+        for reason in reasons { node.log(.error, reason) }
+        node.log(.error, "the configuration was not reloaded: the old one stays in force")
+        return false
+    }
+
+    /// Describes each edit that neither a reload nor a restart would apply. Accepting it would let
+    /// the operator believe that it is in force.
+    private func ignoredEdits(in new: Configuration) -> [String] {
+        let old = last.configuration
+        let status: Status = node.status(at: .now())
+        var edits: [String] = []
+        if new.places[.nodeName] != nil, new.nodeName != status.selfName {
+            edits.append(
+                "Name= in [Node] is \(new.nodeName), and this host is \(status.selfName): put that "
+                    + "name back, because electd would not start again"
+            )
+        }
+        if new.clusterName != old.clusterName, new.clusterName != status.cluster {
+            edits.append(
+                "Name= in [Cluster] is \(new.clusterName), but a cluster keeps its name: put "
+                    + "\(status.cluster) back"
+            )
+        }
+        // Without a leader, the decree may be outdated and `electctl set` cannot work, whereas a new
+        // Join= may be needed at once. `reportIgnoredLines` warns when there is a leader again.
+        guard status.answer.role != .unsure else { return edits }
+        let lines: [IgnoredLine] = new.ignoredLines(in: status, editedSince: old)
+        return edits + lines.map { "\($0.message); \($0.remedy)" }
     }
 }

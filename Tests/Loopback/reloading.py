@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Edits of electd.conf that only `electctl set` can put into force."""
+
+import signal
+from collections.abc import Iterator
+
+import pytest
+
+from harness.electctl import advised, alone, configure, does
+from harness.hosts import LONG_LEASE, Host
+from harness.waiting import eventually
+
+
+@pytest.fixture
+def host() -> Iterator[Host]:
+    with alone(election=LONG_LEASE) as leader:
+        yield leader
+
+
+def reload(host: Host) -> tuple[bool, str]:
+    """Whether electd accepts its file, and what it logs about it."""
+    before = len(host.journal)
+    host.send(signal.SIGHUP)
+    eventually("the end of the reload", lambda: " reloaded" in host.journal[before:])
+    said = host.journal[before:]
+    return "not reloaded" not in said, said
+
+
+def append(host: Host, lines: str) -> None:
+    host.configuration.write_text(f"{host.configuration.read_text()}{lines}\n")
+
+
+@pytest.mark.case
+def ignored_edit_is_refused(host: Host) -> None:
+    """a reload refuses each such edit, and accepts it after the command that it has named"""
+    for lines in (
+        "[Election]\nAdmission=approve",
+        "[Election]\nLease=20s\nHeartbeat=200ms",
+        "[Node]\nPriority=7",
+        "[Node]\nLabel=port=80",
+        f"[Node]\nAddress={host.endpoint} 127.0.0.2:7377",
+    ):
+        append(host, lines)
+        for _ in range(2):
+            is_accepted, said = reload(host)
+            assert not is_accepted, said
+        does(host, *advised(said)[0].split())
+        assert reload(host)[0], lines
+
+
+@pytest.mark.case
+def unchanged_lines_pass(host: Host) -> None:
+    """after `electctl set`, the old lines may stay, be brought up to date one by one, or be deleted"""
+    does(host, "set", "lease=20s", "heartbeat=200ms")
+    assert reload(host)[0]
+    configure(host, "Lease=10s", "Lease=20s")
+    assert reload(host)[0]
+    configure(host, "Heartbeat=100ms", "")
+    assert reload(host)[0]
+
+
+@pytest.mark.case
+def another_name_is_refused(host: Host) -> None:
+    """neither the cluster nor the host can be renamed by a reload"""
+    for name in ("test", host.name):
+        configure(host, f"Name={name}\n", "Name=other\n")
+        is_accepted, said = reload(host)
+        assert not is_accepted and "is other" in said, said
+        configure(host, "Name=other\n", f"Name={name}\n")
+        assert reload(host)[0]
