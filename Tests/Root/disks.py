@@ -121,6 +121,7 @@ def full_runtime_directory():
             assert host.journal.count(warning) <= 1, f"{host.name} repeats the warning"
             assert f"{host.name} cannot write to {host.runtime}: No space left" in does(host, "status")
         assert "runtime-unwritable" in findings(leader)
+        assert "the full /run" in does(leader, "ok-to-stop", status=3), "ok-to-stop counts on a host that cannot lead"
         command("mount", "-o", "remount,size=1m", str(leader.runtime))
         eventually("the problem ends with its cause", lambda: "cannot write" not in does(leader, "status"))
 

@@ -46,7 +46,9 @@ struct MaintenanceTests {
     func hungDisk() {
         let check = survey { $0.probes[2].canWrite = false }
         #expect(
-            check.mayStop("db1").reason.hasSuffix("repair the slow or failing disk of db3 first")
+            check.mayStop("db1").reason.hasSuffix(
+                "repair the slow or failing disk, or the full /run, of db3 first"
+            )
         )
         #expect(!isYes(check.mayStop("db2")) && isYes(check.mayStop("db3")))
     }

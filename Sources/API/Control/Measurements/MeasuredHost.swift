@@ -18,7 +18,7 @@ public struct MeasuredHost: Hashable, Sendable, Decodable, JSONWritable {
     public var addresses: [MeasuredAddress]?
     /// The slot of a decree that this member lacks, although another has had it for a second.
     public var missingDecree: UInt64?
-    /// Whether a test write to its disk has just succeeded; nil for an observer or a silent host.
+    /// Whether it can write to its disk and its status files; nil for an observer or a silent host.
     package var canWrite: Bool?
 
     public init(

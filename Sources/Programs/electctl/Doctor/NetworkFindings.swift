@@ -311,8 +311,9 @@ struct PathSnapshot {
         if host.canWrite == false {
             findings.addFault(
                 "slow-disk",
-                "a test write on \(name) has failed or taken over a second, so it may be unable to vote",
-                remedy: "check the disk of its state directory"
+                "a test write on \(name) has failed or taken over a second, so it may be unable to vote "
+                    + "or to lead",
+                remedy: "check the disk of its state directory, and whether its /run is full"
             )
         }
         if let decree = host.missingDecree {
