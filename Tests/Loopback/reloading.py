@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Edits of electd.conf that only `electctl set` can put into force."""
 
+import json
 import signal
 from collections.abc import Iterator
 
 import pytest
 
-from harness.electctl import advised, alone, configure, does
+from harness.electctl import advised, alone, configure, does, restart
 from harness.hosts import LONG_LEASE, Host
 from harness.waiting import eventually
 
@@ -68,3 +69,21 @@ def another_name_is_refused(host: Host) -> None:
         assert not is_accepted and "is other" in said, said
         configure(host, "Name=other\n", f"Name={name}\n")
         assert reload(host)[0]
+
+
+@pytest.mark.case
+def doctor_reports_open_admission(host: Host) -> None:
+    """a restart cannot refuse Admission=approve, so the doctor has a fault until the cluster agrees"""
+
+    def faults() -> list[str]:
+        report = json.loads(host.electctl("doctor", "--json", "--config", str(host.configuration))[1])
+        found = [finding for part in report["examinations"] for finding in part["findings"] if finding["fault"]]
+        return [finding["word"] for finding in found if finding["word"].startswith("configuration-")]
+
+    append(host, "[Election]\nAdmission=approve")
+    restart(host)
+    assert faults() == ["configuration-admission"]
+    does(host, "set", "admission=approve")
+    assert faults() == []
+    configure(host, "Admission=approve", "Admission=open")
+    assert faults() == []
