@@ -17,7 +17,7 @@ import uuid
 import pytest
 
 from harness import pages, turns
-from harness.electctl import advised, alone, does, findings, hears, restart, result, started
+from harness.electctl import advised, alone, does, findings, hears, on_terminal, restart, result, started
 from harness.hosts import LONG_LEASE, Cluster
 from harness.paths import PROGRAMS
 from harness.socket_calls import call, status
@@ -429,17 +429,24 @@ def ephemeral_members_hold_no_lock(host):
 @pytest.mark.case
 @pytest.mark.slow
 @pytest.mark.parametrize("command", ["remove", "leave"])
-def removing_a_holder_says_so(hosts, command):
-    """the removal of a member frees its lock with a warning, and its command can still end"""
+def removing_a_holder_needs_force(hosts, command):
+    """the removal of a member frees its lock only with --force, which names the lock, and its command can still end"""
     leader, member, _ = hosts
+    # The removal of an observer needs no --force for the sake of the quorum.
+    does(leader, "set", "auto-promote=no")
+    eventually("an observer", lambda: leader.electctl("set", member.name, "role=observer", "--force", "--yes")[0] == 0)
+    target = [member.name, "--socket", leader.socket] if command == "remove" else ["--config", member.configuration]
+    words = [command, *map(str, target)]
     with holding(member) as holder:
+        assert f"{member.name} holds the lock deploy" in does(member, *words, ask=False, status=5)
+        line = " ".join([f"{PROGRAMS}/electctl", *words, "--force"])
+        asked = subprocess.run(on_terminal(line), input="no\n", capture_output=True, text=True).stdout
+        assert "holds the lock deploy, which becomes free" in asked
+        does(leader, "lock", "deploy", "--no-wait", status=HELD)
+        does(member, *words, "--force", "--yes", ask=False)
         if command == "remove":
-            said = does(leader, "remove", member.name, "--force", "--yes")
             member.ended()
             assert result(holder)[0] == 0
-        else:
-            said = does(member, "leave", "--force", "--yes", "--config", str(member.configuration), ask=False)
-    assert f"{member.name} held the lock deploy, which is now free" in said
     does(leader, "lock", "deploy", "--no-wait")
 
 

@@ -79,6 +79,24 @@ struct LimitTests {
     }
 
     @Test(
+        "only force takes a lock's holder out of the cluster",
+        arguments: [Command.remove(name: "n2"), .replace(name: "n2", by: "n3")]
+    )
+    func holderStays(command: Command) throws {
+        var state = decided.state
+        let claim = Label(key: "electd.lock.reboot.0123456789ab", value: "since=1")
+        state.members.append(MemberEntry(id: node("n2", 2), role: .observer, labels: [claim]))
+        state.members.append(MemberEntry(id: node("n3", 3), role: .observer))
+        let refusal = #expect(throws: Refused.self) {
+            try rules.change(state, by: command, force: false)
+        }
+        #expect(refusal?.reason.hasPrefix("n2 holds the lock reboot;") == true)
+        #expect(try rules.change(state, by: command, force: true).member(named: "n2") == nil)
+        state.members[1].labels = []
+        #expect(try rules.change(state, by: command, force: false).member(named: "n2") == nil)
+    }
+
+    @Test(
         "a returning host keeps its locks, however many labels it brings",
         arguments: [1, 15, 16]
     )

@@ -61,14 +61,12 @@ struct RemoveCommand: ParsableCommand {
     @OptionGroup var options: ChangeOptions
 
     func run() throws {
-        try risk.confirm(riskOfVoters("Removing \(name)"))
-        let warnings = warningsAboutLocks(of: name, at: options.socket.path)
+        try risk.confirm(riskOfRemoval(of: name, at: options.socket.path))
         try options.make(
             .removeMember(name: name),
             force: risk.force,
             done: "\(name) is removed"
         )
-        warnings.forEach(standardError)
     }
 }
 
@@ -92,15 +90,17 @@ struct ReplaceCommand: ParsableCommand {
     @OptionGroup var options: ChangeOptions
 
     func run() throws {
-        try risk.confirm(riskOfVoters("Replacing \(name)"))
         // A reinstalled host inherits the locks of its former identity.
-        let warnings = by == name ? [] : warningsAboutLocks(of: name, at: options.socket.path)
+        try risk.confirm(
+            by == name
+                ? riskOfVoters("Replacing \(name)")
+                : riskOfRemoval(of: name, at: options.socket.path)
+        )
         try options.make(
             .replaceMember(name: name, by: by),
             force: risk.force,
             done: "\(by) has replaced the former member \(name)"
         )
-        warnings.forEach(standardError)
     }
 }
 

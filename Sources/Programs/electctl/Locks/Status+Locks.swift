@@ -57,12 +57,13 @@ extension Status {
     }
 }
 
-/// What to tell the user once this member has been removed, which frees its locks.
-func warningsAboutLocks(of member: String, at socket: String) -> [String] {
-    let status = try? LocalDaemon(at: socket).briefly.status()
-    let held = status?.locks.filter { $0.host == member } ?? []
-    return held.map {
-        "electctl: warning: \(member) held the lock \($0.name.printable), which is now free, even if "
-            + "its work is still running"
+/// What `--force` risks if it removes this member. The option is often given for the sake of the
+/// quorum, so the question must say that it also frees locks.
+func riskOfRemoval(of member: String, at socket: String) -> String {
+    let locks: [LockClaim] = (try? LocalDaemon(at: socket).briefly.status())?.locks ?? []
+    let risks: [String] = locks.filter { $0.host == member }.map {
+        "\(member) holds the lock \($0.name.printable), which becomes free even if its work is "
+            + "still running."
     }
+    return ([riskOfVoters("Removing \(member)")] + risks).joined(separator: " ")
 }

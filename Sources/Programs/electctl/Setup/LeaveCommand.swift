@@ -44,9 +44,7 @@ struct LeaveCommand: ParsableCommand {
         let service = Service(reading: file)
         if let state, state.member != nil, let cluster = state.cluster {
             if cluster.members.count > 1 {
-                let warnings = warningsAboutLocks(of: state.name, at: files.configuration.socket)
                 isRemoved = try remove(state, in: files.configuration)
-                if isRemoved { warnings.forEach(standardError) }
                 mayStillBeListed = !isRemoved && !state.isOnlyVoter
             } else if service != nil, files.isInUse, !yes {
                 try ask(
@@ -85,7 +83,7 @@ struct LeaveCommand: ParsableCommand {
         let socket = configuration.socket
         let alone = "\(state.name) is the only voter, so its cluster ends without it"
         if force, !yes {
-            let risk = state.isOnlyVoter ? "\(alone)." : riskOfVoters("Removing \(state.name)")
+            let risk = state.isOnlyVoter ? "\(alone)." : riskOfRemoval(of: state.name, at: socket)
             try ask(risk, "--force")
         }
         if state.isOnlyVoter {
