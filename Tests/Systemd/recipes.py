@@ -151,7 +151,7 @@ def redis(machine, *words):
     "# /etc/electd/electd.conf.d/redis.conf",
     "# /etc/systemd/system/redis-primary.service",
     "# /etc/systemd/system/redis-replica.service",
-    "systemctl restart redis-server ",
+    "systemctl restart redis-server",
     "runuser -u redis ",
 )
 def redis_with_promotion():

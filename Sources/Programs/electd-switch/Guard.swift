@@ -92,9 +92,7 @@ struct Guard: ~Copyable {
         let spared = sparesPromotion ? state.promoted : []
         let states = stop(state.listed ?? [], unlessStarting: spared)
         if spared.contains(where: { states?[$0]?.isStarting == true }) { return }
-        let hasFence = !files.fenceUnits.isEmpty
-        let report = files.report
-        switch GuardRules.progress(state, hasFence: hasFence, report: report, states: states) {
+        switch GuardRules.progress(state, report: files.report, states: states) {
         case .verdict(let verdict): try? files.write(verdict.file, "")
         case .undemoted(let units): try? files.write(.undemoted, units)
         case nil: break

@@ -32,7 +32,10 @@ struct MarkerTests {
         (.undone("2"), unproven, .undone("2"), nil),
         (.begun, promoted, .finished("2"), .finished("2")),
         (.begun, skipped, .begun, .begun),
-        (.finished("1"), promotes, .begun, .begun),
+        (.finished("1"), promotes, .repeated, .repeated),
+        (.repeated, unproven, .repeated, .repeated),
+        (.repeated, promoted, .finished("2"), .finished("2")),
+        (.repeated, demoted, .undone("2"), nil),
         (.finished("2"), unproven, .finished("2"), .finished("2")),
         (.finished("2"), demoted, .undone("2"), nil),
     ]
@@ -55,6 +58,15 @@ struct MarkerTests {
         #expect(seen.dueMarkers[Self.unit] == closed)
         seen.files.gates[.leader] = OpenGate(epoch: 1, since: 1)
         #expect(seen.dueMarkers[Self.unit] == open)
+    }
+
+    @Test("a clean stop proves the demotion after a daemon-reload has erased its status")
+    func erased() {
+        var start: LastStart = Self.unproven
+        start.hasStoppedCleanly = true
+        var seen = observation(start, sub: .dead)
+        seen.files.markers[Self.unit] = .finished("2")
+        #expect(seen.dueMarkers[Self.unit] == nil)
     }
 
     @Test("a start that ends between two questions may have left processes")

@@ -129,17 +129,13 @@ import Testing
             let states = active.map {
                 [UnitName("a.service"): UnitState(active: $0, queuedJob: .stop)]
             }
-            return GuardRules.progress(
-                files,
-                hasFence: hasFence,
-                report: UnitReport([]),
-                states: states
-            )
+            files.fence = Fence(named: hasFence ? ["db.service"] : [])
+            return GuardRules.progress(files, report: UnitReport([]), states: states)
         }
         files.listed = ["a.service"]
         #expect(verdict(nil) == .verdict(.killable) && verdict(.failed) == .verdict(.ended))
         for report in [nil, UnitReport(text: "escapes a.service")] {
-            #expect(GuardRules.progress(files, hasFence: true, report: report, states: nil) == nil)
+            #expect(GuardRules.progress(files, report: report, states: nil) == nil)
         }
         files.markers = ["a.service": .begun]
         #expect(verdict(nil) == nil && verdict(nil, hasFence: true) == .verdict(.killable))

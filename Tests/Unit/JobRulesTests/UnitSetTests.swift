@@ -156,7 +156,7 @@ struct UnitSetTests {
         ]
         for side in Side.allCases { facts[side.target]?.declared = ["a.service"] }
         let set = UnitSet(facts, fence: ["ssh.service", "db.service"])
-        #expect(set.fence == ["db.service"])
+        #expect(set.fence.named == ["db.service"])
         #expect(
             UnitReport(set.setupFindings()).text == """
                 bad-fence ssh.service is needed by this host

@@ -98,7 +98,7 @@ package struct GuardRules {
     }
 
     /// Decides what the guard can tell the daemon. Returns nil if the units have not all stopped
-    /// and SIGKILL would not be enough, because there is a mount, a promotion without `Fence=`, or
+    /// and SIGKILL would not be enough, because there is a mount, a promotion without a fence, or
     /// a process outside its unit's control group.
     ///
     /// - Parameters:
@@ -107,11 +107,10 @@ package struct GuardRules {
     ///   - states: The states of the listed units; nil if systemd has not replied.
     package static func progress(
         _ files: SwitchState,
-        hasFence: Bool,
         report: UnitReport?,
         states: [UnitName: UnitState]?
     ) -> Progress? {
-        let unfenced = hasFence ? [] : files.promoted
+        let unfenced = files.promoted.filter { !files.fence.covers($0) }
         // The guard's own stop job may still be queued, even for a unit that is already down.
         guard let states,
             states.values.allSatisfy({ $0.isDown && [nil, .stop].contains($0.queuedJob) })
@@ -122,7 +121,9 @@ package struct GuardRules {
         }
         // Only electd-switch updates the markers, so the guard cannot tell a failed promotion from
         // a failed demotion. It assumes the latter.
-        let failed = unfenced.filter { states[$0]?.active == .failed }
+        let failed = unfenced.filter {
+            states[$0]?.active == .failed || files.markers[$0] == .repeated
+        }
         return failed.isEmpty ? .verdict(.ended) : .undemoted(failed)
     }
 

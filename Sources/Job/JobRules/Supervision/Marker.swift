@@ -9,6 +9,8 @@
 //
 //      none ──▶ undone ──▶ begun ──▶ finished ──▶ undone ──▶ none
 //          gate opens  starts     exits      stop succeeds  gate closes
+//
+// If the stop fails and the unit starts again, the marker is `repeated` instead of `begun`.
 
 import ElectTypes
 
@@ -22,9 +24,19 @@ package enum Marker: Equatable {
     /// The start with this invocation ID has succeeded and left no process, so any later process in
     /// the unit belongs to the demotion.
     case finished(String)
+    /// The unit has started again, although its last successful start is not known to be undone.
+    /// That promotion stays in effect even if the new start fails, as it often does on a primary.
+    case repeated
 
     var isUndone: Bool { if case .undone = self { true } else { false } }
-    var isFinished: Bool { if case .finished = self { true } else { false } }
+
+    /// Whether a promotion has succeeded, and no demotion since.
+    package var hasSucceeded: Bool {
+        switch self {
+        case .undone, .begun: false
+        case .finished, .repeated: true
+        }
+    }
 }
 
 /// The last start of a promotion, as systemd describes it at one moment.
@@ -40,6 +52,9 @@ package struct LastStart: Equatable {
     package var isOver = true
     /// Whether the stop commands have run since, and have succeeded. A reload of systemd erases this.
     package var isUndone = true
+    /// Whether the unit became active, and then stopped without a failure. That also proves that its
+    /// stop commands have succeeded, and survives a reload of systemd.
+    package var hasStoppedCleanly = false
 
     package init() {}
 }
@@ -69,10 +84,12 @@ extension Observation {
             return .finished(start.id)
         }
         let mayStart = isOpen || !state.isDown
-        if start.isUndone || old == .undone(start.id) || (old == nil && start.isOver) {
+        let isDemoted: Bool = start.isUndone || start.hasStoppedCleanly
+        if isDemoted || old == .undone(start.id) || (old == nil && start.isOver) {
             return mayStart ? .undone(start.id) : nil
         }
         if !start.hasBegun, old?.isUndone ?? true { return mayStart ? old ?? .undone("") : nil }
-        return old == .finished(start.id) ? old : .begun
+        if old == .finished(start.id) { return old }
+        return old?.hasSucceeded == true ? .repeated : .begun
     }
 }

@@ -36,6 +36,8 @@ package struct UnitFacts: Equatable {
     package var requires: [UnitName] = []
     /// `BindsTo=`
     package var boundTo: [UnitName] = []
+    /// `PartOf=`
+    package var partOf: [UnitName] = []
     package var triggeredBy: [UnitName] = []
     package var before: [UnitName] = []
     package var after: [UnitName] = []

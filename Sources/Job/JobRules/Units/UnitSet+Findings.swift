@@ -15,7 +15,7 @@ extension UnitSet {
         let runtime = runtime ?? instance.runtimeDirectory
         var lines = fenceFaults + conflicts
         if !leader.units.contains(where: { self[$0].isPromotion }) {
-            lines += fence.map { .init(.idleFence, $0) }
+            lines += fence.named.map { .init(.idleFence, $0) }
         }
         for side in Side.allCases {
             let group = self[side]
@@ -104,7 +104,7 @@ extension UnitSet {
             }
         }
         let isUsed = leader.expected.contains(unit) || !facts.triggeredBy.isEmpty
-        if facts.isPromotion, isUsed, fence.isEmpty { lines.append(.init(.unfenced, unit)) }
+        if facts.isPromotion, isUsed, !fence.covers(unit) { lines.append(.init(.unfenced, unit)) }
         if unit.isMount { lines.append(.init(.mount, unit)) }
         return lines
     }
@@ -135,6 +135,7 @@ extension UnitSet {
         if unit.virtualIP == nil, owners.contains(where: { $0 != instance }) { return false }
         let isDaemon =
             unit.isService && facts.hasFile && !facts.isOneshot && facts.bootTarget == nil
-        return (isDaemon || unit.isSocket) && !isVital(unit) && !fence.contains(unit)
+        let isFenced: Bool = (fence.named + fence.services(of: promotions)).contains(unit)
+        return (isDaemon || unit.isSocket) && !isVital(unit) && !isFenced
     }
 }

@@ -39,8 +39,8 @@ package struct UnitSet {
 
     package private(set) var leader = Group()
     package private(set) var follower = Group()
-    /// The units of `Fence=` that may be killed.
-    package private(set) var fence: [UnitName] = []
+    package private(set) var fence = Fence()
+    /// The findings about the units of `Fence=` that may not be killed.
     package private(set) var fenceFaults: [UnitReport.Line] = []
     package let facts: [UnitName: UnitFacts]
     package let instance: Instance
@@ -66,9 +66,10 @@ package struct UnitSet {
             if let fault = fault(ofFence: unit) {
                 fenceFaults.append(.init(.badFence, unit, fault))
             } else {
-                self.fence.append(unit)
+                self.fence.named.append(unit)
             }
         }
+        if fence.isEmpty { self.fence.implied = impliedFences }
     }
 
     package subscript(side: Side) -> Group { side == .leader ? leader : follower }
@@ -103,10 +104,13 @@ package struct UnitSet {
                 + group.units.flatMap { self[$0].needs }.filter(\.isService)
                 + group.units.flatMap { self[$0].triggeredBy }
         }
-        return Set(reached + [vital.daemon]).filter { facts[$0] == nil }.sorted()
+        let promoted: [UnitName] = promotions.flatMap(promotedServices)
+        return Set(reached + promoted + [vital.daemon]).filter { facts[$0] == nil }.sorted()
     }
 
-    func isVital(_ unit: UnitName) -> Bool { vital.contains(unit, self[unit], isChosen: true) }
+    func isVital(_ unit: UnitName, isChosen: Bool = true) -> Bool {
+        vital.contains(unit, self[unit], isChosen: isChosen)
+    }
 
     /// Whether a unit that has left the leader's group may keep running when this host stops
     /// leading, for example because it is now enabled for boot. A unit that was only disabled or
@@ -114,12 +118,6 @@ package struct UnitSet {
     func mayOutliveLeadership(_ unit: UnitName) -> Bool {
         isVital(unit) || leader.parents[unit] != nil
             || (self[unit].load == .loaded && self[unit].bootTarget != nil)
-    }
-
-    private func fault(ofFence unit: UnitName) -> String? {
-        if self[unit].load != .loaded { return "is \(self[unit].load)" }
-        if isVital(unit) { return "is needed by this host" }
-        return self[unit].isOneshot ? "has no process of its own" : nil
     }
 
     private func group(of target: UnitName, _ dependents: [UnitName: [UnitName]]) -> Group {

@@ -8,13 +8,16 @@ import Systemd
 extension LastStart {
     static let properties: Set = [
         "InvocationID", "ActiveState", "SubState", "Result", "ExecMainStartTimestampMonotonic",
-        "ExecStop", "ExecStopPost", "SuccessExitStatus",
+        "ExecStop", "ExecStopPost", "SuccessExitStatus", "ExecReload",
+        "InactiveExitTimestampMonotonic", "ActiveEnterTimestampMonotonic",
+        "InactiveEnterTimestampMonotonic", "StateChangeTimestampMonotonic",
     ]
 
     /// Works out from systemd's `properties` how far a promotion unit has got with its start (the
     /// promotion) and its stop (the demotion); see org.freedesktop.systemd1(5).
     init(_ values: [String: BusValue]) {
         func value(_ name: String) -> BusValue { values[name] ?? .list([]) }
+        func time(_ name: String) -> UInt64 { value("\(name)TimestampMonotonic").number }
         func hasSucceeded(_ command: BusValue) -> Bool {
             let ignoresFailure = command[2].number == 1
             let code = command[8]
@@ -37,5 +40,14 @@ extension LastStart {
         isUndone =
             id.isEmpty
             || (last.allSatisfy(hasSucceeded) && UnitResult(value("Result").text) != .timeout)
+        // A daemon-reload erases the statuses of commands, but keeps `Result` and these times. They
+        // rule out an interrupted start, and a failure that `systemctl reset-failed` has cleared.
+        let wasActive: Bool = time("ActiveEnter") > 0 && time("ActiveEnter") >= time("InactiveExit")
+        let wasReset: Bool = time("StateChange") > time("InactiveEnter")
+        let wasReloading: Bool = value("ExecReload").list.contains { $0[8].number == CLD_KILLED }
+        hasStoppedCleanly =
+            ActiveState(value("ActiveState").text) == .inactive
+            && UnitResult(value("Result").text) == .success && wasActive && !wasReset
+            && !wasReloading
     }
 }

@@ -16,7 +16,7 @@ struct UnitDefinitions {
     /// The units outside the set that can stop the job or delay its start.
     private(set) var relatedUnits: Set<UnitName> = []
     /// The units as written in `Fence=`, before aliases are resolved.
-    let configuredFence: [UnitName]
+    var configuredFence: [UnitName]
 
     private var facts: [UnitName: UnitFacts] = [:]
     private var realNames: [UnitName: UnitName] = [:]

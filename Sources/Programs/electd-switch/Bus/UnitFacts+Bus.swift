@@ -43,6 +43,7 @@ extension UnitFacts {
         neededBy = names(Self.startedBy)
         requires = names(["Requires", "Requisite", "BindsTo"])
         boundTo = value("BindsTo").units
+        partOf = value("PartOf").units
         triggeredBy = value("TriggeredBy").units
         before = value("Before").units
         after = value("After").units

@@ -65,6 +65,9 @@ struct UnitTracker {
     private var properties = PropertyCache()
     private var stopTracker = StopTracker()
     private var reloads: [UnitName: Int] = [:]
+    /// The units that have begun a reload, and have not been active since. If such a unit is down,
+    /// systemd has stopped it without running its `ExecStop=`.
+    private var unfinishedReloads: Set<UnitName> = []
     /// The units for which `UnitState.hasCompletedRun` is true. They are also collected from
     /// events, because systemd erases a unit's result when it starts the unit again.
     private var completed: Set<UnitName> = []
@@ -238,6 +241,7 @@ struct UnitTracker {
         stopTracker.addHistories(to: &states)
         for (unit, state) in states where state.hasCompletedRun { completed.insert(unit) }
         for (unit, count) in reloads { states[unit]?.reloads = count }
+        for unit in unfinishedReloads { states[unit]?.lastStart.hasStoppedCleanly = false }
         for unit in completed { states[unit]?.hasCompletedRun = true }
     }
 
@@ -248,6 +252,13 @@ struct UnitTracker {
     mutating func recordConnection(stops: [(id: UInt64, unit: UnitName)]) {
         stopTracker.recordConnection(stops: stops)
         record(.reload)
+    }
+
+    /// Applies a new value of `Fence=`.
+    mutating func recordFence(_ units: [UnitName]) {
+        guard units != definitions.configuredFence else { return }
+        definitions.configuredFence = units
+        definitions.invalidate()
     }
 
     mutating func recordRequest(_ job: QueuedJob, at now: Instant) {
@@ -266,7 +277,12 @@ struct UnitTracker {
             if let state { scopes.record(state, of: unit) }
             guard invalidate(unit), let state else { return }
             let isReloading = state == .reloading
-            if isReloading { reloads[unit, default: 0] += 1 }
+            if isReloading {
+                reloads[unit, default: 0] += 1
+                unfinishedReloads.insert(unit)
+            } else if state == .active {
+                unfinishedReloads.remove(unit)
+            }
             stopTracker.observeState(
                 of: unit,
                 isDown: state.isDown,
@@ -295,8 +311,8 @@ struct UnitTracker {
         guard definitions.isRelevant(unit) else { return false }
         properties.invalidate(unit)
         areStatesStale = true
-        // Read a promotion unit without the usual delay, because the next daemon-reload erases the
-        // result of its stop command (the demotion).
+        // Read a promotion unit without the usual delay, because its next start erases the result of
+        // its stop command (the demotion).
         if set[unit].isPromotion { readAt = .zero }
         return true
     }

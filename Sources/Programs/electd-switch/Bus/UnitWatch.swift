@@ -40,6 +40,8 @@ struct UnitWatch: ~Copyable {
         error != nil && (generation == 0 || !self.set.leader.units.isEmpty)
     }
 
+    mutating func setFence(_ units: [UnitName]) { tracker.recordFence(units) }
+
     mutating func drainNewScopes() -> [UnitName: Set<UnitName>] { tracker.scopes.drain() }
 
     // Asks systemd to start the unit. Errors are ignored here and below, because the supervisor

@@ -42,7 +42,7 @@ extension World {
             violateUnitOrder(on: host, "the list goes before its units")
         }
         guard runtime.systemd.isPrimary,
-            case .finished = runtime.files.switchState.markers[JobSetup.promotion]
+            runtime.files.switchState.markers[JobSetup.promotion]?.hasSucceeded == true
         else { return }
         // A failed demotion must abort a planned hand-over, but cannot abort a stop of
         // electd-switch.

@@ -71,7 +71,7 @@ struct JobSetup {
     func has(_ feature: JobFeature) -> Bool { features.contains(feature) }
 
     var usesUnits: Bool { !leaderUnits.isEmpty }
-    var hasFence: Bool { !units.fence.isEmpty }
+    var hasFence: Bool { !units.fence.named.isEmpty }
     var hasPromotion: Bool { leaderUnits.contains(Self.promotion) }
 
     /// The process that holds the leadership for the job.

@@ -85,8 +85,7 @@ extension World {
         let units = files.switchState.listed ?? []
         let states = stopIfGateIsClosed(units, on: host) ? readStates(of: units, on: host) : nil
         let progress = GuardRules.progress(
-            files.switchState,
-            hasFence: jobSetup.hasFence,
+            readSwitchState(on: host),
             report: files.unitReport,
             states: states
         )

@@ -44,6 +44,7 @@ extension World {
     func readSwitchState(on host: Int) -> SwitchState {
         var state = hosts[host].jobRuntime.files.switchState
         let start = hosts[host].jobRuntime.systemd[JobSetup.promotion].lastStart
+        state.fence = jobSetup.units.fence
         state.invocations[JobSetup.promotion] = start.isOver ? nil : start.id
         return state
     }
