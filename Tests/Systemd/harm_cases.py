@@ -20,6 +20,7 @@ from harness.systemd.units import (
     UNITS,
     cut_off,
     doctor_says,
+    edit,
     findings,
     installed,
     prints,
@@ -226,13 +227,12 @@ def special_instance_is_free():
 
 @pytest.mark.case
 def data_on_a_mount():
-    """with the lines of the manual, a service waits for a slow or absent disk; without them the doctor finds a fault"""
-    order = "db.service.d/disk.conf"
+    """a service waits for a slow or absent disk by itself, and the doctor names a oneshot that does not"""
     files = {
         "/etc/fstab": "disk /srv/data slow noauto 0 0\n",
         "electd-leader.target.d/data.conf": example("electd-switch.8", "# systemctl edit electd-leader"),
         "db.service": ticks.unit("db", WANTED, service="ExecStartPre=touch /srv/data/written\n"),
-        order: example("electd-switch.8", "# systemctl edit postgresql"),
+        "load.service": f"{ONESHOT}ExecStart=ls /srv\n{INSTALL}",
     }
     for machine in fleet.machines:
         helper = '#!/bin/sh\nsleep 1; [ ! -e /run/absent ] && exec mount -t tmpfs tmpfs "$2"\n'
@@ -240,7 +240,7 @@ def data_on_a_mount():
     everywhere("mkdir /srv/data")
     with installed(files) as leader:
         wait_until_ticking(leader, "db")
-        assert "unit-mount-order: job.service can" in findings(leader), findings(leader)
+        assert "unit-mount-order: load.service can" in findings(leader), findings(leader)
         fleet.others(leader)[0].run("touch", "/run/absent", check=True)
         heir = transferred(leader)
         prints(heir, "journalctl -u db", "Dependency failed")
@@ -248,9 +248,8 @@ def data_on_a_mount():
         wait_until_ticking(heir, "db")
         below = [machine.name for machine in fleet.machines if (machine.root / "srv/data/written").exists()]
         assert not below, f"the service has written below the mount point on {below}"
-        leader.write(f"{UNITS}/{order}", "")
-        leader.run("systemctl", "daemon-reload", check=True)
-        doctor_says(leader, "unit-mount-order: db.service, job.service can start without srv-data.mount")
+        edit(leader, "load.service", "[Unit]\nRequiresMountsFor=/srv/data\n")
+        eventually("the finding is gone", lambda: "unit-mount-order" not in findings(leader), within=15)
 
 
 @pytest.mark.case

@@ -109,9 +109,8 @@ extension UnitSet {
         return lines
     }
 
-    /// The services that can start before the mount, or after it has failed. electd only warns
-    /// about them: it cannot know which of them keep data there, and adding a guessed `After=`
-    /// could block the mount forever.
+    /// The services that can start before the mount, or after it has failed. The generator orders
+    /// most services after it, but leaves out oneshots, and misses a mount that only systemd knows.
     private func services(of group: Group, without mount: UnitName) -> [UnitName] {
         let earlier = search(from: [mount]) { self[$0].after }.units
         let dependent = search(from: [mount]) { unit in

@@ -84,6 +84,25 @@ struct UnitFiles {
         }
     }
 
+    /// For each unit, the units that systemd starts directly before it.
+    var predecessors: [UnitName: [UnitName]] {
+        var earlier: [UnitName: [UnitName]] = facts.mapValues(\.after)
+        for (unit, facts) in facts {
+            // A target follows the units that it starts.
+            if unit.isTarget { earlier[unit, default: []] += facts.needs }
+            for later in facts.before { earlier[later, default: []].append(unit) }
+        }
+        return earlier
+    }
+
+    /// Whether the service has `Type=oneshot`, which is the default without `ExecStart=`. Init
+    /// scripts and quadlets get that command from another generator.
+    func isOneshot(_ unit: UnitName) -> Bool {
+        let own: UnitText? = texts[unit] ?? texts[unit.template]
+        let isGenerated: Bool = scripts.contains(unit) || quadlets.contains(unit)
+        return own?["Type"] == "oneshot" || (own?["ExecStart"] == nil && !isGenerated)
+    }
+
     /// The units whose template names this cluster in `[Install]`, but which only other clusters
     /// want. The usual example is the virtual IP of a named instance. The units of other
     /// templates that follow such a unit, such as the service of a timer, are reassigned with it.
@@ -208,7 +227,7 @@ struct UnitFiles {
         }
     }
 
-    /// Records what each mount requires, and which mounts the boot requires; see systemd.mount(5).
+    /// Records what each mount requires or follows, and which mounts the boot requires; see systemd.mount(5).
     private mutating func readMounts(_ fstab: String) {
         let optional = ["noauto", "nofail", "x-systemd.wanted-by", "x-systemd.required-by"]
         for line in fstab.split(separator: "\n") {
@@ -217,11 +236,14 @@ struct UnitFiles {
             let options = (fields.dropFirst(3).first ?? "").split(separator: ",")
             let point = fields[1].replacing("\\040", with: " ")
             let unit = UnitName("\(MountPoint.escaped(point)).mount")
-            let key = "x-systemd.requires="
-            let required = options.filter { $0.hasPrefix(key) }.map {
-                UnitName(String($0.dropFirst(key.count)))
+            func units(_ key: String) -> [UnitName] {
+                options.filter { $0.hasPrefix(key) }.map {
+                    UnitName(String($0.dropFirst(key.count)))
+                }
             }
+            let required: [UnitName] = units("x-systemd.requires=")
             facts[unit, default: UnitFacts()].needs += required
+            facts[unit]?.after += required + units("x-systemd.after=")
             if options.contains(where: { option in optional.contains { option.hasPrefix($0) } }) {
                 continue
             }
