@@ -61,7 +61,7 @@ def measure(cluster: Cluster) -> bool:
 
 def main() -> int:
     endpoints = [f"127.0.0.1:{port}" for port in free_ports(3 + int(sys.argv[1]))]
-    with Cluster(os.environ["ELECTD_PROGRAMS"], endpoints, election="") as cluster:
+    with Cluster(os.environ["ELECTD_PROGRAMS"], endpoints, election="Lease=500ms\nHeartbeat=100ms") as cluster:
         # As in /run, the status files must not wait for a disk.
         with memory_disk(cluster.directory / "run", 64 << 20):
             for host in cluster.hosts:

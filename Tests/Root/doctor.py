@@ -16,8 +16,6 @@ from harness.setting_up import blank, run, set_up, start
 from harness.waiting import eventually
 
 NOISE |= {"process-expendable"}
-# The clusters of the tests have no MaxVoters=.
-NOISE |= {"configuration-default"}
 
 
 def rules(network, index, policy, *lines):

@@ -42,7 +42,7 @@ def job_survives_another_lease() -> None:
     with job_on_three_hosts("Lease=10s") as (_, cluster, job):
         leader = cluster.agreed()
         said = does(leader, "set", "lease=2s")
-        assert said.startswith("set lease=2s and, to fit it, heartbeat=400ms, by decree "), said
+        assert said.startswith("set lease=2s and, to fit it, heartbeat=200ms, by decree "), said
         # Until the last grant of ten seconds has nearly ended, no renewal moves the end of the lease.
         time.sleep(7)
         said = does(leader, "set", "lease=10s")

@@ -51,7 +51,7 @@ print(sent)
 @pytest.mark.case
 def garbage_datagrams():
     """a leader renews its lease in time while it gets 100,000 datagrams a second without the cluster key"""
-    with Cluster(PROGRAMS) as cluster:
+    with Cluster(PROGRAMS, election="Lease=1s\nHeartbeat=200ms") as cluster:
         leader = cluster.start()
         epoch = leader.page().epoch
         port = leader.endpoint.rsplit(":", 1)[1]

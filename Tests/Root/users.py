@@ -274,7 +274,8 @@ def late_wakes(host):
 def one_user_watches_a_thousand_times():
     """1,000 watchers of one user all get each change, need at most 8 KiB each, and delay no heartbeat"""
     user = someone()
-    with Cluster(PROGRAMS) as cluster, many_files(), contextlib.ExitStack() as stack:
+    election = "Lease=1s\nHeartbeat=200ms"
+    with Cluster(PROGRAMS, election=election) as cluster, many_files(), contextlib.ExitStack() as stack:
         leader = cluster.start()
         os.chmod(leader.socket, 0o666)
         epoch, late = leader.page().epoch, late_wakes(leader)

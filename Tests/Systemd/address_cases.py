@@ -263,7 +263,7 @@ def beside_keepalived():
             if event == "power cut":
                 leader.boot()
                 holders.follow(leader)
-        usual = [f"lease={fleet.lease}", "heartbeat=200ms"]
+        usual = [f"lease={fleet.lease}", "heartbeat=100ms"]
         fleet.ready().run("electctl", "set", *usual, check=True)
     for (event, name), found in spans.items():
         shown = ", ".join(f"{span:.2f}" for span in sorted(found))

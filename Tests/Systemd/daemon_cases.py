@@ -447,8 +447,7 @@ def doctor():
         parts = json.loads(text)["examinations"]
         words = {one["word"] for part in parts for one in part["findings"]} - noise
         words -= {"clock-stoppable"}
-        # The lab sets neither MaxVoters= nor MoveAfter=.
-        assert words == {"configuration-default"}, f"the doctor finds on {machine.name}: {text}"
+        assert not words, f"the doctor finds on {machine.name}: {text}"
         groups = [part["group"] for part in parts]
         assert "process" in groups and "units" in groups, f"the doctor has examined only {groups}"
     away = fleet.others(leader)[0]

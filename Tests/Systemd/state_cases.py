@@ -37,7 +37,7 @@ def followers_know_the_job():
     doctor_finds(follower, "job-stopped", 1)
     leader.write(drop_in, "[Service]\nExecStartPre=false\nRestartSec=1h\n")
     everywhere("systemctl daemon-reload; systemctl start --no-block job", [leader])
-    all_say("failed", "exit-code); it stays there without MoveAfter=")
+    all_say("failed", "exit-code); it stays there because of MoveAfter=0")
     assert follower.run("electctl", "job").returncode == 3, "a script takes it for running"
     everywhere(f"rm {drop_in}; systemctl daemon-reload; systemctl restart job", [leader])
     follower.run("electctl", "job", "--wait", "--timeout", "20s", check=True)

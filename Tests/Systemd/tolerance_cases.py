@@ -93,12 +93,12 @@ def switch_never_ran():
 
 @pytest.mark.case
 def job_runs_on_without_switch():
-    """without MoveAfter=, a job whose electd-switch has failed runs on until it is transferred"""
+    """with MoveAfter=0, a job whose electd-switch has failed runs on until it is transferred"""
     leader = fleet.ready()
     lines = fleet.job_lines(leader)
     break_switch(leader)
     time.sleep(7)
-    assert fleet.agreed() is leader, "a running job has moved without MoveAfter="
+    assert fleet.agreed() is leader, "a running job has moved despite MoveAfter=0"
     fleet.job_went_on(leader, lines)
     leader.run("electctl", "transfer")
     job_leaves(leader)

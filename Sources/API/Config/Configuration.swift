@@ -24,13 +24,13 @@ public struct Configuration: Hashable, Sendable {
     /// In the order of the file, each key once.
     public var labels: [Labels.Pair] = []
     /// 20 ms to 60 s.
-    public var lease = TimeSpan.milliseconds(500)
-    /// The interval between heartbeats, from 1 ms to a third of the lease; by default a fifth.
-    public var heartbeat = TimeSpan.milliseconds(100)
+    public var lease = TimeSpan.seconds(2)
+    /// The interval between heartbeats, from 1 ms to a third of the lease; by default a tenth.
+    public var heartbeat = TimeSpan.milliseconds(200)
     public var admission = Admission.open
     public var autoReplace = true
-    /// 1 to 31.
-    public var maxVoters: UInt8 = 7
+    /// 1 to 31. With five, hosts that join later cannot outvote the first three.
+    public var maxVoters: UInt8 = 5
     /// The delay before a host with a higher priority takes over. At most a day; zero means never.
     public var preemptAfter = TimeSpan.zero
     /// At most a minute. It has no effect if it is no longer than the lease.
@@ -51,7 +51,7 @@ public struct Configuration: Hashable, Sendable {
     /// The services that are killed if a demotion fails or is late.
     public var fence: [String] = []
     /// How long units may keep failing before the job moves. At most a day; zero means never.
-    public var moveAfter = TimeSpan.zero
+    public var moveAfter = TimeSpan.seconds(30)
     /// The line that last set each key. Keys that no file sets are missing.
     public internal(set) var places: [ConfigurationKey: ConfigurationLocation] = [:]
     /// The lines in which quotes turn a sequence such as `\n` into a plain letter.

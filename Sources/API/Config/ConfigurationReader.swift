@@ -223,7 +223,7 @@ struct ConfigurationReader {
             )
         }
         if !isHeartbeatGiven {
-            configuration.heartbeat = configuration.lease / 5
+            configuration.heartbeat = configuration.lease / 10
         } else if configuration.heartbeat * 3 > configuration.lease {
             let longest = TimeSpan.milliseconds(configuration.lease.wholeMilliseconds / 3).exactText
             report(
@@ -231,7 +231,7 @@ struct ConfigurationReader {
                 """
                 Heartbeat=\(configuration.heartbeat.exactText) is too long for a lease of \
                 \(configuration.lease.exactText): two heartbeats may be lost during a lease, so use at most \
-                \(longest); a fifth of the lease is usual
+                \(longest); a tenth of the lease is usual
                 """
             )
         }

@@ -140,8 +140,7 @@ class Cluster:
     def __init__(self, programs, endpoints=None, inside=None, election="Lease=1s", names=None):
         """Without `endpoints` there are three hosts on loopback. `inside` has a command for each host.
 
-        The lease is longer than the default, so that the leader stays if the machine is busy for half a
-        second."""
+        With the lease of a second, the leader stays if the machine is busy for half of that."""
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="electd-", dir="/var/tmp"))
         self.directory.chmod(0o755)
         endpoints = endpoints or [f"127.0.0.1:{port}" for port in free_ports(3)]

@@ -40,8 +40,9 @@ struct ConfigurationTests {
         #expect(configuration.addresses.isEmpty && configuration.join.isEmpty)
         #expect(configuration.role == .voter && configuration.priority == 100)
         #expect(configuration.labels.isEmpty)
-        #expect(configuration.lease == .milliseconds(500))
-        #expect(configuration.heartbeat == .milliseconds(100))
+        #expect(configuration.lease == .seconds(2))
+        #expect(configuration.heartbeat == .milliseconds(200))
+        #expect(configuration.maxVoters == 5 && configuration.moveAfter == .seconds(30))
         #expect(configuration.admission == .open && configuration.autoReplace)
         #expect(configuration.preemptAfter == .zero)
         #expect(configuration.stateDirectory == "/var/lib/electd")
@@ -176,7 +177,7 @@ struct ConfigurationTests {
         #expect(configuration.addresses.map(\.host) == ["10.0.0.2"])
         #expect(configuration.priority == 100)
         #expect(configuration.labels.map { "\($0.key)=\($0.value)" } == ["l=2", "k=3"])
-        #expect(configuration.lease == .milliseconds(500))
+        #expect(configuration.lease == .seconds(2))
     }
 
     @Test("a removed cluster name is missing")
@@ -188,10 +189,10 @@ struct ConfigurationTests {
         }
     }
 
-    @Test("the default heartbeat is a fifth of the lease")
+    @Test("the default heartbeat is a tenth of the lease")
     func heartbeatFollows() throws {
         let configuration = try read("[Cluster]\nName=c\n[Election]\nLease=20ms\n")
-        #expect(configuration.heartbeat == .milliseconds(4))
+        #expect(configuration.heartbeat == .milliseconds(2))
     }
 
     @Test("all problems are reported in the order of the lines")
@@ -313,8 +314,8 @@ struct ConfigurationTests {
             ("Election", "PreemptAfter=2d", "PreemptAfter= '2d' is out of range: from 0 to 1d"),
             ("Election", "Heartbeat=500us", "Heartbeat= '500us' is out of range: from 1ms to 20s"),
             (
-                "Election", "Heartbeat=200ms",
-                "Heartbeat=200ms is too long for a lease of 500ms: two heartbeats may be lost during a lease, so use at most 166ms; a fifth of the lease is usual"
+                "Election", "Heartbeat=700ms",
+                "Heartbeat=700ms is too long for a lease of 2s: two heartbeats may be lost during a lease, so use at most 666ms; a tenth of the lease is usual"
             ),
             (
                 "Paths", "State=electd",

@@ -58,6 +58,7 @@ struct ManualTests {
             "Priority=": "Default: \(configuration.priority).",
             "Lease=": "`\(configuration.lease.timeSpan)`",
             "Heartbeat=": "`\(configuration.heartbeat.timeSpan)`",
+            "MoveAfter=": "`\(configuration.moveAfter.timeSpan)`",
             "RestartGrace=": "`\(configuration.restartGrace.timeSpan)`",
         ]
         for (key, value) in defaults {

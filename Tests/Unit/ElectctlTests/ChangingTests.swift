@@ -88,8 +88,8 @@ struct ChangingTests {
     @Test("set lease= alone also sends a heartbeat if the present one does not fit")
     func leaseAlone() throws {
         let (asked, said) = try run("set lease=600ms")
-        #expect(try asked == run("set lease=600ms heartbeat=120ms").asked)
-        #expect(said == "set lease=600ms and, to fit it, heartbeat=120ms, by decree 422\nexit 0\n")
+        #expect(try asked == run("set lease=600ms heartbeat=60ms").asked)
+        #expect(said == "set lease=600ms and, to fit it, heartbeat=60ms, by decree 422\nexit 0\n")
         #expect(try run("set lease=1200ms").said == "set lease=1200ms, by decree 422\nexit 0\n")
     }
 

@@ -92,7 +92,7 @@ struct FileCommandTests {
         #expect(first.status == "exit 0" && first.made.node.hasPrefix("db1"))
         #expect(first.made.state_dir == state && first.made.state_made)
         #expect(first.made.key_file == key && first.made.key_made)
-        #expect(first.made.remarks.count == 3 && first.made.remarks[0].contains("write Lease=2s"))
+        #expect(first.made.remarks.isEmpty)
         let again = try said(try electctl(call))
         #expect(again.status == "exit 0" && again.made.node == first.made.node)
         #expect(!again.made.state_made && !again.made.key_made)

@@ -42,7 +42,7 @@ struct JobTests {
         func failed(_ next: String) -> String {
             "app.service failed on db2 12s ago (signal); \(next); see 'journalctl -u app.service' on db2"
         }
-        #expect(line(job, .stays) == failed("it stays there without MoveAfter="))
+        #expect(line(job, .stays) == failed("it stays there because of MoveAfter=0"))
         #expect(line(job, .moves) == failed("the job moves"))
         let stuck = JobState(.failed, unit: "a.mount", cause: .cannotEnd)
         #expect(line(stuck).contains("; the job cannot move"))

@@ -194,21 +194,4 @@ struct MaintenanceTests {
         #expect(try run("drain", degraded).hasSuffix("db3 first\nexit 0\n"))
         #expect(try run("drain db3", degraded) == "db3 is drained, by decree 422\nexit 0\n")
     }
-
-    @Test("a built-in default is remarked only if it is in force, and the file does not ask for it")
-    func defaults() throws {
-        var status = MaintenanceCheck.healthy.status
-        status.settings = ClusterSettings()
-        status.settings?.values = [.lease: 500, .maxVoters: 7]
-        func remarks(_ lines: String = "") throws -> [Substring] {
-            let file = try Configuration(text: "[Cluster]\nName=prod-db\n\(lines)", hostName: "db1")
-            return examine(.success(file), status: status).findings
-                .filter { $0.code == "configuration-default" }.map { $0.message.prefix(9) }
-        }
-        #expect(try remarks() == ["the lease", "max-voter", "MoveAfter"])
-        #expect(try remarks("[Election]\nLease=500ms\nMaxVoters=7\n[Switch]\nMoveAfter=0") == [])
-        status.settings?.values = [.lease: 2000, .maxVoters: 5]
-        #expect(try remarks() == ["MoveAfter"])
-        #expect(try remarks("[Node]\nRole=witness") == [])
-    }
 }

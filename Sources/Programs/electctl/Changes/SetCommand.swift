@@ -54,9 +54,9 @@ struct SetCommand: ParsableCommand {
         {
             let old = try options.daemon.read { electd throws(ClientError) in try electd.timing() }
             if old.heartbeat > lease / 3 {
-                settings.values[.heartbeat] = lease / 5
+                settings.values[.heartbeat] = lease / 10
                 change = .set(settings)
-                what += " and, to fit it, heartbeat=\(Setting.heartbeat.text(lease / 5))"
+                what += " and, to fit it, heartbeat=\(Setting.heartbeat.text(lease / 10))"
             } else if old.heartbeat < lease / 50 {
                 remark =
                     "the heartbeat stays at \(exactText(milliseconds: old.heartbeat)), which is far "

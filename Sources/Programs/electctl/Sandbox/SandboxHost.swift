@@ -26,9 +26,6 @@ struct SandboxHost {
             Name=\(name)
             Listen=\(address)
             Address=\(address)
-            [Election]
-            Lease=\(CreateCommand.recommendedLease)
-            Heartbeat=\(CreateCommand.recommendedHeartbeat)
             [Paths]
             State=\(directory)/state
             Runtime=\(directory)

@@ -176,11 +176,12 @@ struct HostSetup: ~Copyable {
         )
     }
 
-    /// Adds `MoveAfter=` on a new host, so that a failing job causes a failover. The built-in
-    /// default stays off, because an upgrade must not begin to move databases.
+    /// Adds the default `MoveAfter=` on a new host.
+    ///
+    /// COMPAT(0.9.3): without the line, a failing job would never move after a downgrade.
     mutating func planMoveAfter() {
         guard keys == nil, usesFiles, configuration.places[.moveAfter] == nil else { return }
-        additions.append((.moveAfter, "30s"))
+        additions.append((.moveAfter, configuration.moveAfter.exactText))
     }
 
     /// Plans to add a setting if the configuration lacks it. If the configuration already `has` a

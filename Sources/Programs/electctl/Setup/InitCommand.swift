@@ -61,9 +61,6 @@ struct InitCommand: ParsableCommand {
         let isKeyNew = try key == configuration.clusterKeyPath && makeClusterKey(key)
         configuration.warnOfDefaultRuntime()
         configuration.warnOfListenMismatch()
-        let remarks = (founding.isNew ? UnchosenDefault.all(in: configuration) : []).map {
-            "\($0.finding.message); before you start electd, write \($0.recommendedLines) on each host"
-        }
         if json {
             var writer = JSONWriter()
             writer.object {
@@ -72,7 +69,8 @@ struct InitCommand: ParsableCommand {
                 $0.field("state_made", founding.isNew)
                 $0.field("key_file", key)
                 $0.field("key_made", isKeyNew)
-                $0.field("remarks", remarks)
+                // Playbooks may read this released key.
+                $0.field("remarks", [String]())
             }
             return standardOutput(writer.bytes)
         }
@@ -89,7 +87,6 @@ struct InitCommand: ParsableCommand {
             lines.append("\(path) already exists with the same members; nothing was changed")
         }
         standardOutput(lines: lines)
-        for remark in remarks { standardError("remark: \(remark)") }
     }
 
     /// Returns false if there is a key already.

@@ -55,9 +55,6 @@ struct SetupOptions: ParsableArguments {
 
 /// `electctl create` bootstraps a cluster of one host, which others can then join.
 struct CreateCommand: ParsableCommand {
-    static let recommendedLease = "2s"
-    static let recommendedHeartbeat = "200ms"
-
     static let configuration = CommandConfiguration(
         commandName: "create",
         abstract: "Create a cluster on this host, and print the join token for the others.",
@@ -116,13 +113,14 @@ struct CreateCommand: ParsableCommand {
                 """
             )
         }
+        // COMPAT(0.9.3): that release has other defaults, so the file states these for a downgrade.
         if configuration.places[.lease] == nil, configuration.places[.heartbeat] == nil {
-            host.additions += [
-                (.lease, Self.recommendedLease), (.heartbeat, Self.recommendedHeartbeat),
-            ]
+            host.additions.append((.lease, configuration.lease.exactText))
+            host.additions.append((.heartbeat, configuration.heartbeat.exactText))
         }
-        // With at most five voters, hosts that join later cannot outvote the first three.
-        if configuration.places[.maxVoters] == nil { host.additions.append((.maxVoters, "5")) }
+        if configuration.places[.maxVoters] == nil {
+            host.additions.append((.maxVoters, String(configuration.maxVoters)))
+        }
         if let founders, founders.names == [host.name], options.address == nil, options.port == nil
         {
             return

@@ -41,6 +41,10 @@ Name=lab
 [Node]
 Name={name}
 
+[Switch]
+# A failing job stays where it is, unless the case sets a time.
+MoveAfter=0
+
 [Election]
 Lease={lease}
 """
@@ -49,7 +53,7 @@ Lease={lease}
 class Fleet:
     """The machines, which exist only inside a `with`."""
 
-    # Longer than the default, because a busy test machine must not change the leader.
+    # Long enough that a busy test machine does not change the leader.
     lease = os.environ.get("ELECTD_LAB_LEASE", "1s")
     suite = os.environ.get("ELECTD_LAB_SUITE", "bookworm")
     # Further Debian packages on each machine.
