@@ -361,6 +361,10 @@ def restart_with_a_typo(machine):
     machine.run("sh", "-c", "echo Leese=1s >>/etc/electd/electd.conf; systemctl restart electd.service")
 
 
+def restart_without_the_file(machine) -> None:
+    machine.run("sh", "-c", "mv /etc/electd/electd.conf /etc/electd/electd.cnof; systemctl restart electd.service")
+
+
 def crash_until_the_start_limit(machine):
     machine.write("/etc/systemd/system/electd.service.d/limit.conf", "[Unit]\nStartLimitBurst=3\n")
     kill = "systemctl kill -s KILL electd.service"
@@ -369,9 +373,12 @@ def crash_until_the_start_limit(machine):
 
 
 @pytest.mark.case
-@pytest.mark.parametrize("fail", [pytest.param(restart_with_a_typo, marks=pytest.mark.ci), crash_until_the_start_limit])
+@pytest.mark.parametrize(
+    "fail",
+    [pytest.param(restart_with_a_typo, marks=pytest.mark.ci), restart_without_the_file, crash_until_the_start_limit],
+)
 def failed_daemon_leaves_no_answer(fail):
-    """once the leader's daemon has failed for good, its status files are gone, and only its successor's say leader"""
+    """once the leader's daemon is down for good, its status files are gone, and only its successor's say leader"""
     leader = fleet.ready()
     epoch = page(leader).epoch
     assert len(claims_to_lead(leader)) == 2
