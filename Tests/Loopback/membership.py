@@ -13,7 +13,7 @@ from harness.waiting import eventually
 
 # With the heartbeat of `LONG_LEASE`, a debug build needs a tenth of a core to lead seven voters. On a busy machine it
 # gets less, and the acknowledgements then wait in its socket until the lease has expired.
-ELECTION = "Lease=10s\nHeartbeat=400ms"
+ELECTION = "Lease=10s\nHeartbeat=400ms\nMaxVoters=7"
 
 
 def blank_hosts(size):
