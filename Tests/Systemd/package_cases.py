@@ -206,8 +206,9 @@ def upgrade_keeps_the_job_of_an_unusual_host():
 def upgrade_of_a_disabled_host():
     """the helpers also stay off if electd was disabled just before the upgrade, and a purge leaves no link of theirs"""
     machine = fleet.others(install_previous_release())[0]
-    machine.run("systemctl", "disable", "--now", "electd", check=True)
+    machine.run("sh", "-ec", f"systemctl disable --now electd; systemctl stop {HELPERS}", check=True)
     fleet.install(machine)
+    assert not own_processes(machine)
     machine.reboot()
     assert not own_processes(machine)
     purge(machine)
