@@ -32,6 +32,21 @@ def whole_job_goes_before_priority():
 
 
 @pytest.mark.case
+@pytest.mark.slow
+def named_host_lacks_the_job() -> None:
+    """`transfer --to` refuses a host without the job, unless jobs are off"""
+    with attended() as (cluster, leader):
+        lacking, standby = cluster.others(leader)
+        for host in leader, standby:
+            install(host, "app.service")
+        all_say(cluster.hosts, "without_job", [lacking.name])
+        code, said = leader.electctl("transfer", "--to", lacking.name)
+        assert code == 5 and f"the job would stay down on {lacking.name}" in said, said
+        does(leader, "set", "jobs=off")
+        does(leader, "transfer", "--to", lacking.name, "--wait")
+
+
+@pytest.mark.case
 def a_pause_lasts_until_resume():
     """the daemon reports the time that is left of a pause, and none after `resume`"""
     with alone(election=LONG_LEASE) as host:
