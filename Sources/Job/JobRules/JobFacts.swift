@@ -131,7 +131,13 @@ extension JobState {
         let starting = report.first(.starting)
         let isLate = series.map { now - $0.since >= JobTimeout.firstStart } ?? false
 
-        if let failure, !failure.isNotStarted || (isLate && starting == nil && stopped == nil) {
+        // A refusal comes first, because it makes the units that require the refused one fail.
+        if let line = report.first(.refused) {
+            let text = "\(EscapingCommand.reason); \(EscapingCommand.safeContainer)"
+            self.init(.stopped, unit: line.unit.text, cause: .other(text))
+        } else if let failure,
+            !failure.isNotStarted || (isLate && starting == nil && stopped == nil)
+        {
             let cause = JobReason.Cause.other(failure.statement.failureText)
             self.init(.failed, unit: failure.unit.text, cause: cause, movesAt: series?.movesAt)
         } else if let blocked = report.unitBlockedByOtherCluster {

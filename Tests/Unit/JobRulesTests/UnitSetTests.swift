@@ -124,7 +124,9 @@ struct UnitSetTests {
             ("podman run app", "podman run without --cgroups=split"),
             ("sh -c exec docker compose up -d", "docker"),
             ("podman run --cgroups=split --restart=always app", "a restart policy"),
-            ("podman start app", "podman start"),
+            ("podman start app", "podman start"), ("podman healthcheck run app", nil),
+            ("sh -c docker pull x && app run", nil),
+            ("sh -c docker pull x && docker run x", "docker"),
         ] as [(String, String?)]
     )
     func escapes(command: String, way: String?) {

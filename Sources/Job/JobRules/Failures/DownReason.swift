@@ -65,7 +65,8 @@ extension Observation {
         let state = self[unit]
         let facts = set[unit]
         if state.hasLostRestart { return .zero }
-        guard facts.load == .loaded, let downReason = downReason(of: unit, side) else {
+        guard facts.load == .loaded, !facts.isRefused, let downReason = downReason(of: unit, side)
+        else {
             return nil
         }
         let delay = max(facts.restartDelay, JobTimeout.unitRetry)

@@ -37,7 +37,8 @@ extension UnitReport.Line {
 extension UnitReport.Statement {
     private static let withFixedText: [Self] = [
         .target(.closed), .target(.ending), .running, .runningWithoutProcess, .starting, .idle,
-        .masked, .skipped, .skippedHelper, .frozen, .notListening, .unobserved, .stoppedByHand,
+        .masked, .refused, .skipped, .skippedHelper, .frozen, .notListening, .unobserved,
+        .stoppedByHand,
         .stopping(.awaitsOtherUnit),
         .stopping(.mount),
         .stopping(.processes), .stopping(.address), .stopping(.queuedJob),
@@ -55,6 +56,7 @@ extension UnitReport.Statement {
         case .starting: (.starting, "")
         case .idle: (.idle, "")
         case .masked: (.idle, "masked")
+        case .refused: (.idle, "refused")
         case .skipped: (.idle, "skipped")
         case .skippedHelper: (.idle, "skipped-helper")
         case .stoppedByHand: (.missing, "inactive stopped")

@@ -115,7 +115,8 @@ package struct GuardRules {
         guard let states,
             states.values.allSatisfy({ $0.isDown && [nil, .stop].contains($0.queuedJob) })
         else {
-            let escapes = report.map { !$0.all(.escapes).isEmpty } ?? true
+            // A refused unit may have been running since before it was attached.
+            let escapes = report.map { !$0.all(.escapes, .refused).isEmpty } ?? true
             let hasMount = (files.listed ?? []).contains(where: \.isMount)
             return unfenced.isEmpty && !hasMount && !escapes ? .verdict(.killable) : nil
         }

@@ -19,18 +19,35 @@ package enum EscapingCommand {
         "processes of \(unit) leave its control group (\(cause)), so they can run on two hosts at once"
     }
 
+    static let reason: String =
+        "its container would run outside the unit, where electd cannot stop it"
+    package static let safeContainer: String =
+        "start the container with 'podman run --cgroups=split', or run 'electctl run' inside it; "
+        + "see \"A container as the job\" in electd-recipes(7)"
+
+    /// Why a unit for which `isCertain` holds stays down.
+    package static func refusal(_ unit: UnitName) -> String {
+        "electd does not start \(unit), because \(reason)"
+    }
+
     private static func isEngine(_ word: String) -> Bool {
         engines.contains { word == $0 || word.hasSuffix("bin/\($0)") }
     }
 
-    /// Returns how the command starts a container outside its unit; nil if it is not known to do so.
+    /// Returns how the command probably starts a container outside its unit; nil if nothing
+    /// suggests that. This is enough for a warning, whereas a refusal needs `isCertain`.
     package static func container(startedBy command: [String]) -> String? {
         let words = command.flatMap { $0.split { $0.isWhitespace || $0 == "=" } }.map(String.init)
         let isWrapped = ["sh", "bash", "env", "runuser"].contains(words.first?.fileName)
-        let call = words.drop { isWrapped && !isEngine($0) }
+        let calls = words.split(separator: "&&").map { $0.drop { isWrapped && !isEngine($0) } }
+        return calls.compactMap(container(startedByCall:)).first
+    }
+
+    private static func container(startedByCall call: ArraySlice<String>) -> String? {
+        let harmless: [String] = ["exec", "healthcheck"]
         guard let engine = call.first?.fileName, engines.contains(engine),
-            let verb = call.first(where: ["run", "start", "up", "kube", "exec"].contains),
-            verb != "exec"
+            let verb = call.first(where: (["run", "start", "up", "kube"] + harmless).contains),
+            !harmless.contains(verb)
         else { return nil }
         guard engine == "podman" else { return engine }
         guard verb == "run" else { return "podman \(verb == "up" ? "compose" : verb)" }

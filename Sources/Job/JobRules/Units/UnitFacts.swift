@@ -64,6 +64,8 @@ package struct UnitFacts: Equatable {
     package var isPlaceholder = false
     /// The setting or command that moves processes out of the unit's control group, if any.
     package var cgroupEscapeCause: String?
+    /// Whether electd's generator has blocked the unit, because its container is certain to escape.
+    package var isRefused = false
     /// The setting, such as `OnBootSec=`, that makes a timer fire again on each new leader, if any.
     package var refiringTimerSetting: String?
     /// Whether a timer only counts from its service's last run, as with `OnUnitActiveSec=` alone.

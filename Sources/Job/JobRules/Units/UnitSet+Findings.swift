@@ -85,7 +85,11 @@ extension UnitSet {
             UnitReport.Line(.outside, $0, unit.text)
         }
         if follower.units.contains(unit) { lines.append(.init(.bothTargets, unit)) }
-        if let escape = facts.cgroupEscapeCause { lines.append(.init(.escapes, unit, escape)) }
+        if facts.isRefused {
+            lines.append(.init(.refused, unit))
+        } else if let escape = facts.cgroupEscapeCause {
+            lines.append(.init(.escapes, unit, escape))
+        }
         if let repetition = facts.refiringTimerSetting {
             lines.append(.init(.repeats, unit, repetition))
         }
@@ -103,8 +107,9 @@ extension UnitSet {
                 lines.append(.init(.staysDown, unit))
             }
         }
-        let isUsed = leader.expected.contains(unit) || !facts.triggeredBy.isEmpty
-        if facts.isPromotion, isUsed, !fence.covers(unit) { lines.append(.init(.unfenced, unit)) }
+        if facts.isPromotion, isUsed(unit), !facts.isRefused, !fence.covers(unit) {
+            lines.append(.init(.unfenced, unit))
+        }
         if unit.isMount { lines.append(.init(.mount, unit)) }
         return lines
     }

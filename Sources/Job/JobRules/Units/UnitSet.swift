@@ -87,6 +87,11 @@ package struct UnitSet {
             && facts.triggeredBy.contains { $0.isTimer && leader.units.contains($0) }
     }
 
+    /// Whether the leader starts this unit without an operator, at once or through a trigger.
+    func isUsed(_ unit: UnitName) -> Bool {
+        leader.expected.contains(unit) || !self[unit].triggeredBy.isEmpty
+    }
+
     func role(of unit: UnitName) -> UnitRole { self[unit].isPlaceholder ? .group : unit.role }
 
     /// The units whose facts are still needed to complete the set.

@@ -19,7 +19,7 @@ extension UnitFacts {
             "RemainAfterExit", "ExecStart", "ExecStop", "ExecStopPost", "PAMName",
             "TimersCalendar", "TimersMonotonic", "Environment", "EnvironmentFiles", "Restart",
             "RestartUSec", "Persistent", "PIDFile", "StopWhenUnneeded", "ExecStartPre",
-            "ExecStartPost", "RandomizedDelayUSec",
+            "ExecStartPost", "RandomizedDelayUSec", "Asserts",
         ]
     )
 
@@ -51,6 +51,7 @@ extension UnitFacts {
         conditions = value("Conditions").list
             .filter { $0[0].text == "ConditionPathExists" && $0[1].number + $0[2].number == 0 }
             .map { $0[3].text }
+        isRefused = value("Asserts").list.contains { $0[3].text == DropIn.refusalPath }
         hasFile =
             load == .loaded && value("FragmentPath").text != "" && value("Transient").number == 0
         isOneshot = value("Type").text == "oneshot"

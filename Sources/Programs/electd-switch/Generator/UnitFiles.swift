@@ -22,6 +22,8 @@ struct UnitFiles {
     private(set) var facts: [UnitName: UnitFacts] = [:]
     /// The services that Podman generates. Their `[Install]` takes effect without `systemctl enable`.
     private(set) var quadlets: Set<UnitName> = []
+    /// Those of the `quadlets` whose containers run outside the service's control group.
+    private var escapingQuadlets: Set<UnitName> = []
     /// The services that systemd makes from SysV scripts.
     private(set) var scripts: Set<UnitName> = []
     /// All paths at which each file or directory name was found, in the order of precedence.
@@ -101,6 +103,12 @@ struct UnitFiles {
         let own: UnitText? = texts[unit] ?? texts[unit.template]
         let isGenerated: Bool = scripts.contains(unit) || quadlets.contains(unit)
         return own?["Type"] == "oneshot" || (own?["ExecStart"] == nil && !isGenerated)
+    }
+
+    /// Whether the service is certain to start a container that would outlive a kill of the unit.
+    func escapes(_ unit: UnitName) -> Bool {
+        escapingQuadlets.contains(unit) || escapingQuadlets.contains(unit.template)
+            || (texts[unit]?.commands("ExecStart") ?? []).contains(where: EscapingCommand.isCertain)
     }
 
     /// The units whose template names this cluster in `[Install]`, but which only other clusters
@@ -224,6 +232,10 @@ struct UnitFiles {
             let unit: UnitName = "\(UnitText(files: sources)["ServiceName"] ?? standard).service"
             texts[unit] = UnitText(files: sources + files(of: unit))
             quadlets.insert(unit)
+            let mode: String = texts[unit]?["CgroupsMode"] ?? "split"
+            if name.hasSuffix(".kube") || !["split", "disabled"].contains(mode) {
+                escapingQuadlets.insert(unit)
+            }
         }
     }
 

@@ -47,6 +47,36 @@ struct UnitText {
             .map { UnitName(String($0)) }
     }
 
+    /// The commands of a setting such as `ExecStart=`, each as its program and arguments.
+    func commands(_ key: String) -> [[String]] {
+        let all: [String] = values[key] ?? []
+        return all[(all.lastIndex(of: "") ?? 0)...].flatMap { line in
+            // Prefixes such as `-` only change how systemd runs the program.
+            Self.arguments(in: line.drop(while: "-:+!".contains)).split(separator: ";").map(
+                Array.init
+            )
+        }
+    }
+
+    /// Splits a command line at the spaces that are neither quoted nor escaped.
+    private static func arguments(in line: Substring) -> [String] {
+        var words: [String] = [""]
+        var quote: Character?
+        var rest: Substring = line
+        while let character = rest.popFirst() {
+            if character == "\\" {
+                words[words.count - 1] += rest.popFirst().map(String.init) ?? ""
+            } else if character == quote || (quote == nil && "\"'".contains(character)) {
+                quote = quote == nil ? character : nil
+            } else if quote == nil, character.isWhitespace {
+                words.append("")
+            } else {
+                words[words.count - 1].append(character)
+            }
+        }
+        return words.filter { !$0.isEmpty }
+    }
+
     private mutating func read(_ path: String) {
         var line = ""
         var header: Substring = ""

@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A unit is attached as its operator meant it, or electd says why it is not, from a host's first minute to its last."""
+
+import re
+import time
+
+import pytest
+
+from harness.paths import ROOT
+from harness.systemd.daemon import electctl
+from harness.systemd.fleet import everywhere, fleet, page
+from harness.systemd.jobs import runs_on
+from harness.systemd.lab import Machine
+from harness.systemd.units import UNITS, doctor_findings, edit, prints, transferred, write
+
+TARGET = "electd-leader.target"
+PACKAGED = "[Service]\nExecStart=sleep infinity\n[Install]\nWantedBy=multi-user.target\n"
+# Like the real one, this engine runs the work outside the calling unit.
+DOCKER = "#!/bin/sh\nsystemd-run -u container sleep infinity\nexec sleep infinity\n"
+
+
+def attach(files: dict[str, str], drop_in: str) -> Machine:
+    """Writes the files and the target's drop-in on every host, and returns the leader."""
+    leader = fleet.ready()
+    write(files)
+    for machine in [leader, *fleet.others(leader)]:
+        edit(machine, TARGET, drop_in)
+    return leader
+
+
+@pytest.mark.case
+@pytest.mark.ci
+def container_is_refused() -> None:
+    """`docker run` starts on no host and moves nothing, every view says why, and the corrected unit starts by itself"""
+    for machine in fleet.machines:
+        machine.write("/usr/bin/docker", DOCKER, mode=0o755)
+    everywhere("printf '[Switch]\\nMoveAfter=3s\\n' >>/etc/electd/electd.conf; systemctl restart electd-switch")
+    leader = attach({"app.service": "[Service]\nExecStart=docker run --rm app\n"}, "[Unit]\nWants=app.service\n")
+    epoch = page(leader).epoch
+    follower = fleet.others(leader)[0]
+    for command in ("electctl job", "electctl status", "electctl doctor", "journalctl -u electd-switch"):
+        prints(follower, command, "its container would run outside the unit")
+        prints(follower, command, "podman run --cgroups=split")
+    assert leader.run("systemctl", "start", "app").returncode != 0
+    follower.run("systemctl", "start", "app", check=True)
+    time.sleep(4)
+    assert not any(machine.is_active("container") for machine in fleet.machines)
+    assert page(leader).epoch == epoch, "the job has moved"
+    edit(leader, "app.service", "[Service]\nExecStart=\nExecStart=sleep infinity\n")
+    runs_on(leader, "app.service")
+
+
+@pytest.mark.case
+def installers_refuse_the_same_units() -> None:
+    """an upgrade stops at exactly the units that the new release would refuse, unless they are refused already"""
+    machine = fleet.others(fleet.ready())[0]
+    table = (ROOT / "Tests/Systemd/containers.txt").read_text()
+    rows = {f"row{n}@.service": row for n, row in enumerate(re.findall(r"(?m)^(refused|started) (.*)", table))}
+    for unit, (_, command) in rows.items():
+        machine.write(f"{UNITS}/{unit}", f"[Service]\nExecStart={command}\n[Install]\nWantedBy={TARGET}\n")
+    machine.run("systemctl", "daemon-reload", check=True)
+    fleet.install(machine)
+    # This is what the generator of 0.9.3 leaves.
+    everywhere("rm /run/systemd/generator/*.d/zz-electd-refused.conf", [machine])
+    machine.write("/root/check-upgrade.sh", (ROOT / "Packaging/check-upgrade.sh").read_text())
+    for command in ("sh /root/check-upgrade.sh", "dpkg --install /root/new.deb"):
+        done = machine.run("sh", "-c", command)
+        named = set(re.findall(r"row\d+@\.service", done.stderr))
+        wrong = [row for unit, row in rows.items() if (unit in named) != (row[0] == "refused")]
+        assert done.returncode == 1 and not wrong, (wrong, done)
