@@ -8,7 +8,7 @@ import pytest
 
 from harness.systemd.daemon import KEY, electctl, follower, says
 from harness.systemd.fleet import CONFIGURATION, everywhere, fleet, is_healthy, status
-from harness.systemd.units import UNITS, doctor_findings, doctor_says, edit, findings, prints, write
+from harness.systemd.units import UNITS, doctor_findings, doctor_says, edit, findings, prints, transferred, write
 from harness.waiting import eventually
 
 TARGET = "electd-leader.target"
@@ -108,43 +108,41 @@ def host_was_removed_while_down():
 @pytest.mark.case
 @pytest.mark.ci
 def name_lacks_its_suffix():
-    """`Wants=app` leaves the service on all hosts, which is a fault and a metric until the suffix is added"""
+    """`Wants=app` attaches the service, also with a specifier, so that it runs on the leader alone"""
     leader = fleet.ready()
     install_package()
     for machine in fleet.machines:
-        edit(machine, TARGET, "[Unit]\nWants=app job.service\n")
-    for machine in fleet.machines:
-        prints(machine, "electctl metrics", f"{UNGUARDED} 1\n")
-    app_runs_on(*fleet.machines)
-    said = electctl(leader, "doctor", code=1)
-    assert "fault: systemd ignores the name app in electd-leader" in said and "write app.service instead" in said, said
-
-    for machine in fleet.machines:
-        machine.write(f"{UNITS}/extra@.service", "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=true\n")
-        edit(machine, TARGET, "[Unit]\nWants=app.service extra@%p.service # the app, and more\n")
+        machine.write(f"{UNITS}/extra@.service", "[Service]\nExecStart=sleep infinity\n")
+        edit(machine, TARGET, "[Unit]\nWants=app extra@%H # the app, and dbus\n")
     app_runs_on(leader)
-    for machine in fleet.machines:
-        prints(machine, "electctl metrics", f"{UNGUARDED} 0\n")
-    assert not re.search("unit-name-ignored|unit-not-found", findings(leader))
+    heir = transferred(leader)
+    app_runs_on(heir)
+    eventually("the instance runs", lambda: heir.is_active(f"extra@{heir.name}"))
+    leader.run("systemctl", "start", f"extra@{leader.name}", check=True)
+    assert not leader.is_active(f"extra@{leader.name}"), "the instance has no gate"
+    assert not re.search("unit-name-ignored|unit-not-found|unit-link-only", findings(heir)), findings(heir)
 
 
 @pytest.mark.case
-def systemd_really_ignores_those_names():
-    """the doctor reports a name exactly if systemd ignores it, in the drop-in of either target"""
+def slips_are_attached_or_reported():
+    """after each slip in a drop-in, the unit is either attached and gated, or neither and reported"""
     machine, _ = follower()
     machine.write(f"{UNITS}/app.service", PACKAGED)
-    mistakes = ["app", "app.service,", "app.service,job.service", '"app.service"', "app.servcie", "app.service#"]
-    mistakes += [f"{UNITS}/app.service", "app.service\u00a0job.service"]
-    texts = [f"[Unit]\nWants={name}\n" for name in mistakes]
-    texts += ["Wants=app.service\n", "[Install]\nWants=app.service\n", "[Unit]\nRequires=app\n"]
-    good = "[Unit]\nWants=app.service ; the app\n"
-    for target, text in [*((TARGET, text) for text in texts), ("electd-follower.target", texts[0])]:
-        for content, count in ((text, 1), (good, 0)):
-            edit(machine, target, content)
-            wanted = " ".join(machine.show(target, "Wants", "Requires").values()).split()
-            assert ("app.service" in wanted) == (count == 0), content
-            prints(machine, "electctl metrics", f"{UNGUARDED} {count}\n")
+    values = ["app.service,", "app.service,job.service", '"app.service"', "app.servcie", "app.service#", "app-%H"]
+    values += [f"{UNITS}/app.service"]
+    lines = [*(f"Wants={value}" for value in values), "wants=app.service", "Want=app", "Wants app.service"]
+    reported = [f"[Unit]\n{line}\n" for line in lines]
+    attached = ["Wants=app.service\n", "[Install]\nWants=app.service\n", "[Unit]\nRequires=app\n"]
+    attached += ["[Unit]\nWants=job.service \\ \n app.service\n", "[Unit]\nWants=app.service ; the app\n"]
+    attached += ["[Unit]\nWants=app.service\u00a0job.service\n"]
+    for target, text in [*((TARGET, text) for text in reported + attached), ("electd-follower.target", reported[0])]:
+        is_attached = text in attached
+        edit(machine, target, text)
+        assert ("app.service" in machine.show(target, "Wants")["Wants"].split()) == is_attached, text
+        assert ("zz-electd" in machine.show("app", "DropInPaths")["DropInPaths"]) == is_attached, text
+        prints(machine, "electctl metrics", f"{UNGUARDED} {0 if is_attached else 1}\n")
         edit(machine, target, "")
+        prints(machine, "electctl metrics", f"{UNGUARDED} 0\n")
 
 
 @pytest.mark.case

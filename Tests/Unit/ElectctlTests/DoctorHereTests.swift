@@ -290,20 +290,12 @@ struct DoctorHereTests {
         #expect(codes(snapshot.examined()) == (isReported ? ["unit-address-apart"] : []))
     }
 
-    @Test(
-        "a name that systemd ignores is a fault, with the correction that fits it",
-        arguments: [
-            ("job", "write job.service instead"), ("job.service,", "only spaces between them"),
-            ("job.servcie", "with its suffix"), ("job.service", "below the header [Unit]"),
-            ("\"job.service\"", "without quotes"),
-        ]
-    )
-    func ignoredName(name: String, correction: String) throws {
-        let report = UnitReport(text: "ignored \(name) electd-leader.target\n")
+    @Test("a name that attaches no unit is a fault")
+    func ignoredName() throws {
+        let report = UnitReport(text: "ignored job electd-leader.target\n")
         let finding = try #require(report.lines.first?.finding)
         #expect(finding.code == "unit-name-ignored" && finding.isFault)
-        #expect(finding.message.contains(" \(name) in electd-leader.target"))
-        #expect(finding.remedy.contains(correction))
+        #expect(finding.message.contains("electd-leader.target names job "))
         #expect(finding.remedy.contains("'systemctl cat electd-leader.target'"))
         #expect(finding.remedy.hasSuffix("'systemctl daemon-reload'"))
     }

@@ -135,15 +135,24 @@ struct UnitSetTests {
 
     @Test("names that attach no unit are reported for both targets", arguments: Side.allCases)
     func names(side: Side) {
-        var facts = [side.target: UnitFacts(needs: ["a.service", "jbo.service"])]
-        facts[side.target]?.ignored = ["job", "a.service", "job"]
-        facts["jbo.service"] = UnitFacts()
-        facts["jbo.service"]?.load = .notFound
+        let needs: [UnitName] = ["a.service", "jbo.service", "x@h1.service"]
+        var facts = [side.target: UnitFacts(needs: needs), "alias.service": UnitFacts()]
+        facts[side.target]?.named = [
+            "job", "a", "a.service", "alias", "x@%H", "y@%H", "job.servcie", "Wants", "job",
+        ]
+        facts[side.target]?.declared = ["job.servcie"]
+        facts["alias.service"]?.realName = "a.service"
+        #expect(UnitSet(facts).unread.contains("job.service"))
+        for absent: UnitName in ["jbo.service", "job.servcie.service", "Wants.service"] {
+            facts[absent, default: UnitFacts()].load = .notFound
+        }
         let lines = UnitReport(UnitSet(facts).setupFindings()).all(.ignored, .notFound)
         #expect(
-            UnitReport(lines).text
-                == "ignored job \(side.target)\nnot-found jbo.service \(side.target)\n"
+            lines.map { "\($0.kind.rawValue) \($0.unit)" } == [
+                "ignored job", "ignored job.servcie", "ignored y@%H", "not-found jbo.service",
+            ]
         )
+        #expect(lines.allSatisfy { $0.detail == side.target.text })
     }
 
     @Test("faults of the set-up are reported")

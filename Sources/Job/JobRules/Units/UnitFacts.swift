@@ -80,9 +80,10 @@ package struct UnitFacts: Equatable {
     /// The units named by `Wants=`, `WantedBy=` and similar settings in this unit's own files, as
     /// opposed to dependencies that exist only as symlinks.
     package var declared: [UnitName] = []
-    /// The names in `Wants=` and similar settings of these files that systemd ignores, for example
-    /// because they lack a suffix.
-    package var ignored: [UnitName] = []
+    /// For one of electd's targets, the words in its drop-ins that may be meant to attach a unit.
+    package var named: [UnitName] = []
+    /// The unit for which this name is an alias, if it is one.
+    package var realName: UnitName?
 
     /// `Environment=`, and the paths of `EnvironmentFile=`.
     package var variables: [String] = []

@@ -58,8 +58,10 @@ extension UnitSet {
     /// then out of electd's control, and runs on every host if its package has enabled it.
     private func findings(onNamesOf group: Group) -> [UnitReport.Line] {
         let target: UnitFacts = self[group.target]
-        // A misplaced line does no harm if another one attaches the same unit.
-        let ignored: [UnitName] = Set(target.ignored).subtracting(target.needs).sorted()
+        // Outside a line such as `Wants=`, a word counts only if it can be the name of a unit here.
+        let ignored: [UnitName] = unattachedNames(of: group).filter {
+            target.declared.contains($0) || $0.hasSpecifier || self[$0.completed].load == .loaded
+        }
         let notFound: [UnitName] = group.members.filter { self[$0].load == .notFound }.sorted()
         return ignored.map { UnitReport.Line(.ignored, $0, group.target.text) }
             + notFound.map { UnitReport.Line(.notFound, $0, group.target.text) }
@@ -70,7 +72,7 @@ extension UnitSet {
     /// stay enabled for boot, because Debian does not restart a disabled unit in an upgrade.
     private func findings(onMember unit: UnitName, of target: UnitName) -> [UnitReport.Line] {
         let facts = self[unit]
-        if self[target].declared.contains(unit) || facts.isScript
+        if self[target].declared.contains(where: { $0.completed.matches(unit) }) || facts.isScript
             || (unit.virtualIP != nil && facts.bootTarget == nil)
         {
             return []

@@ -105,12 +105,25 @@ package struct UnitSet {
             // a template also brings in the instances that the generator gave to another cluster.
             let ungated = group.units.filter { facts[$0] != nil && lacksGate($0, side) }
             let templates = ungated.map(\.template)
-            return Array(group.observed) + group.parents.keys + templates
+            let named: [UnitName] = unattachedNames(of: group).filter { !$0.hasSpecifier }.map(
+                \.completed
+            )
+            return Array(group.observed) + group.parents.keys + templates + named
                 + group.units.flatMap { self[$0].needs }.filter(\.isService)
                 + group.units.flatMap { self[$0].triggeredBy }
         }
         let promoted: [UnitName] = promotions.flatMap(promotedServices)
         return Set(reached + promoted + [vital.daemon]).filter { facts[$0] == nil }.sorted()
+    }
+
+    /// The words in the target's drop-ins for which systemd starts no unit with the target. Comparing
+    /// the results finds every slip, without a list of the reasons why systemd ignores a line.
+    func unattachedNames(of group: Group) -> [UnitName] {
+        let attached: Set<UnitName> = group.expected.union(self[group.target].needs)
+        return Set(self[group.target].named).sorted().filter { word in
+            let name: UnitName = facts[word.completed]?.realName ?? word.completed
+            return !attached.contains { name.matches($0) || name == $0.template }
+        }
     }
 
     func isVital(_ unit: UnitName, isChosen: Bool = true) -> Bool {

@@ -19,7 +19,6 @@ struct UnitDefinitions {
     var configuredFence: [UnitName]
 
     private var facts: [UnitName: UnitFacts] = [:]
-    private var realNames: [UnitName: UnitName] = [:]
     /// Unknown units for which systemd has queued a job. It may have loaded them only now, so they
     /// can belong to the set although there was no reload.
     private var newlyLoadedUnits: Set<UnitName> = []
@@ -48,13 +47,13 @@ struct UnitDefinitions {
     mutating func record(_ definition: UnitFacts, of unit: UnitName, realName: UnitName) {
         // An alias has no relations of its own.
         facts[unit] = UnitFacts()
+        facts[unit]?.realName = realName
         facts[realName] = definition
-        realNames[unit] = realName == unit ? nil : realName
     }
 
     /// Replaces `set` if the definitions are complete. Otherwise returns the units that are missing.
     mutating func rebuildSet(listed: [UnitName]) -> [UnitName] {
-        let fence = configuredFence.map { realNames[$0] ?? $0 }
+        let fence = configuredFence.map { facts[$0]?.realName ?? $0 }
         let new = UnitSet(facts, of: set.instance, fence: fence)
         let unread = new.unread
         guard unread.isEmpty else { return unread }

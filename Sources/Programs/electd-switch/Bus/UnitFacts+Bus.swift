@@ -68,7 +68,12 @@ extension UnitFacts {
         stopsWhenUnneeded = value("StopWhenUnneeded").number == 1
         hasPIDFile = value("PIDFile").text != ""
         declared = (Self.starts + Self.startedBy).flatMap(own.words).map { UnitName($0) }
-        ignored = Self.starts.flatMap(own.ignoredNames)
+        if Instance(target: unit) != nil {
+            // The packaged file attaches nothing, and each word costs a call to systemd.
+            let edited: [String] = files.filter { $0.hasPrefix("/etc/") || $0.hasSuffix(".conf") }
+            named =
+                UnitText(files: edited.filter { !DropIn.isGenerated($0.fileName) }).possibleNames
+        }
         restartDelay = .microseconds(value("RestartUSec").number)
         remainsAfterExit = value("RemainAfterExit").number == 1
         hasStopCommand = !(commands("ExecStop") + commands("ExecStopPost")).isEmpty

@@ -86,6 +86,18 @@ struct UnitFiles {
         }
     }
 
+    /// The units that the files of one of electd's targets ask it to start. As in systemctl(1), a
+    /// name without a suffix means a service, provided that the service is installed.
+    func attachedUnits(in text: UnitText) -> [UnitName] {
+        let short: [UnitName] = UnitFacts.starts.flatMap(text.names).filter { $0.kind == nil }
+        return UnitFacts.starts.flatMap(text.words).map { UnitName($0) }.filter { $0.kind != nil }
+            + short.map(\.completed).filter { isInstalled($0) || isInstalled($0.template) }
+    }
+
+    private func isInstalled(_ unit: UnitName) -> Bool {
+        paths[unit.text] != nil || scripts.contains(unit) || quadlets.contains(unit)
+    }
+
     /// For each unit, the units that systemd starts directly before it.
     var predecessors: [UnitName: [UnitName]] {
         var earlier: [UnitName: [UnitName]] = facts.mapValues(\.after)
@@ -170,7 +182,9 @@ struct UnitFiles {
         var dropIns: [String: String] = [:]
         for directory in dropInNames(of: unit).flatMap({ paths["\($0).d"] ?? [] }) {
             for name in entries(of: directory)
-            where name.hasSuffix(".conf") && !name.hasPrefix("zz-electd") && dropIns[name] == nil {
+            where name.hasSuffix(".conf") && !name.hasPrefix(".") && !name.hasPrefix("zz-electd")
+                && dropIns[name] == nil
+            {
                 dropIns[name] = "\(directory)/\(name)"
             }
         }
@@ -181,7 +195,10 @@ struct UnitFiles {
     private func facts(of unit: UnitName, _ text: UnitText) -> UnitFacts {
         func names(_ keys: [String], links: [String] = []) -> [UnitName] {
             let linked = links.flatMap { paths["\(unit).\($0)"] ?? [] }.flatMap { entries(of: $0) }
-            return (keys.flatMap(text.words) + linked).compactMap { word in
+            return resolved(keys.flatMap(text.words) + linked)
+        }
+        func resolved(_ words: [String]) -> [UnitName] {
+            words.compactMap { word in
                 let name = UnitName(word)
                 guard word.contains(where: { $0 == "%" || $0 == "/" }) else {
                     return aliases[name] ?? name
@@ -202,6 +219,10 @@ struct UnitFiles {
         }
         facts.dependsOn = names(UnitFacts.stopsWith, links: ["requires"])
         facts.needs = names(UnitFacts.starts, links: ["wants", "requires", "upholds"])
+        if Instance(target: unit) != nil {
+            facts.needs.removeAll { $0.kind == nil }
+            facts.needs += resolved(attachedUnits(in: text).map(\.text))
+        }
         // Use `[Install]` even if the unit is not enabled yet, so that its gate is already in place
         // when `systemctl enable --now` starts it.
         facts.neededBy = names(UnitFacts.startedBy).map {

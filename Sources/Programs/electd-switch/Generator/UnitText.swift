@@ -5,11 +5,19 @@ import JobRules
 import Linux
 
 /// The assignments in a unit file and its drop-ins (systemd.syntax(7)). The keys that electd
-/// reads are unique, so their sections matter only for finding mistakes.
+/// reads are unique, so their sections do not matter.
 struct UnitText {
     private var values: [String: [String]] = [:]
-    /// Those of the `values` that are in a section other than `[Unit]`, or in none.
-    private var valuesOutsideUnit: [String: [String]] = [:]
+    /// All lines except comments and headers, including those that are no assignment.
+    private var lines: [String] = []
+
+    /// The beginnings of the settings that may name a unit without meaning to start it.
+    private static let otherSettings: [String] = [
+        "Description", "Documentation", "After", "Before", "Conflicts", "On", "Condition", "Assert",
+        "PartOf", "Requisite", "RequiresMountsFor", "WantsMountsFor", "Propagates",
+        "StopPropagatedFrom",
+        "ReloadPropagatedFrom", "WantedBy", "RequiredBy", "Also", "X-",
+    ]
 
     init(files: [String]) {
         for path in files { read(path) }
@@ -30,21 +38,27 @@ struct UnitText {
         return all[(reset ?? 0)...].flatMap(\.words)
     }
 
-    /// The names that systemd ignores in a list of dependencies such as `Wants=`: those that are no
-    /// valid unit names, and all in an assignment that is not in the section `[Unit]`.
-    func ignoredNames(_ key: String) -> [UnitName] {
-        let invalid: [UnitName] = values[key, default: []].flatMap(names).filter { !$0.isValid }
-        return invalid + valuesOutsideUnit[key, default: []].flatMap(names).filter(\.isValid)
+    /// The words of a list of dependencies, up to the comment on each line.
+    func names(_ key: String) -> [UnitName] {
+        values[key, default: []].flatMap(Self.wordsBeforeComment).map { UnitName($0) }
     }
 
-    /// The words of a value that are surely meant as unit names. systemd has no comments at the end
-    /// of a line, but people write them, and they work because their words are ignored. A word with
-    /// a specifier such as `%i` can be judged only after systemd has expanded it.
-    private func names(in value: String) -> [UnitName] {
-        value.split { $0 == " " || $0 == "\t" }
-            .prefix { !$0.hasPrefix("#") && !$0.hasPrefix(";") }
-            .filter { !$0.contains("%") }
+    /// Every word that may be meant to start a unit, however wrong its line is.
+    var possibleNames: [UnitName] {
+        lines.filter { line in !Self.otherSettings.contains(where: line.hasPrefix) }
+            .flatMap { Self.wordsBeforeComment(in: $0.replacing("=", with: " ")) }
+            .flatMap {
+                $0.split {
+                    !($0.isASCII && ($0.isLetter || $0.isNumber || ":-_.\\@%".contains($0)))
+                }
+            }
             .map { UnitName(String($0)) }
+    }
+
+    /// systemd has no comments at the end of a line, but people write them, and they work because
+    /// it ignores words that are no unit names.
+    private static func wordsBeforeComment(in text: String) -> [String] {
+        Array(text.words.prefix { !$0.hasPrefix("#") && !$0.hasPrefix(";") })
     }
 
     /// The commands of a setting such as `ExecStart=`, each as its program and arguments.
@@ -95,10 +109,12 @@ struct UnitText {
                 let key: String = trimmed(line[..<sign])
                 let value: String = trimmed(line[sign...].dropFirst())
                 values[key, default: []].append(value)
-                if header != "[Unit]" { valuesOutsideUnit[key, default: []].append(value) }
+                lines.append(line)
             } else if line.hasSuffix("]"), !line.contains("=") {
                 // A byte order mark may precede the first header.
                 header = line.drop { $0 != "[" }
+            } else if !header.hasPrefix("[X-") {
+                lines.append(line)
             }
             line = ""
         }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// The name of a systemd unit, such as `postgresql@15-main.service`; see systemd.unit(5). Any text
-/// is accepted, so that a mistake in a unit file can be reported; see `isValid`.
+/// is accepted, so that a mistake in a unit file can be reported.
 package struct UnitName: Hashable, Sendable {
     /// The type of a unit, which is the suffix of its name.
     package enum Kind: String, Sendable {
@@ -28,13 +28,17 @@ package struct UnitName: Hashable, Sendable {
     package func hash(into hasher: inout Hasher) { hasher.combine(text) }
     package static func == (a: Self, b: Self) -> Bool { a.text == b.text }
 
-    /// Whether the name has the form that systemd demands: a prefix and a known suffix, made of ASCII
-    /// letters, digits and a few punctuation marks.
-    package var isValid: Bool {
-        kind != nil && !prefix.isEmpty && text.utf8.count < 256
-            && text.allSatisfy {
-                $0.isASCII && ($0.isLetter || $0.isNumber || ":-_.\\@".contains($0))
-            }
+    /// The name as systemctl(1) understands it, which adds `.service` if there is no known suffix.
+    package var completed: UnitName { kind == nil ? "\(text).service" : self }
+
+    /// Whether the name has a specifier such as `%H`, which only systemd can expand.
+    package var hasSpecifier: Bool { text.contains("%") }
+
+    /// Whether this name is `other`, or could become it when systemd expands its specifiers.
+    package func matches(_ other: UnitName) -> Bool {
+        guard let last = text.lastIndex(of: "%") else { return self == other }
+        return other.text.hasPrefix(text.prefix { $0 != "%" })
+            && other.text.hasSuffix(text[last...].dropFirst(2))
     }
 
     package var isService: Bool { kind == .service }
