@@ -7,11 +7,10 @@ import time
 import pytest
 
 from harness.paths import ROOT
-from harness.systemd.daemon import electctl
 from harness.systemd.fleet import everywhere, fleet, page
 from harness.systemd.jobs import runs_on
 from harness.systemd.lab import Machine
-from harness.systemd.units import UNITS, doctor_findings, edit, prints, transferred, write
+from harness.systemd.units import UNITS, edit, prints, write
 
 TARGET = "electd-leader.target"
 PACKAGED = "[Service]\nExecStart=sleep infinity\n[Install]\nWantedBy=multi-user.target\n"
@@ -68,3 +67,17 @@ def installers_refuse_the_same_units() -> None:
         named = set(re.findall(r"row\d+@\.service", done.stderr))
         wrong = [row for unit, row in rows.items() if (unit in named) != (row[0] == "refused")]
         assert done.returncode == 1 and not wrong, (wrong, done)
+
+
+@pytest.mark.case
+def blocked_after_a_purge() -> None:
+    """an enabled service stays blocked after a purge and a reboot, until the file that the purge names is deleted"""
+    leader = attach({"app.service": PACKAGED}, "[Unit]\nWants=app.service\n")
+    machine = fleet.others(leader)[0]
+    everywhere("systemctl enable app; dpkg --remove electd", [machine])
+    said = machine.run("dpkg", "--purge", "electd", check=True).stdout
+    named = re.search("app.service stays blocked.* delete (.*)", said)
+    assert named, said
+    machine.reboot()
+    assert machine.show("app", "ConditionResult") == {"ConditionResult": "no"}
+    everywhere(f"rm {named[1]}; systemctl daemon-reload; systemctl start app; systemctl is-active app", [machine])
