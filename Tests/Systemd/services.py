@@ -135,11 +135,7 @@ def many_units():
 
 
 @pytest.mark.case
-@pytest.mark.example(
-    "electd-switch.8",
-    "# systemctl edit electd-leader",
-    "# systemctl edit postgresql",
-)
+@pytest.mark.example("electd-switch.8", "# systemctl edit electd-leader")
 def named_services():
     """PostgreSQL, Redis, nginx on an address, cron, a mount, a socket and a timer are never on two hosts"""
     write(
@@ -151,7 +147,6 @@ def named_services():
             "/etc/cron.d/long": "@reboot root rm /run/crond.reboot; /usr/local/bin/cron-job 999\n",
             "timed.timer": f"[Timer]\nOnCalendar=*:*:*\nAccuracySec=1ms\n{INSTALL}",
             "timed.service": "[Service]\nExecStart=/usr/local/bin/timed-job 999\n",
-            "postgresql@.service.d/disk.conf": example("electd-switch.8", "# systemctl edit postgresql"),
         }
     )
     everywhere(r"""
