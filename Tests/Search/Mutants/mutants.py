@@ -18,7 +18,7 @@ from mutant import ListError, Mutant, read_lists
 from workshop import CORE, SHELL, TESTS, Workshop
 
 ROOT = Path(__file__).resolve().parents[3]
-RULES = {f"R{number}" for number in range(1, 27)} | {"J1", "J2", "J3", "S1", "S2", "K1"}
+RULES = {f"R{number}" for number in range(1, 28)} | {"J1", "J2", "J3", "S1", "S2", "K1"}
 # The seeds that may be needed to catch a mutant whose entry names a property of the simulator.
 PROPERTY_SEEDS = 2000
 

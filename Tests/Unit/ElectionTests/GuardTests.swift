@@ -72,6 +72,8 @@ struct GuardTests {
     func wiped(_ request: Kind) {
         var fixture = VoterFixture(.voter)
         let reborn = node(VoterFixture.asker.name, 9)
-        #expect(refused(request, by: reborn, &fixture) == .ineligible)
+        let body = request.body(Ballot(round: 20, owner: reborn), fixture)
+        let effects = fixture.receive(body, slot: 5, from: reborn)
+        #expect(fixture.answers(effects, to: reborn).isEmpty && effects.records.isEmpty)
     }
 }

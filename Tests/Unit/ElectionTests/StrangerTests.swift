@@ -6,7 +6,7 @@ import Paxos
 import Testing
 
 /// Messages of a host that has the cluster's key and is not a member. It may send anything, as
-/// often as it likes, but must not cost the members much, and is not believed.
+/// often as it likes, but must not cost the members much. `NonMemberTests` checks what is believed.
 @Suite("messages of strangers, and delayed ones")
 struct StrangerTests {
     private let stranger = node("new", 9)

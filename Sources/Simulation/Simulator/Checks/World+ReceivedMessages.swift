@@ -62,8 +62,11 @@ extension World {
             process.knownRuns.append(KnownRuns(node: sender, run: hello.run, at: time))
         }
         // If the sender has seen a later write of this node, the disk holds an older image (R23a).
+        // However, only a member must be believed (R27, strangers).
         let seenWrite = hello.heard.first { $0.node == hosts[host].node }
-        if let seenWrite, seenWrite.number > process.syncedRecordID.number {
+        let newest = process.inspect { $0.voterState.newest }
+        let isStranger = newest.map { $0.state.member(sender) == nil } ?? false
+        if let seenWrite, seenWrite.number > process.syncedRecordID.number, !isStranger {
             process.mustNotVote = true
         }
     }

@@ -16,6 +16,8 @@ extension World {
             playLivenessProbeTrial()
         } else if plan.profile == .jobs {
             playBrokenPathTrial()
+        } else {
+            playStrangerTrial()
         }
     }
 

@@ -32,8 +32,8 @@ extension World {
     func noFalseAlarm(_ event: Event, on host: Int) {
         let isFalseAlarm: Bool =
             switch event {
-            case .olderImage, .olderImageOf, .copied, .chosenTwice, .contradiction, .listsDiffer:
-                true
+            case .olderImage, .olderImageOf, .copied, .chosenTwice, .listsDiffer: true
+            case .contradiction(let sender, _): sender != stranger?.id
             case .otherCluster: !hasSeveralClusters
             // A founder that has been out of touch may have been removed, or left out by a
             // recovery.

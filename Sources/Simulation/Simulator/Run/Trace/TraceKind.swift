@@ -65,6 +65,7 @@ struct TraceKind {
     static let firstAddress = TraceKind(37)
     static let pathWorks = TraceKind(51)
     static let pathBreaks = TraceKind(51, variant: 1)
+    static let stranger = TraceKind(70)
 
     // Applications and operators.
     static let command = TraceKind(17)
