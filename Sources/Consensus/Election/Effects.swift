@@ -34,6 +34,9 @@ public struct Recovered: Sendable {
     /// It lets a leader restart without losing its lease. Nil unless it was published during this
     /// boot, under the record's decree.
     public var inherited: Instant?
+    /// Until when an earlier, deleted lease page may still say `leader`. Programs keep such a page
+    /// mapped if it was removed after a crash, and the daemon cannot withdraw it.
+    public var lostPageEndsBy = Instant.zero
     /// The value of `Replica.outlived` that the previous process saved for the record's cluster.
     public var outlived: [NodeID] = []
     /// The value of `Replica.hasAskedToLeave` that the previous process saved.

@@ -6,6 +6,7 @@ import FakeElectd
 import ForkIsolation
 import Glibc
 import Linux
+import StateStore
 import Testing
 
 @testable import Daemon
@@ -29,15 +30,37 @@ struct PublishingTests {
         #expect(try host.files().answer.decree == 2)
     }
 
-    @Test("a withdrawal has reached the files before the next effect, which may release the voters")
-    func withdrawalComesFirst() throws {
+    /// A message leaves no trace of when it was sent. However, a withdrawal that fails blocks all later
+    /// messages, so the message of the same step is missing exactly if the withdrawal came first.
+    @Test(
+        "a withdrawal has reached the files before the next effect, which may release the voters",
+        arguments: [false, true]
+    )
+    func withdrawalComesFirst(fails: Bool) throws {
         let host = try leader()
-        let effects = host.node.replica.step(.storageFailed, at: .now())
-        #expect(effects.withdraw)
-        #expect(try host.files().answer.role == .leader)
-        host.node.withdraw(because: nil)
-        let answer = try host.files().answer
-        #expect(answer.role == .unsure && answer.leader == nil && answer.validUntil == 0)
+        let peer = try NodeUnderTest("db2", join: host.node.network.listening)
+        while host.node.publisher.published.decree?.state.member(peer.node.me) == nil {
+            try host.turn(limit: .milliseconds(2))
+            try peer.turn(limit: .milliseconds(2))
+        }
+        // The peer sends a decree that names it as the leader. It claims to know yet another one, so
+        // the step that withdraws also sends a request for that.
+        let ours = try #require(host.node.publisher.published.decree)
+        var state = ours.state
+        state.slot += 2
+        state.epoch += 1
+        state.leader = peer.node.me
+        state.members = state.members.map { MemberEntry(id: $0.id) }
+        let decided = Message.Body.decided(Decree(state, digest: SHA256Digest.self))
+        let message = Message(cluster: ours.cluster, slot: state.slot + 1, body: decided)
+
+        if fails { _ = try host.block("status.env") }
+        var sent: UInt64 { host.node.reporter.counters.links.map(\.sent).reduce(0, +) }
+        let before = sent
+        host.node.step(.received(message, from: peer.node.me, session: .zero), at: .now())
+        #expect(try host.page().answer == .unsure)
+        #expect((sent == before) == fails)
+        if !fails { #expect(try host.files().answer.role == .unsure) }
     }
 
     @Test(

@@ -24,7 +24,7 @@ import Testing
         _ = hosts[a].core.stand(above: 0, founders: nil, at: .zero)
         let prepare = try #require(hosts[b].core.prepare)
         try hosts[a].receive(Packet(from: b, to: a, body: .prepare(prepare.message)))
-        let released = hosts[a].core.release()
+        let released = hosts[a].core.release(at: .zero)
 
         // After a crash it takes 1.a again, and leads with the grant of c.
         restart(a)
@@ -55,6 +55,50 @@ import Testing
         try fetchPromises(b, from: [b, c])
         propose(b, voters: [a, b, c], to: [b, c])
         #expect(leaders == [b])
+    }
+
+    @Test("no ballot is released while a deleted page says leader (R18)")
+    mutating func lostPageAndRelease() throws {
+        let end = try loseLeadersPage()
+        let early = hosts[a].core.release(at: end - TimeSpan(nanoseconds: 1))
+        let late = hosts[a].core.release(at: end)
+        #expect(early == nil && late != nil)
+    }
+
+    @Test("nor does a decree bring in voters that are not bound for as long (R18)")
+    mutating func lostPageAndNewVoters() throws {
+        try loseLeadersPage()
+        try stand(a)
+        try fetchPromises(a, from: [a])
+        propose(a, voters: [a], to: [a])
+        #expect(hosts[a].core.learner.slot == 2, "the same voters need not wait")
+
+        propose(a, voters: [a, b, c], to: [a])
+        #expect(hosts[a].core.chosen != nil && hosts[a].core.learner.slot == 2)
+
+        // Once b has granted the same time as a future voter, b and c cannot elect another leader.
+        exchange(.decided(try #require(hosts[a].decided)), from: a, with: [b])
+        var prepare = try #require(hosts[a].core.prepare).message
+        prepare.isForFutureVoter = true
+        exchange(.prepare(prepare), from: a, with: [b])
+        var heartbeat = try #require(hosts[a].core.heartbeat(lease: lease, at: .zero))
+        heartbeat.isForFutureVoter = true
+        exchange(.heartbeat(heartbeat), from: a, with: [a, b])
+        let decree = hosts[a].core.choose(at: .zero)
+        #expect(decree?.slot == 3)
+    }
+
+    @Test("nor does a decree name another leader, which would end the wait (R18)")
+    mutating func lostPageAndSuccessor() throws {
+        let end = try loseLeadersPage()
+        try stand(a)
+        try fetchPromises(a, from: [a])
+        let next = hosts[a].nextDecree(leader: hosts[b].id, members: members(voters: [a, b]))
+        let request = hosts[a].core.propose(next, lease: lease, at: .zero)
+        exchange(.accept(try #require(request)), from: a, with: [a])
+        let early = hosts[a].core.choose(at: .zero)
+        let late = hosts[a].core.choose(at: end)
+        #expect(early == nil && late == next)
     }
 
     // Ballots and leases.
@@ -116,7 +160,7 @@ import Testing
         try leadAlone()
         _ = hosts[a].core.stand(above: 0, founders: nil, at: .zero)
         if isStored { sync(a) }
-        let released = hosts[a].core.release()
+        let released = hosts[a].core.release(at: .zero)
         #expect(released == Ballot(round: round, owner: hosts[a].id))
         #expect(!hosts[a].hasLease)
     }
@@ -126,7 +170,7 @@ import Testing
         start(voters: [a, b, c])
         try stand(a)
         try fetchPromises(a, from: [b])
-        let released = hosts[b].core.release()
+        let released = hosts[b].core.release(at: .zero)
         #expect(released == nil)
     }
 
@@ -183,7 +227,7 @@ import Testing
         let halted = hosts[a].core
         for message in messages { try? hosts[a].receive(Packet(from: a, to: a, body: message)) }
         let ballot = hosts[a].core.stand(above: 0, founders: nil, at: .zero)
-        let released = hosts[a].core.release()
+        let released = hosts[a].core.release(at: .zero)
         let sent = hosts[a].takeSent()
         #expect(ballot == nil && released == nil && sent.isEmpty)
         #expect(hosts[a].core == halted && leaders.isEmpty)
@@ -254,8 +298,19 @@ extension SafetyCoreTests {
         if let request = hosts[host].core.propose(own, lease: lease, at: .zero) {
             exchange(.accept(request), from: host, with: acceptors)
         }
-        _ = hosts[host].core.choose()
+        _ = hosts[host].core.choose(at: .zero)
         sync(host)
+    }
+
+    /// Lets a lead alone, and restarts it without its page. Returns the end of the lease on that page.
+    @discardableResult
+    private mutating func loseLeadersPage() throws -> Instant {
+        start(voters: [a])
+        let end = try leadAlone()
+        hosts[a].crash()
+        hosts[a].losePage()
+        hosts[a].start()
+        return end
     }
 
     /// Lets a, as the only voter, get a lease and publish it. Returns the end of that lease.

@@ -42,9 +42,9 @@ import Testing
         leader.recordPublished(Answer(standing: .leader, decree: decree, validUntil: .never))
         leader.recordPublished(.unsure)
         leader.beginTransition(to: decree, timeout: .zero, at: .zero)
-        let whileHeld = leader.advanceTransition(granted: .zero, at: .zero)
+        let whileHeld = leader.advanceTransition(granted: .zero, lostPageEnd: .zero, at: .zero)
         leader.hold(false)
-        let afterwards = leader.advanceTransition(granted: .zero, at: .zero)
+        let afterwards = leader.advanceTransition(granted: .zero, lostPageEnd: .zero, at: .zero)
         #expect(!whileHeld && afterwards)
     }
 

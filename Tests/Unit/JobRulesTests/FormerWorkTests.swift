@@ -40,18 +40,11 @@ import Testing
         expectStop(after: wait)
     }
 
-    @Test(
-        "HoldLimit= shortens neither the wait for a promise nor that for a lost page",
-        arguments: [(2, 0, 2), (0, 2, 2), (0, 7, 3)]
-    )
-    func lostPage(promised: Int, lostPage: Int, wait: Int) {
+    @Test("HoldLimit= does not shorten the wait for a promise")
+    func promise() {
         host.jobs = JobControl(holdLimit: .zero)
-        let run = PreviousProcess(
-            promisedUntil: host.now + .seconds(promised),
-            lostPageEndsBy: host.now + .seconds(lostPage)
-        )
-        stop(after: run)
-        expectStop(after: wait)
+        stop(after: PreviousProcess(promisedUntil: host.now + .seconds(2)))
+        expectStop(after: 2)
     }
 
     @Test(

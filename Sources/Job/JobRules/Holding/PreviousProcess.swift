@@ -10,9 +10,6 @@ package struct PreviousProcess {
     let leaseEnd: Instant?
     /// Until when programs were allowed to work: the latest `JobControl.Effect.promise`.
     let promisedUntil: Instant
-    /// Until when an earlier, deleted page may still say `leader`. Programs keep such a page mapped
-    /// if the runtime directory was removed after a crash, and the daemon cannot withdraw it.
-    let lostPageEndsBy: Instant
     let addresses: AddressNote
     /// The last `JobControl.holderCount`.
     let holderCount: Int
@@ -20,13 +17,11 @@ package struct PreviousProcess {
     package init(
         leaseEnd: Instant? = nil,
         promisedUntil: Instant = .zero,
-        lostPageEndsBy: Instant = .zero,
         addresses: AddressNote = AddressNote(),
         holderCount: Int = 0
     ) {
         self.leaseEnd = leaseEnd
         self.promisedUntil = promisedUntil
-        self.lostPageEndsBy = lostPageEndsBy
         self.addresses = addresses
         self.holderCount = holderCount
     }
@@ -39,8 +34,7 @@ struct FormerPrograms {
     var reconnectBy: Instant?
     /// How many holds there were, and the later deadline that applies until as many are back.
     var expected: (count: Int, until: Instant)?
-    /// When to stop waiting for programs that work on without reconnecting: those that use
-    /// KeepHold, and those that still read a deleted lease page.
+    /// When to stop waiting for programs that use KeepHold, and so work on without reconnecting.
     var workEndsBy: Instant?
 
     var mayReconnect: Bool { reconnectBy != nil || expected != nil }

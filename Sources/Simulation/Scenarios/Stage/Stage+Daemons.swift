@@ -42,6 +42,7 @@ extension Stage {
             run: host.run,
             inherited: inheritedLeaseEnd
         )
+        recovered.lostPageEndsBy = host.lostPageEndsBy
         recovered.own.versions = host.protocolVersions
         recovered.own.limits = limits
         if host.outlivedFile.cluster == host.record.cluster {

@@ -24,14 +24,20 @@ import Testing
     }
 
     @Test("the core is safe in any order of its steps")
-    func anyOrder() {
+    func anyOrder() { search(losesPages: false) }
+
+    @Test("the core is safe even if lease pages are deleted while programs read them")
+    func lostPages() { search(losesPages: true) }
+
+    private func search(losesPages: Bool) {
         var histories: [Theorems] = []
         for seed in seeds {
-            var world = CoreWorld(seed: seed)
+            var world = CoreWorld(seed: seed, losesPages: losesPages)
             do {
                 try world.run(steps: Self.stepsPerWorld)
             } catch {
-                Issue.record("seed \(seed): \(error.description), after\n\(lastSteps(of: seed))")
+                let steps = lastSteps(of: seed, losesPages: losesPages)
+                Issue.record("seed \(seed): \(error.description), after\n\(steps)")
                 return
             }
             histories.append(world.theorems)
@@ -45,8 +51,8 @@ import Testing
     }
 
     /// Runs a world that has failed again, this time with a trace.
-    private func lastSteps(of seed: Int) -> String {
-        var world = CoreWorld(seed: seed)
+    private func lastSteps(of seed: Int, losesPages: Bool) -> String {
+        var world = CoreWorld(seed: seed, losesPages: losesPages)
         world.trace = []
         try? world.run(steps: Self.stepsPerWorld)
         return (world.trace ?? []).suffix(200).joined(separator: "\n")

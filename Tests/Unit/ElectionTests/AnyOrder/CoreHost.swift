@@ -29,6 +29,8 @@ struct CoreHost: CustomStringConvertible {
 
     /// What programs read. It outlives a crash of the process, but not a reboot.
     private(set) var page = Answer.unsure
+    /// Until when a deleted page says `leader` to the programs that still have it mapped.
+    private var lostPageEnd = Instant.zero
     /// The newest decree that this host has acted on, by sending, writing or publishing anything.
     private(set) var actedOn: Decree?
 
@@ -48,7 +50,7 @@ struct CoreHost: CustomStringConvertible {
     /// Whether the core says that this host leads.
     var hasLease: Bool { core.leaseEnd(limit: nil, at: now) != nil }
     /// Whether anything says that this host leads, even the page of a process that has crashed.
-    var leads: Bool { page.validUntil > now || hasLease }
+    var leads: Bool { max(page.validUntil, lostPageEnd) > now || hasLease }
 
     var description: String {
         "\(id): decree \(core.learner.slot), promised \(core.voter.promised), "
@@ -65,6 +67,7 @@ struct CoreHost: CustomStringConvertible {
         core = SafetyCore(
             disk,
             inheritedLease: inherits ? page.validUntil : nil,
+            lostPageEndsBy: lostPageEnd,
             clocks: .slewed,
             digest: ToyDigest.self,
             at: now
@@ -82,7 +85,14 @@ struct CoreHost: CustomStringConvertible {
     mutating func reboot() {
         crash()
         page = .unsure
+        lostPageEnd = .zero
         now = .zero
+    }
+
+    /// Deletes the page of a process that has crashed, so that no later run can withdraw it.
+    mutating func losePage() {
+        lostPageEnd = max(lostPageEnd, page.validUntil)
+        page = .unsure
     }
 
     // The disk. A write has three stages, and a crash may come between any two. Each method returns

@@ -20,8 +20,11 @@ struct CoreWorld {
     /// The lengths of lease that are asked for in this world, in milliseconds.
     private let leases: [Int]
     private var highestRound: UInt64 = 0
+    private let losesPages: Bool
 
-    init(seed: Int) {
+    /// - Parameter losesPages: Whether lease pages are deleted while their daemons are down.
+    init(seed: Int, losesPages: Bool) {
+        self.losesPages = losesPages
         dice = Dice(seed: seed)
         let count = dice.pick([3, 3, 4, 5])
         founders = CoreHost.nodes.prefix(1 + dice.below(count)).map { MemberEntry(id: $0) }
@@ -106,7 +109,9 @@ struct CoreWorld {
         case .changeConditions:
             scheduler.changeConditions(of: host, leads: theorems.leader == host, &dice)
         case .restart where hosts[host].isUp: return false
-        case .restart: hosts[host].start(mayInherit: !dice.oneIn(4))
+        case .restart:
+            if losesPages, !dice.oneIn(4) { hosts[host].losePage() }
+            hosts[host].start(mayInherit: !dice.oneIn(4))
         case _ where !hosts[host].isUp: return false
         case .awaitGrants: return awaitGrants(of: host)
         case .beginWrite: return hosts[host].beginWrite()
@@ -116,7 +121,9 @@ struct CoreWorld {
         case .stand: return stand(host)
         case .prepare: return prepare(host)
         case .propose: return propose(host)
-        case .choose: return hosts[host].core.choose() != nil
+        case .choose:
+            let now = hosts[host].now
+            return hosts[host].core.choose(at: now) != nil
         case .sendDecree: return broadcast(hosts[host].decided.map { .decided($0) }, from: host)
         case .heartbeat: return heartbeat(host)
         case .publish:
@@ -219,7 +226,8 @@ struct CoreWorld {
 
     /// Releases the leadership. The host may free its own voter at once, and may tell nobody.
     private mutating func release(_ host: Int) {
-        guard let ballot = hosts[host].core.release() else { return }
+        let now = hosts[host].now
+        guard let ballot = hosts[host].core.release(at: now) else { return }
         let release = BallotRelease(ballot: ballot, successor: nil)
         if dice.oneIn(2) { hosts[host].core.free(release) }
         if !dice.oneIn(4) { broadcast(.release(release), from: host) }

@@ -23,11 +23,6 @@ extension World {
             leads: process.inheritedLeaseEnd != nil,
             at: time
         )
-        if files.promisedUntil == nil {
-            // This is the first daemon since the boot, so it creates the page.
-            files.promisedUntil = .zero
-            files.lostPageEndsBy = record.longestOwnLease.map { time + $0 } ?? .zero
-        }
         if plan.hasJobs, let longestLease = record.longestOwnLease {
             resumeJob(on: host, process, longestLease: longestLease)
         }
@@ -46,7 +41,6 @@ extension World {
         let previous = PreviousProcess(
             leaseEnd: process.inheritedLeaseEnd,
             promisedUntil: files.promisedUntil ?? .zero,
-            lostPageEndsBy: files.lostPageEndsBy,
             addresses: files.addressNote,
             holderCount: files.holderCount
         )
