@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import FakeElectd
+import ForkIsolation
+import Glibc
 import Linux
 import Paxos
 import Testing
@@ -8,7 +10,7 @@ import Testing
 @testable import Daemon
 @testable import Session
 
-@Suite("the file of cluster keys")
+@Suite("the file of cluster keys", .closesDescriptors)
 struct StoredKeysTests {
     private static func key(_ byte: UInt8) throws -> ClusterKey {
         try #require(ClusterKey(bytes: [UInt8](repeating: byte, count: 32)))
@@ -21,7 +23,9 @@ struct StoredKeysTests {
         let temporary = try TemporaryDirectory()
         let directory = try Directory.open(temporary.path)
         func ring(_ byte: UInt8, isMember: Bool = true) throws -> [ClusterKey] {
-            try StoredKeys([Self.key(byte)], in: directory, isMember: isMember).ring.keys
+            let keys = try StoredKeys([Self.key(byte)], in: directory, isMember: isMember)
+            try keys.write(in: directory)
+            return keys.ring.keys
         }
         #expect(try ring(1) == [Self.key(1)])
         #expect(try ring(2) == [Self.key(2), Self.key(1)])
@@ -37,6 +41,36 @@ struct StoredKeysTests {
         #expect(try member.ring.keys == [Self.key(10), Self.key(9), Self.key(8), Self.key(7)])
         let joining = try StoredKeys(both, in: directory, isMember: false)
         #expect(joining.ring.keys == both)
+    }
+
+    @Test("a start writes nothing, so a full disk cannot prevent it")
+    func startOnlyReads() throws {
+        let temporary = try TemporaryDirectory()
+        let directory = try Directory.open(temporary.path)
+        try StoredKeys(KeyRing(Self.key(1))).write(in: directory)
+        let keys = try StoredKeys([Self.key(2)], in: directory, isMember: true)
+        let isStored = try keys.isStored(in: directory)
+        #expect(keys.isRotating && !isStored)
+    }
+
+    @Test("a write that fails is reported once, and repeated until it succeeds")
+    func repeatedWrite() throws {
+        let host = try NodeUnderTest()
+        let obstacle = "\(host.node.state.directory.path)/cluster.keys"
+        _ = try Directory.create(obstacle, mode: 0o755)
+        host.node.storeKeys()
+        for _ in 0..<3 {
+            host.node.retryStoringKeys()
+            while host.node.keyWrite != .failed { try host.turn() }
+        }
+        let lines = try host.journal().split(separator: "\n")
+        #expect(lines.count { $0.contains("cannot store the cluster keys") } == 1)
+
+        #expect(unsafe rmdir(obstacle) == 0)
+        host.node.retryStoringKeys()
+        while try !host.node.rotation.keys.isStored(in: host.node.state.directory) {
+            try host.turn(limit: .milliseconds(10))
+        }
     }
 
     @Test("a restart remembers the members that --force has left out", arguments: [false, true])
@@ -57,7 +91,7 @@ struct StoredKeysTests {
     func replaced() throws {
         let temporary = try TemporaryDirectory()
         let directory = try Directory.open(temporary.path)
-        _ = try StoredKeys([Self.key(1)], in: directory, isMember: true)
+        try StoredKeys([Self.key(1)], in: directory, isMember: true).write(in: directory)
         for byte in UInt8(2)...80 {
             var keys = try StoredKeys([Self.key(byte)], in: directory, isMember: true)
             #expect(keys.ring.keys.count == 2)
