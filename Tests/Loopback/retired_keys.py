@@ -286,8 +286,11 @@ def survivor_has_missed_a_rotation(earlier_rotation):
             site.assert_locked_out(old, host)
 
 
-def restore_first_key(site, *later):
-    """These hosts join anew after two rotations, and then get the first key file. Returns the first token."""
+def restore_first_key(site, *later, is_forgotten=True):
+    """These hosts join anew after two rotations, and then get the first key file. Returns the first token.
+
+    With `is_forgotten` they have no hash of that key, as if it were older than the sixteen that a Hello names.
+    """
     db1 = site.db1
     first_token = token_of(db1)
     first_file = key_file(db1).read_text()
@@ -307,12 +310,27 @@ def restore_first_key(site, *later):
     for host in later:
         host.kill()
         key_file(host).write_text(first_file)
+        if is_forgotten:
+            stored = host.state / "cluster.keys"
+            stored.write_bytes(stored.read_bytes()[:32])
         start(host)
     return first_token
 
 
 @pytest.mark.case
 def old_key_file_on_a_later_host():
+    """a host has learned of the keys that were retired before it joined, and ignores a file with one of them"""
+    with new_site() as site:
+        first_token = restore_first_key(site, site.app1, is_forgotten=False)
+        eventually("app1 warns of the file", lambda: "has an older cluster key" in site.app1.journal)
+        # The token for the control is made from this file. The running daemon does not read it again.
+        shutil.copy(key_file(site.db1), key_file(site.app1))
+        site.assert_locked_out(first_token, site.app1)
+        assert "without_new_key" not in site.db2.status()
+
+
+@pytest.mark.case
+def forgotten_key_file_on_a_later_host():
     """the members name the host that has taken an old key file for a new one, and the manual's repair works"""
     with new_site() as site:
         db1, db2, later = site.db1, site.db2, site.app1
@@ -329,7 +347,7 @@ def old_key_file_on_a_later_host():
 
 
 @pytest.mark.case
-def old_key_file_on_two_later_hosts():
+def forgotten_key_file_on_two_later_hosts():
     """two hosts with the same old key file refuse the current key, and the manual's repair for that works"""
 
     def step(command):

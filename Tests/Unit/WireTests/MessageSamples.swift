@@ -198,6 +198,17 @@ struct MessageSample: CustomTestStringConvertible {
             )
         ),
         MessageSample(
+            "hello-retired-keys",
+            "The cluster has changed its key twice.",
+            .hello(
+                {
+                    var hello = Hello(run: 7, writeNumber: 17, heard: [], versions: 1...1)
+                    hello.retiredKeys = [0xB2, 0xA1].map { [UInt8](repeating: $0, count: 32) }
+                    return hello
+                }()
+            )
+        ),
+        MessageSample(
             "hello-resignation",
             "db1 abdicates, and lets its lease run out (R18, release).",
             .hello(
