@@ -36,6 +36,11 @@ struct CopyDetector: Hashable, Sendable {
         writeRun = run
     }
 
+    mutating func forgetWrites() {
+        writeNumber = 0
+        writeRun = nil
+    }
+
     /// The run that sent the peer's last message; nil if that is not certain.
     var sendingRun: UInt64? { session == helloSessionStart ? run : nil }
 

@@ -19,6 +19,13 @@ struct DeferredDecree: Hashable, Sendable {
     let due: Instant
 }
 
+/// A stranger's report that this host's disk was rolled back.
+struct DeferredReport: Hashable, Sendable {
+    let event: Event
+    /// The slot of the decree that the stranger had, which must be the one that makes it a member.
+    let slot: Slot
+}
+
 extension Replica {
     /// Whether the node's messages must pass `screen`.
     ///
@@ -77,12 +84,32 @@ extension Replica {
 
     // A stranger's report that this host's disk was rolled back.
 
-    mutating func deferRollbackReport(_ report: Event, from node: NodeID) {
+    mutating func deferRollbackReport(_ event: Event, from node: NodeID) {
+        let report = DeferredReport(event: event, slot: peer(node)?.shownSlot ?? 0)
         withPeer(node) { $0.rollbackReport = report }
+        dropRefutedReports()
         let reason: String =
             "it is not a member, but knows a later state of this host; either it has joined a copy "
-            + "of this cluster, or this host was restored from a snapshot"
+            + "of this cluster and must be stopped, or this host was restored from a snapshot"
         contradicted(by: node, reason, at: lastStep)
+    }
+
+    /// Drops a report once this host has reached the sender's slot, and still does not list it. The
+    /// report then comes from a copy of the cluster, and must not count if its sender joins later.
+    mutating func dropRefutedReports() {
+        for index in peers.indices {
+            guard let slot = peers[index].rollbackReport?.slot, slot <= learner.slot else {
+                continue
+            }
+            if !isMember(peers[index].id) { peers[index].rollbackReport = nil }
+        }
+    }
+
+    /// Prepares an ephemeral member that is no longer listed to join again. It may come from a copy
+    /// of the cluster, so it forgets the write numbers, which would be believed once it is a member.
+    mutating func startAsNewHost() {
+        joining = Joining()
+        for index in peers.indices { peers[index].copyDetector.forgetWrites() }
     }
 
     /// Halts if a former stranger has reported a rollback. Its Hello now counts for `mayRespond`, so
@@ -90,7 +117,7 @@ extension Replica {
     mutating func believeNewMembers() {
         let witness = peers.first { $0.rollbackReport != nil && isMember($0.id) }
         guard let report = witness?.rollbackReport, !isHalted else { return }
-        emit(report)
+        emit(report.event)
         halt()
     }
 }
