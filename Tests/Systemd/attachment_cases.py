@@ -7,10 +7,11 @@ import time
 import pytest
 
 from harness.paths import ROOT
+from harness.systemd.daemon import electctl
 from harness.systemd.fleet import everywhere, fleet, page
 from harness.systemd.jobs import runs_on
 from harness.systemd.lab import Machine
-from harness.systemd.units import UNITS, edit, prints, write
+from harness.systemd.units import UNITS, doctor_findings, edit, prints, write
 
 TARGET = "electd-leader.target"
 PACKAGED = "[Service]\nExecStart=sleep infinity\n[Install]\nWantedBy=multi-user.target\n"
@@ -67,6 +68,27 @@ def installers_refuse_the_same_units() -> None:
         named = set(re.findall(r"row\d+@\.service", done.stderr))
         wrong = [row for unit, row in rows.items() if (unit in named) != (row[0] == "refused")]
         assert done.returncode == 1 and not wrong, (wrong, done)
+
+
+@pytest.mark.case
+def job_on_a_new_observer() -> None:
+    """an observer reports a copy of the leader's service; one that is attached before its installation never starts"""
+    leader = fleet.ready()
+    new = fleet.client
+    new.switch_on()
+    fleet.install(new)
+    electctl(new, "join --observer", token=electctl(leader, "token"))
+    new.write(f"{UNITS}/job.service", PACKAGED)
+    everywhere("systemctl enable --now job", [new])
+    prints(new, "electctl status", "job.service belongs to the leader, but is not attached on this host and runs here")
+    assert "fault: job.service belongs to the leader" in electctl(new, "doctor", code=1)
+
+    everywhere(f"systemctl disable --now job; rm {UNITS}/job.service", [new])
+    edit(new, TARGET, "[Unit]\nWants=job.service\n")
+    new.write(f"{UNITS}/job.service", PACKAGED)
+    everywhere("systemctl daemon-reload; systemctl enable --now job", [new])
+    assert new.show("job", "ConditionResult") == {"ConditionResult": "no"}
+    assert "job-unit-on-follower" not in doctor_findings(new)
 
 
 @pytest.mark.case

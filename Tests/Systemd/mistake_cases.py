@@ -125,7 +125,7 @@ def name_lacks_its_suffix():
 
 @pytest.mark.case
 def slips_are_attached_or_reported():
-    """after each slip in a drop-in, the unit is either attached and gated, or neither and reported"""
+    """after each slip in a drop-in, the unit is either attached and gated, or neither and reported by the status"""
     machine, _ = follower()
     machine.write(f"{UNITS}/app.service", PACKAGED)
     values = ["app.service,", "app.service,job.service", '"app.service"', "app.servcie", "app.service#", "app-%H"]
@@ -141,6 +141,7 @@ def slips_are_attached_or_reported():
         assert ("app.service" in machine.show(target, "Wants")["Wants"].split()) == is_attached, text
         assert ("zz-electd" in machine.show("app", "DropInPaths")["DropInPaths"]) == is_attached, text
         prints(machine, "electctl metrics", f"{UNGUARDED} {0 if is_attached else 1}\n")
+        assert ("without attaching it" in electctl(machine, "status")) != is_attached, text
         edit(machine, target, "")
         prints(machine, "electctl metrics", f"{UNGUARDED} 0\n")
 
@@ -159,7 +160,7 @@ def old_report_raises_no_alert():
 
 @pytest.mark.case
 def host_was_forgotten():
-    """the advice for a host on which the service was not attached leaves no second copy there"""
+    """a host on which the service was not attached reports its second copy, even if it may no longer lead"""
     leader = fleet.ready()
     standby, forgotten = fleet.others(leader)
     install_package()
@@ -169,10 +170,13 @@ def host_was_forgotten():
     app_runs_on(leader, forgotten)
     eventually("the leader knows it", lambda: status(leader).get("without_job") == [forgotten.name])
     remedy = doctor_findings(leader)["job-not-installed"]["step"]
-    command = re.search("stop and disable them there, and then run '(.*?)'", remedy)
+    command = re.search("should never lead, run '(.*?)'", remedy)
     assert remedy.startswith("attach its units there") and command, remedy
     assert f"Repair   {remedy}" in electctl(leader, "status")
-    everywhere(f"systemctl disable --now app; {command[1]}", [forgotten])
+    everywhere(command[1], [forgotten])
+    eventually("it may not lead", lambda: not status(forgotten).get("without_job"))
+    assert is_fault(forgotten, "job-unit-on-follower")
+    everywhere("systemctl disable --now app", [forgotten])
     app_runs_on(leader)
     eventually("the cluster is healthy", lambda: is_healthy(status(leader)))
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Election
+package import Election
 public import Paxos
 
 /// A leader unit that is installed on some of the possible leaders, but not on those in
@@ -23,6 +23,11 @@ extension Placement {
             let lacking = known.filter { !$0.units.contains { $0.name == unit } }.map(\.id)
             return lacking.isEmpty ? nil : UnitDifference(unit: unit, missingOn: lacking)
         }
+    }
+
+    /// The names of a voter's leader units that are not among these.
+    package func units(of voter: NodeID, missingFrom own: [Inventory.Item]) -> [String] {
+        self[voter].units.filter { !own.contains($0) && !$0.name.hasSuffix(".target") }.map(\.name)
     }
 
     /// The unit of another candidate's virtual IP, if this host has none at all. A candidate that is

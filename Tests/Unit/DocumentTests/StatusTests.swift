@@ -75,6 +75,8 @@ struct StatusTests {
         status.readyCommand = "systemctl restart electd.service"
         status.job = job
         status.withoutJob = ["db3"]
+        status.unattachedUnits = ["a.service"]
+        status.ignoredNames = ["job"]
         status.missingUnits = [MissingUnit(unit: "app.service", hosts: ["db3"])]
         status.runs = [ScheduledRun(name: "backup.service", id: 1)]
         status.interruptedRuns = ["backup.service on db1"]

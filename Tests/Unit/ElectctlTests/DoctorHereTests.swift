@@ -290,16 +290,6 @@ struct DoctorHereTests {
         #expect(codes(snapshot.examined()) == (isReported ? ["unit-address-apart"] : []))
     }
 
-    @Test("a name that attaches no unit is a fault")
-    func ignoredName() throws {
-        let report = UnitReport(text: "ignored job electd-leader.target\n")
-        let finding = try #require(report.lines.first?.finding)
-        #expect(finding.code == "unit-name-ignored" && finding.isFault)
-        #expect(finding.message.contains("electd-leader.target names job "))
-        #expect(finding.remedy.contains("'systemctl cat electd-leader.target'"))
-        #expect(finding.remedy.hasSuffix("'systemctl daemon-reload'"))
-    }
-
     @Test("a unit that is not found is only a remark, because a witness may share the drop-in")
     func unitNotFound() throws {
         let report = UnitReport(text: "not-found jbo.service electd-leader.target\n")

@@ -148,12 +148,12 @@ struct JobTests {
         #expect(problem?.isFault == false)
     }
 
-    @Test("the units of a host must be disabled before its priority hides them")
-    func adviceHidesNoCopy() {
+    @Test("a host without the job is told to attach it, or to give up its priority")
+    func adviceWithoutJob() {
         #expect(
             notInstalled(on: ["db1"])?.remedy
-                == "attach its units there as on the other hosts; if db1 should never lead, stop "
-                + "and disable them there, and then run 'electctl set db1 priority=0'"
+                == "attach its units there as on the other hosts; if db1 should never lead, run "
+                + "'electctl set db1 priority=0'"
         )
     }
 
@@ -164,6 +164,7 @@ struct JobTests {
                 $0.selfName = host
                 $0.members[2].up = true
                 $0.missingUnits = [MissingUnit(unit: "a.service", hosts: ["db1", "db2"])]
+                $0.unattachedUnits = host == "db1" ? ["a.service"] : []
             }
             #expect(problems(status).map(\.isFault) == [false])
             return examine(jobOf: status) { _ in isActive }?.findings.map(\.isFault)
@@ -171,6 +172,19 @@ struct JobTests {
         #expect(faults(on: "db1", isActive: true) == [true])
         #expect(faults(on: "db1", isActive: false) == [])
         for host in ["db2", "db3"] { #expect(faults(on: host, isActive: true) == []) }
+    }
+
+    @Test("a cluster is not called healthy while a drop-in names a unit that is not attached")
+    func ignoredName() throws {
+        let status = status(JobState(.running)) {
+            $0.members[2].up = true
+            $0.ignoredNames = ["job.service"]
+        }
+        let diagnosis = Diagnosis(of: status, at: now)
+        #expect(diagnosis.severity == .warning && diagnosis.text.contains("names job.service"))
+        let finding = try #require(diagnosis.problems.first?.finding)
+        #expect(finding.code == "unit-name-ignored" && finding.isFault)
+        #expect(finding.remedy.contains("'systemctl cat electd-leader.target"))
     }
 
     @Test("nobody is told to start a voter that runs, and only waits to be declared up")

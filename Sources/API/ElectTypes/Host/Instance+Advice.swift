@@ -26,6 +26,7 @@ extension Instance {
             if word == "electctl" { return "electctl --instance \(self)" }
             if word == "electd", index == 0 { return "electd --config \(configurationFile)" }
             if word == "electd-leader.target" { return "electd-leader@\(self).target" }
+            if word == "electd-follower.target" { return "electd-follower@\(self).target" }
             let service = Service.allCases.first {
                 [$0.rawValue, Self.default.unit($0)].contains(word)
             }

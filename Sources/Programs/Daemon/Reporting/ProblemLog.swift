@@ -45,7 +45,7 @@ struct ProblemLog {
                 subject: [status.job?.host, status.job?.unit, status.job?.next]
             )
         case .noQuorum, .notAdmitted, .split, .suspect, .unitMissing, .runInterrupted, .applicant,
-            .lockHolderGone:
+            .lockHolderGone, .unitNameIgnored:
             Key(kind: problem.kind, subject: [problem.message])
         // These are either routine, or have an event of their own.
         case .noLeader, .jobStarting, .jobStopping, .voterDown, .paused, .notReady,

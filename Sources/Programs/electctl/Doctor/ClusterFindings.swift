@@ -19,6 +19,7 @@ extension Problem {
         case nil, .nameConflict, .oldRelease: "leader"
         case .noQuorum, .observerCutOff, .countsAsDown: "ways"
         case .lockHolderGone: "locks"
+        case .unitNameIgnored: "units"
         case .notReady, .runtimeUnwritable, .suspect: "ready"
         case .notAdmitted, .noLeader, .split, .voterDown, .paused, .noFailover, .applicant: "leader"
         case .jobCannotMove, .jobFailed, .jobStopped, .jobAbsent, .jobUnknown, .jobStarting,
@@ -86,23 +87,26 @@ func examine(locksOf status: Status) -> Examination? {
 
 /// Examines the job. Returns nil if the cluster has none, or this host knows no leader.
 func examine(jobOf status: Status, isActive: (String) -> Bool = isActive(unit:)) -> Examination? {
+    let copies: [Finding] = status.secondCopies(isActive: isActive)
     guard let job = status.job, let host = job.host,
-        job.kind != .none || !status.missingUnits.isEmpty
+        job.kind != .none || !status.missingUnits.isEmpty || !copies.isEmpty
     else { return nil }
-    // A leader unit runs on a follower when a package's script runs `systemctl reenable`, which
-    // removes the link that `add-wants` has made.
-    let strays = status.missingUnits.filter {
-        host != status.selfName && $0.hosts.contains(status.selfName) && isActive($0.unit)
+    return Examination("job", summary: "\(job.state) on \(host)", copies)
+}
+
+extension Status {
+    /// A finding for each of the leader's units that runs here without being attached. That happens
+    /// when a package starts its service on a new host, or removes the link of `systemctl add-wants`.
+    func secondCopies(isActive: (String) -> Bool) -> [Finding] {
+        unattachedUnits.filter(isActive).map {
+            .fault(
+                "job-unit-on-follower",
+                "\($0) belongs to the leader, but is not attached on this host and runs here too",
+                remedy: "stop it here, then run 'systemctl edit electd-leader.target' and add "
+                    + "Wants=\($0) to [Unit], which survives package upgrades"
+            )
+        }
     }
-    let findings = strays.map {
-        Finding.fault(
-            "job-unit-on-follower",
-            "\($0.message), and runs here although this host does not lead",
-            remedy: "stop it here, then run 'systemctl edit electd-leader.target' and add "
-                + "Wants=\($0.unit) to [Unit], which survives package upgrades"
-        )
-    }
-    return Examination("job", summary: "\(job.state) on \(host)", findings)
 }
 
 func isActive(unit: String) -> Bool { HostProbe.property("ActiveState", of: unit) == ["active"] }

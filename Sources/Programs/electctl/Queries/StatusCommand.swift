@@ -43,6 +43,7 @@ struct StatusCommand: ParsableCommand {
                 paint,
                 width: terminalWidth,
                 units: units,
+                copies: status.secondCopies(isActive: isActive(unit:)),
                 newest: newest
             )
             standardOutput(page: page)
@@ -65,6 +66,7 @@ extension Status {
         _ paint: TerminalColours,
         width: Int? = nil,
         units: UnitReport = UnitReport([]),
+        copies: [Finding] = [],
         newest: HistoryEntry? = nil
     ) -> [String] {
         let diagnosis = Diagnosis(of: self, at: Instant(now))
@@ -78,7 +80,9 @@ extension Status {
         let facts = facts(change, outage, at: now, paint)
         let details: [[String]] = [
             pause(at: now, paint), lockLines, keyChange(paint),
-            readiness(paint), wait(at: now), units.page(paint), [""],
+            readiness(paint), wait(at: now), units.page(paint),
+            copies.map { "Job      \(paint.bad($0.message.printable)); \($0.remedy.printable)" },
+            [""],
             memberTable(at: now, paint, width: width),
         ]
         return head.map(adaptAdvice) + facts + details.joined().map(adaptAdvice)
