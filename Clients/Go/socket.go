@@ -43,6 +43,12 @@ func (c *connection) call(method string, parameters map[string]any, result any) 
 	return c.receive(result)
 }
 
+// state sends a name of SetReady that describes the program instead of its health, and gets no reply.
+func (c *connection) state(name string) error {
+	report := map[string]any{"name": name, "ready": true}
+	return c.send(map[string]any{"method": "io.electd.SetReady", "parameters": report, "oneway": true})
+}
+
 func (c *connection) send(call map[string]any) error {
 	message, err := json.Marshal(call)
 	if err != nil {

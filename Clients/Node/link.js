@@ -14,6 +14,11 @@ const LONGEST_TIMER_MS = 2 ** 31 - 1;
 const UNMAPPED_GROUP = 65534;
 
 /**
+ * A name of SetReady that describes the program instead of its health, and gets no reply.
+ * @typedef {{name: string, reason?: string}} Statement
+ */
+
+/**
  * A Varlink call that is made again on a new connection whenever the old one ends.
  *
  * The event `reply` has the reply's parameters and the time at which the call was sent. The event
@@ -31,6 +36,8 @@ class Link extends EventEmitter {
     this.path = path;
     this.method = `io.electd.${method}`;
     this.message = JSON.stringify({ method: this.method, parameters, ...flags }) + "\0";
+    /** @type {Statement[]} What each new connection states before its call. */
+    this.preamble = [];
     this.sent = 0;
     this.isClosed = false;
     /** @type {NodeJS.Timeout | undefined} */
@@ -44,12 +51,13 @@ class Link extends EventEmitter {
   }
 
   /**
-   * Calls the method once with other parameters, and asks for no reply.
-   * @param {object} parameters
+   * Sends a statement on the present connection, if there is one.
+   * @param {Statement} statement
    */
-  notify(parameters) {
+  state(statement) {
     if (this.socket.readyState !== "open") return;
-    this.socket.write(JSON.stringify({ method: this.method, parameters, oneway: true }) + "\0");
+    const call = { method: "io.electd.SetReady", parameters: { ...statement, ready: true }, oneway: true };
+    this.socket.write(JSON.stringify(call) + "\0");
   }
 
   close() {
@@ -63,7 +71,10 @@ class Link extends EventEmitter {
     const socket = net.connect({ path: this.path }).setEncoding("utf8");
     let failure = new Error("the connection has ended");
     let text = "";
-    socket.on("connect", () => this.call());
+    socket.on("connect", () => {
+      this.preamble.forEach((statement) => this.state(statement));
+      this.call();
+    });
     socket.on("data", (chunk) => {
       const replies = (text + chunk).split("\0");
       text = replies.pop() ?? "";

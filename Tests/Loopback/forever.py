@@ -11,7 +11,8 @@ import electd
 import pytest
 
 from harness.electctl import alone, configure, does, findings, started
-from harness.hosts import LONG_LEASE
+from harness.hosts import LONG_LEASE, Cluster
+from harness.paths import PROGRAMS
 from harness.processes import children
 from harness.waiting import PATIENCE, eventually
 
@@ -147,3 +148,21 @@ def reports_a_missing_program_line():
         configure(host, "[Paths]", "[Ready]\nProgram=app\n[Paths]")
         host.send(signal.SIGHUP)
         assert "ready-program-unlisted" not in findings(host)
+
+
+@pytest.mark.case
+@pytest.mark.slow
+def fails_over_without_a_program_line() -> None:
+    """a command that finishes moves nothing, but after a crash the host on which run is waiting takes over"""
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
+        leader = cluster.start()
+        standby = cluster.others(leader)[-1]
+        with forever(standby, JOB) as waiting:
+            with forever(leader, "exit 0", "--as", "finishes") as run:
+                assert run.wait(PATIENCE) == 0
+            with forever(leader, "exit 1") as run:
+                assert run.wait(PATIENCE) == 1
+            complaint = f"run has crashed on the leader {leader.name}"
+            eventually("the complaint", lambda: standby.electctl("status")[1].startswith(complaint))
+            assert next_line(waiting) == "start"
+            eventually("a healthy job", lambda: standby.electctl("job")[0] == 0)

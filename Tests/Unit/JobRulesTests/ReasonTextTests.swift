@@ -10,6 +10,7 @@ import Testing
         (.masked, "masked"), (.skipped, "skipped"), (.oneOffRun, "a one-off run"),
         (.missingPrograms(["a", "b"]), "missing program: a b"),
         (.failingPrograms(["a"]), "failing program: a"),
+        (.crashedPrograms(["a"]), "crashed program: a"),
         (.missingVirtualIP, "missing virtual IP"), (.missingService, "missing service"),
         (.other("restarting: signal"), "restarting: signal"), (.other(""), ""),
     ]

@@ -15,4 +15,77 @@ import Testing
         #expect(readiness.unlistedPrograms.count == 128)
         #expect(readiness.unlistedPrograms.contains("app0"))
     }
+
+    private let host = JobUnderTest(leads: true)
+    private let crashed = JobState(.failed, cause: .crashedPrograms(["app"]))
+
+    init() {
+        host.change { $0.facts.files.hasJob = false }
+        start("app", on: 1)
+    }
+
+    private func start(_ name: String, on connection: UInt64) {
+        host.jobs.readiness.permanent.declare(connection)
+        host.state(name, from: connection)
+    }
+
+    private var complaint: JobState? { host.jobs.missingPart(virtualIP: nil, at: host.now) }
+
+    @Test("the other hosts learn only of permanent programs with printable names")
+    func inventory() {
+        host.state("one-off", from: 2)
+        start("two\nlines", on: 3)
+        #expect(host.jobs.local.programs == ["app"])
+        #expect(!host.jobs.local.hasJob)
+    }
+
+    @Test("a crash is reported after 3 s, and asks for a move after 10 s")
+    func crash() {
+        host.change { $0.jobs.close(1) }
+        host.pass(2999)
+        #expect(complaint == nil)
+        host.pass(1)
+        #expect(complaint == crashed)
+        host.pass(6999)
+        #expect(host.jobs.local.lostPrograms == [])
+        host.pass(1)
+        #expect(host.jobs.local.lostPrograms == ["app"] && host.isReady)
+    }
+
+    enum Excuse: CaseIterable { case plannedStop, finished, sibling, standby, off }
+
+    @Test("any other end is no crash", arguments: Excuse.allCases)
+    func noCrash(excuse: Excuse) {
+        switch excuse {
+        case .plannedStop: host.jobs.readiness.announceStop(on: 1)
+        case .finished: host.jobs.readiness.permanent.withdraw(1)
+        case .sibling: start("app", on: 2)
+        case .standby: host.facts.leadership = .elsewhere
+        case .off: host.facts.election.isOff = true
+        }
+        host.change { $0.jobs.close(1) }
+        host.pass(10_000)
+        #expect(complaint == nil && host.jobs.local.lostPrograms == [])
+    }
+
+    @Test(
+        "a crash is forgotten when the program returns or another host leads",
+        arguments: [false, true]
+    )
+    func forgotten(returns: Bool) {
+        host.change { $0.jobs.close(1) }
+        host.pass(3_600_000)
+        host.change { $0.facts.leadership = .unknown }
+        #expect(complaint == crashed)
+        if returns { start("app", on: 2) } else { host.change { $0.facts.leadership = .elsewhere } }
+        #expect(complaint == nil && host.jobs.local.lostPrograms == [])
+    }
+
+    @Test("a leader with other work reports the crash, but stays", arguments: [false, true])
+    func otherWork(hasUnits: Bool) {
+        if hasUnits { host.facts.files.hasJob = true } else { host.jobs.hold(2) }
+        host.change { $0.jobs.close(1) }
+        host.pass(10_000)
+        #expect(complaint == crashed && host.jobs.local.lostPrograms == [])
+    }
 }

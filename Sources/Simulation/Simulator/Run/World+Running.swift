@@ -14,6 +14,8 @@ extension World {
         if plan.profile == .sick { playRecurringFaultTrial() }
         if jobSetup.has(.livenessProbe), jobSetup.has(.program) {
             playLivenessProbeTrial()
+        } else if jobSetup.has(.permanentProgram) {
+            playProgramCrashTrial()
         } else if plan.profile == .jobs {
             playBrokenPathTrial()
         } else {

@@ -65,7 +65,7 @@ extension World {
     }
 
     /// Heals all network paths and hosts, and waits until the hosts count as ready again.
-    private mutating func repairAllHosts() {
+    mutating func repairAllHosts() {
         cuts.removeAll()
         for host in hosts.indices {
             hosts[host].staysDown = false

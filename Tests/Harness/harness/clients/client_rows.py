@@ -209,6 +209,11 @@ ENDINGS = [
     ending("Go", in_go, situations.WITH_BLOCKED_LOG),
     ending("Node", in_node, situations.WITH_BLOCKED_LOG, overrun_statuses=situations.NODE_OVERRUN),
 ]
+UNLISTED = [
+    dataclasses.replace(row, program=None, situations=situations.UNLISTED)
+    for row in ENDINGS
+    if row.name in ("run", "threads", "Swift", "Go", "Node")
+]
 DEPLOYMENTS = [
     dataclasses.replace(row, situations=situations.DEPLOYMENT)
     for row in ENDINGS

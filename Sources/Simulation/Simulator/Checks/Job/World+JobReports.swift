@@ -15,7 +15,7 @@ extension World {
     private static let timeToReportObstacle = TimeSpan.seconds(3)
 
     /// The state of the job as the host reports it; nil if its daemon is down, or knows no leader.
-    private func publishedJobState(on host: Int) -> JobState? {
+    func publishedJobState(on host: Int) -> JobState? {
         let time = localTime(on: host)
         return hosts[host].process?.inspect { $0.jobState(at: time) }
     }

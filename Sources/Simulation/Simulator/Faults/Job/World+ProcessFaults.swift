@@ -105,7 +105,11 @@ extension World {
         runtime[process].isDead = true
         makeAbsent(process, on: host, for: downtime)
         switch process {
-        case .program: exitProgram(on: host)
+        case .program:
+            if jobSetup.has(.permanentProgram) {
+                hosts[host].process?.job.control.close(JobConnection.presence)
+            }
+            exitProgram(on: host)
         case .sidecar:
             hosts[host].process?.job.control.close(JobConnection.sidecar)
             wake(.daemon, on: host)

@@ -27,6 +27,8 @@ enum JobFeature: CaseIterable {
     /// Programs get SIGTERM, at first at random, and in the end from a `LivenessProbe`. Such a world can
     /// last for half an hour, so it is rare.
     case livenessProbe
+    /// The command runs under `electctl run --forever`, and no `Program=` names it.
+    case permanentProgram
 
     /// Draws the features of a world: what its job consists of, and then its circumstances. The
     /// odds are only plausible choices, which keep most worlds simple. Each is drawn even if its
@@ -39,6 +41,7 @@ enum JobFeature: CaseIterable {
         if prng.one(in: 3) { features.append(.createdSettings) }
         if prng.one(in: 8) { features.append(.labelWriter) }
         if prng.one(in: 6), isProgram { features.append(.livenessProbe) }
+        if prng.flipCoin(), !isProgram { features.append(.permanentProgram) }
         return features
     }
 

@@ -105,6 +105,7 @@ struct JobSetup {
             moveAfter = .seconds(30)
         }
         if !movesFailingJob { features.removeAll { $0 == .badRelease } }
+        if usesUnits || has(.program) { features.removeAll { $0 == .permanentProgram } }
         if has(.twoChecks) { ready.conditions = [Self.check, Self.secondCheck] }
         if !ready.conditions.isEmpty { processes.append(.checker) }
         if has(.program) { ready.conditions.append(Self.program) }

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Testing
+
+@testable import Placement
+
+@Suite("the successor of a leader whose program has crashed") struct LostProgramTests {
+    /// No host has units, and the program waits only on `c`.
+    private let hosts = ThreeHosts {
+        $0.a.install()
+        $0.b.install()
+        $0.c.install()
+        $0.b.programs = [Inventory.Item("other")]
+        $0.c.programs = [Inventory.Item("app")]
+    }
+
+    @Test("a program that only a standby has moves nothing")
+    func absence() { #expect(hosts.move == nil) }
+
+    @Test("the job goes to a healthy host on which the same program waits, or stays")
+    func crash() {
+        let lost = hosts.with { $0.leader.job.lostPrograms = ["app"] }
+        #expect(lost.move == "c no job")
+        #expect(lost.with { $0.elect(\.a, by: .transfer) }.move == "c no job")
+        #expect(lost.with { $0.c.fail() }.move == nil)
+        #expect(lost.with { $0.c.isUp = false }.move == nil)
+        #expect(lost.with { $0.c.programs = [] }.move == nil)
+    }
+}
