@@ -44,8 +44,11 @@ func (c *connection) call(method string, parameters map[string]any, result any) 
 }
 
 // state sends a name of SetReady that describes the program instead of its health, and gets no reply.
-func (c *connection) state(name string) error {
+func (c *connection) state(name, detail string) error {
 	report := map[string]any{"name": name, "ready": true}
+	if detail != "" {
+		report["reason"] = detail
+	}
 	return c.send(map[string]any{"method": "io.electd.SetReady", "parameters": report, "oneway": true})
 }
 
@@ -183,7 +186,8 @@ type grant struct {
 }
 
 // keepHolding calls KeepHold again and again. Closing the link lets go of the leadership.
-func keepHolding(path string, grants chan<- grant) *link {
+// Each connection begins with introduce.
+func keepHolding(path string, introduce func(*connection) error, grants chan<- grant) *link {
 	deliver := func(ctx context.Context, g grant) {
 		select {
 		case grants <- g:
@@ -191,6 +195,9 @@ func keepHolding(path string, grants chan<- grant) *link {
 		}
 	}
 	return keepConnected(path, func(ctx context.Context, c *connection) error {
+		if err := introduce(c); err != nil {
+			return err
+		}
 		for isFirst := true; ; isFirst = false {
 			var reply struct {
 				State     string

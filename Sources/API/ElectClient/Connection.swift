@@ -139,6 +139,8 @@ extension ClientError {
 /// `Watch` and `Hold` are built on it.
 struct Subscription: ~Copyable {
     let socket: String
+    /// Calls without a reply, which are sent before each call.
+    var preamble: [UInt8]
     private let call: [UInt8]
     private var connection: Connection?
     private var backoff = ConnectBackoff()
@@ -151,11 +153,10 @@ struct Subscription: ~Copyable {
     var descriptor: FileDescriptor? { mutating get { connection?.descriptor } }
 
     /// Prepares the call without connecting. `next` connects, and waits for electd to start.
-    ///
-    /// - Parameter preamble: Calls without a reply, which are sent first on each connection.
     init(_ request: Request, socket: String?, preamble: [UInt8] = []) {
         self.socket = socket ?? Electd.socket
-        call = preamble + Call(request, more: true).bytes()
+        self.preamble = preamble
+        call = Call(request, more: true).bytes()
     }
 
     /// Connects and sends the call. Fails if electd is not running.
@@ -211,7 +212,7 @@ struct Subscription: ~Copyable {
         until end: Instant
     ) throws(ClientError) -> Connection {
         hasReply = false
-        try connection.send(call, deadline: end)
+        try connection.send(preamble + call, deadline: end)
         return connection
     }
 }

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the table cannot see in the job's log: the messages of `lead`, its callback, and exits that must not happen.
 
-The probes of all languages run side by side on one host. Each prints what its work does. With `$PROBE_WAITS` the work
-stops only after a line on standard input, and `$PROBE_CALLBACK` replaces the exit. SIGTERM cancels the call.
+The probes of all languages run side by side on one host, each under the name `app-LANGUAGE`. Each prints what its work
+does. With `$PROBE_WAITS` the work stops only after a line on standard input, and `$PROBE_CALLBACK` replaces the exit.
+SIGTERM cancels the call.
 """
 
 import contextlib
@@ -71,7 +72,7 @@ class Probes(contextlib.ExitStack):
             self.callback(lambda log=log: sys.exc_info()[0] and print(log.name, log.read_text()))
 
     def counts(self, text):
-        return {log.read_text().count(text) for log in self._logs}
+        return {log.read_text().replace(f"app-{log.name}", "app").count(text) for log in self._logs}
 
     def wait_for(self, text, count=1):
         eventually(f"each probe prints '{text}' {count} times", lambda: self.counts(text) == {count})

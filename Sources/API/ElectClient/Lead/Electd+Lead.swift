@@ -13,7 +13,7 @@ extension Electd {
     ///
     /// The call waits for electd to start, and the work continues through a short restart of
     /// electd. A hand-over waits until the work has ended, so the work must await every task or
-    /// thread that it starts. If several callers on the leader use this function, each runs its work.
+    /// thread that it starts. Of the callers with the same `program` on a host, only one runs its work.
     ///
     /// - Important: If the work is still running just before the leadership ends, the process exits
     ///   with status 75, because the work could otherwise run on two hosts. If this host keeps the

@@ -19,4 +19,4 @@ def report(epoch):
     os.write(1, b"overrun %d\n" % epoch)
 
 
-electd.lead(work, program="app", on_overrun=report if "PROBE_CALLBACK" in os.environ else None)
+electd.lead(work, program="app-Python", on_overrun=report if "PROBE_CALLBACK" in os.environ else None)

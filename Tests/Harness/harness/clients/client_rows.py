@@ -131,6 +131,23 @@ def in_node(path, *parts):
     return installing.node_program(path, source)
 
 
+NODE_CLUSTER = """
+import cluster from "node:cluster";
+if (cluster.isPrimary) {
+  for (let count = 0; count < 4; count++) cluster.fork();
+  cluster.on("exit", () => cluster.fork());
+} else {
+%s
+  cluster.worker.disconnect();
+}
+"""
+
+
+def in_node_cluster(path: pathlib.Path) -> list:
+    """Four workers, each of which is respawned when it exits."""
+    return in_node(path, NODE_MAIN, NODE_CLUSTER % NODE_SIGNALS)
+
+
 # `start` and `stop` for Swift. Like those for Python, they fail unless they are called in turns.
 SWIFT_JOB = f"""
 import ElectClient
@@ -185,11 +202,12 @@ CURRENT = [
     Row("Go", in_go, reads_lease_page=False),
     Row("Node", in_node, reads_lease_page=False, overrun_statuses=situations.NODE_OVERRUN),
 ]
-ALIKE = [
-    dataclasses.replace(row, situations=situations.LOST_HOLD if "Hold" in row.name else situations.LOST_TOUCH)
-    for row in CURRENT
-    if row.name in ("run", "threads", "Swift", "Go", "Node", "Hold-eventlet", "Hold-Swift")
-]
+_ALIKE = {
+    "run": situations.LOST_TOUCH,
+    **dict.fromkeys(("threads", "Swift", "Go", "Node"), situations.LOST_TOUCH_WITH_SIBLING),
+    **dict.fromkeys(("Hold-eventlet", "Hold-Swift"), situations.LOST_HOLD),
+}
+ALIKE = [dataclasses.replace(row, situations=_ALIKE[row.name]) for row in CURRENT if row.name in _ALIKE]
 
 
 def ending(name, build, situations=situations.ENDINGS, **traits):
@@ -205,6 +223,7 @@ ENDINGS = [
     ending("uvicorn", in_uvicorn, is_server=True),
     ending("gunicorn", in_gunicorn("--preload"), **WITH_WORKERS),
     ending("gunicorn-gevent", in_gunicorn("--worker-class=gevent"), **WITH_WORKERS),
+    ending("Node-cluster", in_node_cluster, situations.RESPAWNED),
     ending("Swift", in_swift, situations.WITH_BLOCKED_LOG),
     ending("Go", in_go, situations.WITH_BLOCKED_LOG),
     ending("Node", in_node, situations.WITH_BLOCKED_LOG, overrun_statuses=situations.NODE_OVERRUN),

@@ -142,6 +142,22 @@ def paused_restart_and_off(trial: Trial) -> None:
     does(leader, "set", "jobs=on")
 
 
+def two_callers(trial: Trial) -> None:
+    """The second one waits through a restart and a crash of electd, and does not hide a crash of the first."""
+    leader = trial.leader
+    known = len(trial.lines())
+    with trial.sibling():
+        time.sleep(3)  # a waiting program shows nothing
+        for number in (signal.SIGUSR1, signal.SIGKILL):
+            restart(trial, number)
+            time.sleep(2)
+        time.sleep(LEASE - 2)  # a hand-over would wait for what KeepHold has allowed before the crash
+        assert len({line.process for line in trial.lines()[known:]}) == 1, "both callers have worked"
+        with takeover(trial):
+            trial.kill_program(leader)
+    trial.start_program(leader)
+
+
 def no_way_back(trial: Trial) -> None:
     """The program cannot reconnect after a restart, and the new daemon is told to wait for no program."""
     host = trial.cluster.others(trial.leader)[0]
@@ -400,6 +416,28 @@ def unlisted_work_ends(trial: Trial, order: str, status: int, moves: bool) -> No
     trial.start_program(leader)
 
 
+def recycled_worker(trial: Trial) -> None:
+    """A server replaces the worker that has the job, as gunicorn does after `max_requests`."""
+    for _ in range(3):
+        worker = trial.wait_for_job("works").process
+        os.kill(worker, signal.SIGTERM)
+        trial.wait("another worker", lambda worker=worker: trial.lines()[-1].process != worker)
+        assert trial.wait_for_job("works").epoch == trial.epoch, "the leadership has moved"
+
+
+def work_always_fails(trial: Trial) -> None:
+    """Each worker of the leader fails as soon as it has the job, and is respawned."""
+    order = trial.leader.directory / "fail"
+
+    def has_moved() -> bool:
+        order.touch()
+        return trial.lines()[-1].epoch > trial.epoch
+
+    with takeover(trial):
+        trial.wait("another host", has_moved)
+    order.unlink()
+
+
 def killed_worker(trial):
     """Its siblings get the lock, but must leave the job to another host."""
     with takeover(trial):
@@ -442,6 +480,8 @@ LOST_TOUCH = {
     "no way back": (no_way_back, LEASE / 2 + SLACK),
     **{name: ALL[name] for name in ("hung daemon", "killed daemon")},
 }
+# Each `electctl run` has its own command, so all of them work.
+LOST_TOUCH_WITH_SIBLING = {**LOST_TOUCH, "two callers": (two_callers, LEASE / 2 + SLACK)}
 # The low-level holds follow the same rule, but end no process.
 LOST_HOLD = {name: LOST_TOUCH[name] for name in ("no daemon yet", "crash, return", "restarts while off", "no way back")}
 # The ways in which the work or its program ends, for the clients that supervise the work.
@@ -461,6 +501,12 @@ ENDINGS = {
 WITH_BLOCKED_LOG = {"no daemon yet": ALL["no daemon yet"], "blocked log": (blocked_log, SLACK), **ENDINGS}
 SIGNALS = {name: ENDINGS[name] for name in ("no daemon yet", "SIGTERM", "Ctrl-C")}
 WORKERS = {"no daemon yet": ALL["no daemon yet"], "killed worker": (killed_worker, SLACK), **ENDINGS}
+WORKERS["recycled worker"] = (recycled_worker, SLACK)
+RESPAWNED = {
+    "no daemon yet": ALL["no daemon yet"],
+    "recycled worker": WORKERS["recycled worker"],
+    "always fails": (work_always_fails, SLACK),
+}
 # The job stays away for the back-off of 2 s, and for electd's own delay after a failure.
 BACKGROUND = {"fails everywhere": (work_fails_everywhere, LEASE)}
 CLEAN_UP = {"fails in a step": (work_fails_during_a_step, SLACK)}

@@ -94,6 +94,20 @@ class Trial:
         return set(listing.stdout.split()) == {"S"}
 
     def start_program(self, host, stderr=None, socket=None):
+        self._programs[host] = self._spawn(host, stderr, socket)
+
+    @contextlib.contextmanager
+    def sibling(self) -> Iterator[subprocess.Popen]:
+        """Yields a second process of the leader's program."""
+        process = self._spawn(self.leader, None, None)
+        try:
+            yield process
+        finally:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGKILL)
+            process.wait()
+
+    def _spawn(self, host, stderr, socket):
         names = {
             "ELECTD_SOCKET": str(socket or host.socket),
             "HOST": host.name,
@@ -105,7 +119,7 @@ class Trial:
         }
         (host.directory / "http").unlink(missing_ok=True)  # the socket of a web server that was killed
         with open(host.directory / "output", "ab") as output:
-            self._programs[host] = subprocess.Popen(
+            return subprocess.Popen(
                 self._command,
                 cwd=host.directory,
                 env={**os.environ, **names},
