@@ -10,15 +10,10 @@ import Paxos
 struct TrackRecord: Hashable, Sendable {
     enum Outcome: String, Hashable, Sendable { case runs, steady, fails }
 
-    struct ProvenHost: Hashable, Sendable {
-        let id: NodeID
-        let ledUntil: Instant
-    }
-
     /// How the job is doing on the present leader; nil until it has started or failed there.
     var outcome: Outcome?
     /// The hosts on which the job ran well until they stopped leading for some other reason.
-    var provenHosts: [ProvenHost] = []
+    var provenHosts: [NodeID] = []
     /// How many leaders in a row have given the job up after it had failed.
     var failedLeaders = 0
 
@@ -38,22 +33,17 @@ struct TrackRecord: Hashable, Sendable {
     }
 
     /// - Parameter wasUnready: Whether the former leader has handed over because it was not ready.
-    mutating func changeLeader(
-        from former: NodeID,
-        to next: NodeID,
-        wasUnready: Bool,
-        at now: Instant
-    ) {
+    mutating func changeLeader(from former: NodeID, to next: NodeID, wasUnready: Bool) {
         // A short run that ends in unreadiness proves nothing, because a bad release starts too.
         if outcome == .steady || (outcome == .runs && !wasUnready) {
-            provenHosts.append(ProvenHost(id: former, ledUntil: now))
+            provenHosts.append(former)
         }
         if !wasUnready {
             failedLeaders = 0
         } else if outcome == .fails {
             failedLeaders += 1
         }
-        provenHosts.removeAll { $0.id == next }
+        provenHosts.removeAll { $0 == next }
         outcome = nil
     }
 }

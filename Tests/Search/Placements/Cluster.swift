@@ -59,8 +59,7 @@ struct Cluster {
                 epoch: epoch,
                 leader: Self.nodes[host],
                 origin: origin,
-                in: view,
-                at: .zero
+                in: view
             )
             report.memory.update(view)
         }

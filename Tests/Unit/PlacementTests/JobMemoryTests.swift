@@ -66,8 +66,7 @@ private let address = HostReport.address
                 leader: leader.id,
                 origin: .failover,
                 keepsJob: keepsJob,
-                in: hosts.placement,
-                at: .zero
+                in: hosts.placement
             )
             return memory
         }
@@ -138,6 +137,7 @@ private let address = HostReport.address
             (\ThreeHosts.b, JobMemory.Origin.failover, JobState.Kind.running),
             (\.c, .lostUnit, .failed), (\.a, .unreadyLeader, .failed),
         ] {
+            hosts.enqueue(\.b)
             hosts.elect(host, by: origin)
             hosts.observe(state)
             memories.append(hosts.leader.memory)

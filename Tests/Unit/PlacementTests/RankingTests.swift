@@ -169,4 +169,17 @@ private let address = HostReport.address
         timers.c.isEligible = false
         #expect(timers.placement.missingService == nil)
     }
+
+    @Test("a host that has failed lets those before it in the queue go first, if they can lead")
+    func queuedElection() {
+        var hosts = ThreeHosts { $0.enqueue(\.a) }
+        let view = hosts.placement
+        hosts.leader.memory.begin(epoch: 2, leader: hosts.b.id, origin: .failover, in: view)
+        #expect(hosts.placement.electionRank == 1)
+        let obstacles: [(inout ThreeHosts) -> Void] = [
+            { $0.enqueue(\.c) }, { $0.c.fail() }, { $0.c.isUp = false }, { $0.c.isDrained = true },
+            { $0.c.install() },
+        ]
+        for obstacle in obstacles { #expect(hosts.with(obstacle).placement.electionRank == 0) }
+    }
 }

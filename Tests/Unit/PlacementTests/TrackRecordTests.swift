@@ -23,7 +23,7 @@ import Testing
         func isProven(_ states: (JobState.Kind, Int)..., by origin: JobMemory.Origin = .failover)
             -> Bool
         {
-            record(after: states, origin).provenHosts.map(\.id.name) == ["b"]
+            record(after: states, origin).provenHosts.map(\.name) == ["b"]
         }
         #expect(isProven((.running, 0), (.stopping, 0)))
         #expect(isProven((.failed, 0), (.running, 60)))
@@ -48,7 +48,7 @@ import Testing
         hosts.observe(.running)
         hosts.elect(\.b)
         func proven(after change: (inout ThreeHosts) -> Void) -> [String] {
-            hosts.with(change).leader.memory.record.provenHosts.map(\.id.name)
+            hosts.with(change).leader.memory.record.provenHosts.map(\.name)
         }
         #expect(proven { $0.elect(\.c) } == ["a"])
         #expect(proven { $0.elect(\.a) } == [])
@@ -64,8 +64,7 @@ import Testing
                     epoch: 4,
                     leader: $0.c.id,
                     origin: .failover,
-                    in: $0.placement,
-                    at: .zero
+                    in: $0.placement
                 )
             } == []
         )

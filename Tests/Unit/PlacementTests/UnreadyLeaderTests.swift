@@ -28,7 +28,7 @@ import Testing
         var hosts = heldBack.with { $0.fail(isIdle: true) }
         #expect(hosts.with { $0.c.install() }.move == nil)
         hosts.b.isReady = true
-        hosts.b.ledAgo = .seconds(1)
+        hosts.enqueue(\.b)
         #expect(hosts.move == "b unready")
         #expect(hosts.with { $0.b.install() }.move == "c unready")
     }
@@ -74,24 +74,24 @@ import Testing
         #expect(hosts.with { $0.b.isReady = true }.move == "b unready")
     }
 
-    @Test("the hosts take turns, and an old turn no longer counts")
+    @Test("the hosts take turns, the earliest failure first, until one has led for an hour")
     func turns() {
         var hosts = ThreeHosts { $0.fail() }
         #expect(hosts.move == "b unready")
-        hosts.b.ledAgo = .seconds(599)
+        hosts.enqueue(\.b)
         #expect(hosts.move == "c unready")
-        hosts.b.ledAgo = .seconds(600)
-        #expect(hosts.move == "b unready")
-        hosts.fail(fault: .unit(moveAfter: .seconds(600)))
-        #expect(hosts.move == "c unready")
+        #expect(hosts.with { $0.enqueue(\.c) }.move == "b unready")
+        #expect(hosts.with { $0.observe(.running, for: 3_599) }.move == "c unready")
+        #expect(hosts.with { $0.observe(.running, for: 3_600) }.move == "b unready")
+        #expect(hosts.with { $0.observe(.failed, for: 3_600) }.move == "c unready")
     }
 
     @Test("a host with fewer failing checks takes turns with those that have failed before")
     func turnOfLessBrokenHost() {
         var hosts = heldBack.with { $0.fail(checks: ["ping", "disk"], isIdle: true) }
         hosts.b.fail(["ping"])
-        #expect(hosts.with { $0.c.ledAgo = .seconds(30) }.move == "b unready")
-        #expect(hosts.with { $0.b.ledAgo = .seconds(30) }.move == "c unready")
+        #expect(hosts.with { $0.enqueue(\.c) }.move == "b unready")
+        #expect(hosts.with { $0.enqueue(\.b) }.move == "c unready")
         hosts.leader.job.isIdle = false
         #expect(hosts.move == "b unready")
         #expect(hosts.with { $0.c.isReady = true }.move == "c unready")
@@ -103,23 +103,21 @@ import Testing
             $0.elect(\.c)
             $0.observe(.running)
             $0.elect(\.a, by: .transfer)
-            $0.c.ledAgo = .seconds(30)
             $0.fail()
         }
         #expect(hosts.move == "c unready")
         #expect(hosts.with { $0.observe(.running, for: 60) }.move == "c unready")
-        #expect(hosts.with { $0.leader.now = .zero + .seconds(599) }.move == "c unready")
-        #expect(hosts.with { $0.leader.now = .zero + .seconds(600) }.move == "b unready")
+        #expect(hosts.with { $0.observe(.running, for: 3_599) }.move == "c unready")
+        #expect(hosts.with { $0.observe(.running, for: 3_600) }.move == "b unready")
     }
 
     @Test("a suspect or avoided host gets the last turn of a round", arguments: [false, true])
     func distrusted(isSuspect: Bool) {
         var hosts = ThreeHosts { $0.fail() }
         hosts.distrustB(asSuspect: isSuspect)
-        hosts.c.ledAgo = .seconds(30)
         #expect(hosts.move == "c unready")
         #expect(hosts.with { $0.c.fail() }.move == "b unready")
-        #expect(hosts.with { $0.elect(\.a, by: .unreadyLeader) }.move == "b unready")
+        #expect(hosts.with { $0.enqueue(\.c) }.move == "b unready")
     }
 
     @Test("a host whose check failed briefly gets the job back, unless it ran well here too")
@@ -128,7 +126,7 @@ import Testing
             $0.elect(\.c)
             $0.observe(.running, for: 60)
             $0.elect(\.a, by: .unreadyLeader)
-            $0.c.ledAgo = .seconds(90)
+            $0.enqueue(\.c)
             $0.fail()
         }
         #expect(hosts.with { $0.observe(.failed) }.move == "c unready")

@@ -45,6 +45,20 @@ import Testing
         #expect(planned == 4 && stops == 6)
     }
 
+    @Test("a job that crashes its host reaches the third one after two crashes", .slow)
+    mutating func crashesHosts_slow() {
+        let crashes = world.jobEscapesProbe(
+            LivenessProbe(
+                brokenHosts: [0, 1],
+                delay: .seconds(30),
+                remedy: .nothing,
+                action: .crashHost
+            )
+        )
+        #expect(world.violation == nil && world.isJobUp(2))
+        #expect(crashes == 2)
+    }
+
     @Test(
         "a probe that waits for over ten minutes passes for deployments, which the check reports",
         .long

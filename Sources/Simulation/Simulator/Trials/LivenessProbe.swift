@@ -4,9 +4,18 @@ import Election
 import Paxos
 
 /// A liveness probe that keeps stopping the job. The job's program starts on every host, but does
-/// not work on the broken ones. There, the probe sends it SIGTERM a while after each start, which
-/// electd cannot tell from a deployment. The job must reach a healthy host nevertheless.
+/// not work on the broken ones. There, the probe ends it a while after each start, and the job must
+/// reach a healthy host nevertheless.
 struct LivenessProbe {
+    /// How the probe ends the job.
+    enum Action: CaseIterable {
+        /// SIGTERM, which electd cannot tell from a deployment.
+        case terminate
+        case kill
+        /// The whole host crashes and reboots, so that an election chooses the successor.
+        case crashHost
+    }
+
     /// What else happens to a broken host once it has handed over.
     enum Remedy: CaseIterable { case nothing, daemonRestart, reboot }
 
@@ -14,14 +23,15 @@ struct LivenessProbe {
     /// How long the program runs on a broken host.
     let delay: TimeSpan
     let remedy: Remedy
+    var action = Action.terminate
 }
 
 // The trial at the end of a world with `JobFeature.livenessProbe`.
 extension World {
-    /// With more broken hosts, a round of slow probes can outlast `Rotation.memory`, and never end.
+    /// With more broken hosts, slow probes that send SIGTERM can outlast the count of `PlannedStops`.
     private static let brokenHostsMax = 2
     /// Two stops count as planned (`PlannedStops`). A broken host then gets one turn because the
-    /// job has run there before (`TrackRecord`), and another in the `Rotation`.
+    /// job has run there before (`TrackRecord`), and another by the `FailureQueue`.
     private static let stopsPerBrokenHost = 4
     /// A little more than the longest `Backoff.recovery`, during which a repaired host still counts
     /// as unready.
@@ -49,10 +59,14 @@ extension World {
         let candidates = possibleLeaders.map(\.index).shuffled(using: &prng)
         if waive(.noProbe, if: !canElect || candidates.count < 2) { return }
         // The first candidate stays healthy.
+        let actions = LivenessProbe.Action.allCases.filter { $0 != .crashHost || hasSpareVoter }
+        let action = prng.pick(from: actions)
+        let brokenCount = action == .terminate ? Self.brokenHostsMax : candidates.count
         let probe = LivenessProbe(
-            brokenHosts: Array(candidates.dropFirst().prefix(Self.brokenHostsMax)),
+            brokenHosts: Array(candidates.dropFirst().prefix(brokenCount)),
             delay: prng.pick(Self.probeDelays),
-            remedy: prng.pick(from: LivenessProbe.Remedy.allCases)
+            remedy: prng.pick(from: LivenessProbe.Remedy.allCases),
+            action: action
         )
         if prng.one(in: Self.probePreemptionOdds) {
             submit(
@@ -62,6 +76,10 @@ extension World {
         }
         moveJob(toPreferred: probe.brokenHosts)
         jobEscapesProbe(probe)
+    }
+
+    private var hasSpareVoter: Bool {
+        history.newest.map { $0.quorum.voters.count > $0.quorum.needed } ?? false
     }
 
     /// Heals all network paths and hosts, and waits until the hosts count as ready again.
@@ -90,11 +108,15 @@ extension World {
     @discardableResult
     mutating func jobEscapesProbe(_ probe: LivenessProbe) -> Int {
         for host in probe.brokenHosts {
-            log(.defect, on: host, "IS PROBED after \(probe.delay); remedy: \(probe.remedy)")
+            log(
+                .defect,
+                on: host,
+                "IS PROBED after \(probe.delay): \(probe.action); remedy: \(probe.remedy)"
+            )
         }
         let healthyHosts = hosts.indices.filter { !probe.brokenHosts.contains($0) }
         let allowedStops = probe.brokenHosts.count * Self.stopsPerBrokenHost
-        let longestTurn: TimeSpan = probe.delay + Self.timeToMove
+        let longestTurn: TimeSpan = probe.delay + Self.timeToMove + electionBound * 2
         let deadline = now + longestTurn * (allowedStops + 1)
         var stops = 0
         while stops <= allowedStops, now < deadline {
@@ -113,7 +135,17 @@ extension World {
 
     /// Stops the program as the probe does, and applies the remedy if the host no longer leads.
     private mutating func fire(_ probe: LivenessProbe, on host: Int) {
-        terminateProgram(on: host)
+        switch probe.action {
+        case .terminate: terminateProgram(on: host)
+        case .kill: kill(.program, on: host, for: Self.remedyDelay)
+        case .crashHost:
+            // The reboot outlasts the election, and the host is back before the next one.
+            crash(host, losingPower: true)
+            advance(by: electionBound)
+            startDaemon(on: host)
+            advance(by: electionBound)
+            return
+        }
         advance(by: Self.remedyDelay)
         guard probe.remedy != .nothing, !leads(host) else { return }
         crash(host, losingPower: probe.remedy == .reboot)
