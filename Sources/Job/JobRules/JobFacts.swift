@@ -133,8 +133,7 @@ extension JobState {
 
         // A refusal comes first, because it makes the units that require the refused one fail.
         if let line = report.first(.refused) {
-            let text = "\(EscapingCommand.reason); \(EscapingCommand.safeContainer)"
-            self.init(.stopped, unit: line.unit.text, cause: .other(text))
+            self.init(.stopped, unit: line.unit.text, cause: .escapingContainer)
         } else if let failure,
             !failure.isNotStarted || (isLate && starting == nil && stopped == nil)
         {

@@ -55,6 +55,17 @@ struct JobTests {
         )
     }
 
+    @Test("a refused container is not said to have been stopped, and gets the safe recipe")
+    func refusedContainer() {
+        let text = line(JobState(.stopped, unit: "a.service", cause: .escapingContainer))
+        #expect(
+            text.hasPrefix(
+                "electd does not start a.service on db2 (its container would run outside"
+            )
+        )
+        #expect(text.contains("podman run --cgroups=split") && !text.contains("systemctl start"))
+    }
+
     @Test("a failed job whose hand-over was aborted is not said to move")
     func abortedHandover() {
         var reason = JobReason(.other("signal"))

@@ -19,15 +19,9 @@ package enum EscapingCommand {
         "processes of \(unit) leave its control group (\(cause)), so they can run on two hosts at once"
     }
 
-    static let reason: String =
-        "its container would run outside the unit, where electd cannot stop it"
-    package static let safeContainer: String =
-        "start the container with 'podman run --cgroups=split', or run 'electctl run' inside it; "
-        + "see \"A container as the job\" in electd-recipes(7)"
-
     /// Why a unit for which `isCertain` holds stays down.
     package static func refusal(_ unit: UnitName) -> String {
-        "electd does not start \(unit), because \(reason)"
+        "electd does not start \(unit), because \(JobReason.Cause.escapingContainer.text)"
     }
 
     private static func isEngine(_ word: String) -> Bool {
