@@ -166,3 +166,20 @@ def fails_over_without_a_program_line() -> None:
             eventually("the complaint", lambda: standby.electctl("status")[1].startswith(complaint))
             assert next_line(waiting) == "start"
             eventually("a healthy job", lambda: standby.electctl("job")[0] == 0)
+
+
+@pytest.mark.case
+@pytest.mark.slow
+def crashes_reach_the_third_host() -> None:
+    """without Program=, the job does not return to a preferred host on which it has crashed, if another is left"""
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
+        first = cluster.start()
+        second, third = cluster.others(first)
+        does(first, "set", third.name, "priority=1")
+        with forever(third, JOB) as waiting, forever(second, "exit 1") as crashing:
+            with forever(first, "exit 1") as run:
+                assert run.wait(PATIENCE) == 1
+            assert crashing.wait(PATIENCE) == 1
+            with forever(first, JOB):
+                assert cluster.agreed(above=second.page().epoch) is third
+                assert next_line(waiting) == "start"

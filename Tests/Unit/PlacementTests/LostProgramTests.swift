@@ -27,4 +27,15 @@ import Testing
         #expect(lost.with { $0.c.isUp = false }.move == nil)
         #expect(lost.with { $0.c.programs = [] }.move == nil)
     }
+
+    @Test("a host on which the program has crashed before comes last, but is not excluded")
+    func turns() {
+        var lost = hosts.with { $0.leader.job.lostPrograms = ["app"] }
+        lost.b.programs = [Inventory.Item("app")]
+        #expect(lost.move == "b no job")
+        lost.enqueue(\.b)
+        #expect(lost.move == "c no job")
+        #expect(lost.with { $0.enqueue(\.c) }.move == "b no job")
+        #expect(lost.with { $0.c.programs = [] }.move == "b no job")
+    }
 }
