@@ -81,6 +81,16 @@ import Testing
         #expect(complaint == nil && host.jobs.local.lostPrograms == [])
     }
 
+    @Test("a one-off command with the same name hides a crash only while it runs")
+    func oneOffCommand() {
+        host.change { $0.jobs.close(1) }
+        host.state("app", from: 2)
+        host.pass(10_000)
+        #expect(complaint == nil && host.jobs.local.lostPrograms == [])
+        host.change { $0.jobs.close(2) }
+        #expect(complaint == crashed && host.jobs.local.lostPrograms == ["app"])
+    }
+
     @Test("a leader with other work reports the crash, but stays", arguments: [false, true])
     func otherWork(hasUnits: Bool) {
         if hasUnits { host.facts.files.hasJob = true } else { host.jobs.hold(2) }

@@ -41,7 +41,7 @@ package struct PermanentPrograms {
 
     /// - Parameters:
     ///   - hasWork: Whether this host leads, and the job is allowed to run.
-    ///   - isCovered: Whether a process reports under this name, or `Program=` now watches it.
+    ///   - isCovered: Whether a permanent program has this name, or `Program=` now watches it.
     mutating func update(
         _ leadership: JobControl.Leadership,
         hasWork: Bool,
