@@ -198,7 +198,7 @@ func keepHolding(path string, introduce func(*connection) error, grants chan<- g
 		if err := introduce(c); err != nil {
 			return err
 		}
-		for isFirst := true; ; isFirst = false {
+		for wasGranted := false; ; {
 			var reply struct {
 				State     string
 				Epoch     uint64
@@ -211,6 +211,9 @@ func keepHolding(path string, introduce func(*connection) error, grants chan<- g
 				return err
 			}
 			// The wait for the first grant may have used up its time. The second one follows at once.
+			// After "lost", that wait begins again.
+			isFirst := !wasGranted
+			wasGranted = reply.State != "lost"
 			if isFirst && reply.State == "held" {
 				continue
 			}

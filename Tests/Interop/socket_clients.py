@@ -58,18 +58,19 @@ class SlowDaemon(socketserver.BaseRequestHandler):
     """Grants a hold that is nearly used up, as after a wait for the leadership, and renews it too late."""
 
     def handle(self):
-        replies = [(0, 300), (0.6, 600_000)]
+        replies = [("held", 0, 300), ("held", 0.6, 600_000)]
         with contextlib.suppress(ConnectionError):
             while call := self.request.recv(4096):
                 if b"KeepHold" in call and replies:
-                    delay, work_for = replies.pop(0)
+                    state, delay, work_for = (self.server.preface or replies).pop(0)
                     time.sleep(delay)
-                    grant = {"state": "held", "epoch": 1, "work_for_ms": work_for, "end_within_ms": 900_000}
+                    grant = {"state": state, "epoch": 1, "work_for_ms": work_for, "end_within_ms": 900_000}
                     self.request.sendall(json.dumps({"parameters": grant}).encode() + b"\0")
 
 
 @pytest.mark.case
-def a_late_reply_with_a_moment_left_starts_no_work(tmp_path):
+@pytest.mark.parametrize("preface", [[], [("held", 0, 0), ("lost", 0, 0)]], ids=["at first", "after lost"])
+def a_late_reply_with_a_moment_left_starts_no_work(tmp_path, preface):
     """a client does not start work that it would have to stop before the second reply arrives"""
     path = str(tmp_path / "socket")
     seen = {}
@@ -77,6 +78,7 @@ def a_late_reply_with_a_moment_left_starts_no_work(tmp_path):
         threading.Thread(target=server.serve_forever).start()
         stack.callback(server.shutdown)
         for name, command in commands(tmp_path).items():
+            server.preface = list(preface)  # the replies to the client's first calls, on any connection
             names = {**os.environ, "ELECTD_SOCKET": path}
             client = stack.enter_context(subprocess.Popen(command, env=names, stdout=subprocess.PIPE))
             stack.callback(client.kill)
