@@ -68,7 +68,9 @@ def survive(machine, services):
 
     for name, settings in services.items():
         output = f"StandardOutput=append:/opt/apps/{name}.log\nStandardError=journal"
-        machine.write(f"/etc/systemd/system/app-{name}.service", f"[Service]\n{output}\n{settings}\n")
+        # Of the probes with the same program name, only one would work.
+        suffix = f"Environment=PROBE_SUFFIX=-{name}"
+        machine.write(f"/etc/systemd/system/app-{name}.service", f"[Service]\n{output}\n{suffix}\n{settings}\n")
     units = [f"app-{name}" for name in services]
     with_leader = rf"(\d+ )?{machine.name}|working"
     machine.run("systemctl", "start", *units, check=True)

@@ -31,7 +31,7 @@ func main() {
 	}
 	ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer cancel()
-	if err := electd.Lead(ctx, "app-Go", work, options...); err != nil {
+	if err := electd.Lead(ctx, "app-Go"+os.Getenv("PROBE_SUFFIX"), work, options...); err != nil {
 		log.Fatal(err)
 	}
 }

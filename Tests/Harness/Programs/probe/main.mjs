@@ -16,4 +16,4 @@ async function work(epoch, signal) {
 const shutdown = new AbortController();
 process.once("SIGTERM", () => shutdown.abort());
 const onOverrun = process.env.PROBE_CALLBACK ? (epoch) => console.log("overrun", epoch) : undefined;
-lead("app-Node", work, { signal: shutdown.signal, onOverrun });
+lead(`app-Node${process.env.PROBE_SUFFIX ?? ""}`, work, { signal: shutdown.signal, onOverrun });

@@ -11,7 +11,8 @@ func log(_ line: String) { write(STDOUT_FILENO, line + "\n", line.utf8.count + 1
 let call = Task.detached {
     var report: (@Sendable (UInt64) -> Void)?
     if getenv("PROBE_CALLBACK") != nil { report = { log("overrun \($0)") } }
-    try await Electd.lead(program: "app-Swift", onOverrun: report) { epoch in
+    let suffix: String = getenv("PROBE_SUFFIX").map { String(cString: $0) } ?? ""
+    try await Electd.lead(program: "app-Swift" + suffix, onOverrun: report) { epoch in
         log("working under epoch \(epoch)")
         try? await Task.sleep(for: .seconds(3600))
         if getenv("PROBE_WAITS") != nil {
