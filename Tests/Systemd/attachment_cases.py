@@ -57,7 +57,8 @@ def installers_refuse_the_same_units() -> None:
     table = (ROOT / "Tests/Systemd/containers.txt").read_text()
     rows = {f"row{n}@.service": row for n, row in enumerate(re.findall(r"(?m)^(refused|started) (.*)", table))}
     for unit, (_, command) in rows.items():
-        machine.write(f"{UNITS}/{unit}", f"[Service]\nExecStart={command}\n[Install]\nWantedBy={TARGET}\n")
+        text = f"[Service]\nType=oneshot\nExecStart={command}\n[Install]\nWantedBy={TARGET}\n"
+        machine.write(f"{UNITS}/{unit}", text)
     machine.run("systemctl", "daemon-reload", check=True)
     fleet.install(machine)
     # This is what the generator of 0.9.3 leaves.
