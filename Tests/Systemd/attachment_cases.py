@@ -35,7 +35,11 @@ def container_is_refused() -> None:
     for machine in fleet.machines:
         machine.write("/usr/bin/docker", DOCKER, mode=0o755)
     everywhere("printf '[Switch]\\nMoveAfter=3s\\n' >>/etc/electd/electd.conf; systemctl restart electd-switch")
-    leader = attach({"app.service": "[Service]\nExecStart=docker run --rm app\n"}, "[Unit]\nWants=app.service\n")
+    files = {
+        "app.service": "[Service]\nExecStart=docker run --rm app\n",
+        "web.service": f"[Unit]\nRequires=app.service\nAfter=app.service\n{PACKAGED}",
+    }
+    leader = attach(files, "[Unit]\nWants=app.service web.service\n")
     epoch = page(leader).epoch
     follower = fleet.others(leader)[0]
     for command in ("electctl job", "electctl status", "electctl doctor", "journalctl -u electd-switch"):
@@ -48,6 +52,7 @@ def container_is_refused() -> None:
     assert page(leader).epoch == epoch, "the job has moved"
     edit(leader, "app.service", "[Service]\nExecStart=\nExecStart=sleep infinity\n")
     runs_on(leader, "app.service")
+    runs_on(leader, "web.service")
 
 
 @pytest.mark.case

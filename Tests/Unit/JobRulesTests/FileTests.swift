@@ -51,6 +51,7 @@ import Testing
             "starting a": .starting,
             "idle a": .idle,
             "idle a masked": .masked,
+            "idle a refused": .refused,
             "idle a skipped": .skipped,
             "missing a inactive stopped": .stoppedByHand,
             "missing a failed not-started": .notStarted(state: .failed),

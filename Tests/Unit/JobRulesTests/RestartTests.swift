@@ -31,6 +31,15 @@ struct RestartTests {
         #expect(host.isRestarted)
     }
 
+    @Test("a unit that requires a refused container waits for it, and does not move the job")
+    func refusedContainer() {
+        var host = Leader(requiring: db) { $0[db]?.isRefused = true }
+        host[db] = UnitState()
+        host[job] = UnitState()
+        #expect(host.reason == .awaits(dependency: db) && !host.isRestarted)
+        #expect(host.seen.failure == nil)
+    }
+
     @Test("a restart that systemd has abandoned is made up for, unless that may have been a stop")
     func abandoned() {
         for (policy, result) in [(RestartPolicy.onFailure, UnitResult.signal), (.always, .success)]

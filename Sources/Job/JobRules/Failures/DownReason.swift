@@ -96,11 +96,12 @@ extension Observation {
         !set[unit].isTask && recordedReason(of: unit, side)?.needsAdministrator == true
     }
 
-    /// Whether an administrator has stopped this dependency. A script outside the job that has finished
-    /// its work may be started again, and so may a unit with `StopWhenUnneeded=yes`. For a service of
-    /// the job, however, a clean exit is a deliberate stop, as with `pg_ctl stop`.
+    /// Whether electd refuses this dependency, or an administrator has stopped it. A script outside the
+    /// job that has finished its work may be started again, and so may a unit with `StopWhenUnneeded=yes`.
+    /// For a service of the job, however, a clean exit is a deliberate stop, as with `pg_ctl stop`.
     private func mustStayDown(_ dependency: UnitName, _ side: Side) -> Bool {
         let state = self[dependency]
+        if set[dependency].isRefused { return state.isDown }
         let isDone =
             state.hasEndedItself && state.mainExit == .clean
             && !set[side].expected.contains(dependency)
