@@ -32,7 +32,10 @@ def an_address_hides_no_missing_service():
 
         leader.kill()
         eventually("the host with the service leads", lambda: cluster.agreed([lacking, complete], epoch) is complete)
+        # A transfer to a host without the service is refused while jobs are on.
+        eventually("jobs are off", lambda: complete.electctl("set", "jobs=off")[0] == 0)
         eventually("a transfer", lambda: complete.electctl("transfer", "--to", lacking.name)[0] == 0)
+        eventually("jobs are on", lambda: complete.electctl("set", "jobs=on")[0] == 0)
         eventually("the job is absent", lambda: "it has no service" in complete.electctl("job")[1])
         install(lacking, ADDRESS, "app.service")
         all_say([lacking, complete], "missing_units", None)
