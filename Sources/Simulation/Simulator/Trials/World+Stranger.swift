@@ -69,6 +69,8 @@ extension World {
             let host = hosts.firstIndex(where: { $0.node == envelope.to }),
             hosts[host].process?.isResponsive == true
         else { return }
+        // A host that was refused admission has no leader, so it would believe the stranger.
+        guard history.newest?.state.member(envelope.to) != nil else { return }
         log(.stranger, on: host, "hears the stranger: \(envelope.message)")
         step(host, .received(envelope.message, from: sender, session: sessionStarts[host]))
     }
