@@ -39,13 +39,16 @@ package struct PermanentPrograms {
         if connections.remove(connection) != nil { exited += names }
     }
 
+    /// The programs that have ended without notice, and are not known to have come back.
+    var missing: [String] { exited + crashes.map(\.name) }
+
     /// - Parameters:
     ///   - hasWork: Whether this host leads, and the job is allowed to run.
-    ///   - isCovered: Whether a permanent program has this name, or `Program=` now watches it.
+    ///   - covered: Those of `missing` that have come back, or that `Program=` now watches.
     mutating func update(
         _ leadership: JobControl.Leadership,
         hasWork: Bool,
-        isCovered: (String) -> Bool,
+        covered: [String],
         at now: Instant
     ) {
         for name in exited where hasWork {
@@ -53,7 +56,7 @@ package struct PermanentPrograms {
             if crashes.count < Inventory.itemLimit { crashes.append(Crash(name: name, time: now)) }
         }
         exited = []
-        crashes.removeAll { leadership == .elsewhere || isCovered($0.name) }
+        crashes.removeAll { leadership == .elsewhere || covered.contains($0.name) }
         let times: [Instant] = crashes.flatMap {
             [$0.time + ReadySettings.grace, $0.time + Self.restartLimit]
         }
