@@ -228,7 +228,7 @@ def followers():
         follow(transferred(leader))
         process = leader.show("follow", "MainPID", "ActiveState")
         leader.pull_out()
-        prints(leader, "electctl status", "unsure")
+        prints(leader, "electctl status", "Leader   unknown")
         time.sleep(0.5)
         leader.plug_in()
         fleet.agreed()
