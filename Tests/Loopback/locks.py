@@ -136,13 +136,13 @@ def one_of_simultaneous_callers_wins(hosts):
 
 
 @pytest.mark.case
-@pytest.mark.example("electctl.1", "electctl lock ")
+@pytest.mark.example("electctl.1", "electctl lock deploy ")
 def the_example_holds_the_lock(host, tmp_path):
     """the command of the example runs under the lock"""
     (tmp_path / "systemctl").write_text('#!/bin/sh\necho "$@"; electctl status\n')
     (tmp_path / "systemctl").chmod(0o755)
     environment = {"PATH": f"{tmp_path}:{PROGRAMS}:{os.environ['PATH']}", "ELECTD_SOCKET": str(host.socket)}
-    line = pages.example("electctl.1", "electctl lock ")
+    line = pages.example("electctl.1", "electctl lock deploy ")
     said = subprocess.check_output(["sh", "-c", line], env=environment, text=True)
     assert said.startswith("restart web\n") and "on n1 has held deploy for " in said, said
     wait_until_released(host)

@@ -275,7 +275,7 @@ def failed_run_ends_slowly():
         while "role=leader" not in manager.until("STATUS")["STATUS"]:
             pass
         lose_disk(host)
-        host.electctl("set", "max-voters=5")
+        host.electctl("set", "max-voters=7")
         said = manager.until("STOPPING")
         assert "see 'journalctl -u electd'" in said.get("STATUS", ""), f"it says {said}"
         assert not host.socket.exists(), "the socket is still there, and nothing answers"
