@@ -178,9 +178,8 @@ def ok_to_stop_tests_the_disks(fault: str) -> None:
         before = (standby.state / "record").read_bytes()
         with subprocess.Popen([*injecting(f"fsync,fdatasync:{fault}"), "-fp", str(standby.process.pid)]) as tracer:
             try:
-                eventually(
-                    "a refusal", lambda: tracer.poll() or f"disk of {standby.name}" in leader.electctl("ok-to-stop")[1]
-                )
+                advice = f"failing disk, or the full /run, of {standby.name}"
+                eventually("a refusal", lambda: tracer.poll() or advice in leader.electctl("ok-to-stop")[1])
                 if tracer.poll():
                     pytest.skip("needs the permission to trace a running process")
             finally:

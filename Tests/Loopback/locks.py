@@ -482,7 +482,8 @@ def a_killed_electctl_is_reported(host):
         assert "holder is gone\nRepair   if its work has ended, run 'electctl unlock deploy --force'\n" in said
         assert "electd_locks_abandoned 1\n" in does(host, "metrics")
         assert "lock-holder-gone" in findings(host)
-        assert [problem["code"] for problem in status(host)["diagnosis"]["problems"]] == ["lock-holder-gone"]
+        codes = [problem["code"] for problem in status(host)["diagnosis"]["problems"]]
+        assert codes == ["cluster-no-failover", "lock-holder-gone"]
         # Neither a damaged record nor a path outside the control groups is a proof.
         for text in ("\n", f"{pathlib.Path('/proc/self/ns/cgroup').readlink()} 1 /../../../../nowhere\n"):
             (host.runtime / "new").write_text(text)
