@@ -98,7 +98,8 @@ import Placement
     )
     func chosen(units: String) {
         stage.run("install n2 \(units)", "advance 200ms")
-        stage.run("ask n1 transfer n2", "advance 3s", "ask n1 set max-voters=5", "advance 100ms")
+        stage.run("ask n1 transfer n2 --force", "advance 3s")
+        stage.run("ask n1 set max-voters=5", "advance 100ms")
         stage.run("restart n2")
         stage.updateJob(stage["n2"]) { $0.isIdle = units.isEmpty }
         stage.run("advance 11s")
