@@ -84,7 +84,13 @@ struct LeaseLengthTests {
         while let field = try row.next() {
             if field.tag == Setting.downAfter.rawValue { written.append(try field.number()) }
         }
-        #expect(written == [500, longer.leaseMilliseconds], "the last one is in force")
+        #expect(written == [500])
+
+        // A stored decree may repeat the field with the length of the lease.
+        var stored = FieldWriter()
+        for value: UInt32 in [500, 709] { stored.put(Setting.downAfter.rawValue, value) }
+        copy = FieldReader(stored.bytes)
+        #expect(try Settings(from: &copy).downAfterMilliseconds == 500)
 
         stage.run("trip 1ms", "advance 5s", "ask n1 set lease=500ms", "advance 1s")
         #expect(try settings(stage).downAfter == .milliseconds(500))
