@@ -24,7 +24,7 @@ STRING_BREAK = r'"\s+\+ "|\\\n\s*'
 LINE_BREAK = r"\n[ \t]*(?://+|#|\*(?= ))?[ \t]*"
 
 MANUAL_PAGE = r"elect[a-z.-]+\(\d\)"
-GUIDE = r"(?<![\w/])docs/[\w-]+\.(?:adoc|md)"
+GUIDE = r"(?<![\w/])(?:docs|Sources)/[\w-]+\.(?:adoc|md)"
 MARKDOWN = r"[\w/]*[A-Z]+\.md"
 QUOTED = r"""(?<=[ (])['"`“]([^'"`”]+)['"`”]"""
 UNQUOTED = r"(?<= )([A-Z]+(?: [A-Z]+)*|[A-Z][a-z]+)"

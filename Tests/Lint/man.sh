@@ -69,6 +69,9 @@ for format in man html; do
     Packaging/manual.sh $format "$work/$format" >"$work/said" 2>&1 || echo "it fails" >>"$work/said"
     silent "Packaging/manual.sh $format"
 done
+# The wire format is not installed, but its markup and its links are checked like those of a guide.
+asciidoctor -D "$work/html/Sources" Sources/*.adoc >"$work/said" 2>&1 || echo "it fails" >>"$work/said"
+silent "the wire format as a web page"
 
 for source in man/*.adoc; do
     page=${source%.adoc}
@@ -107,7 +110,7 @@ for source in man/*.adoc; do
     silent "$page: references to it"
 done
 
-for source in man/*.adoc docs/*.adoc; do
+for source in man/*.adoc docs/*.adoc Sources/*.adoc; do
     page=${source%.adoc}
     # AsciiDoc keeps a mark that it cannot pair, and turns <= or two hyphens into signs, without a warning.
     sed '/<pre[ >].*<\/pre>/d; /<pre[ >]/,/<\/pre>/d; 1,/<body/d' "$work/html/$page.html" | sed 's/<code>`<.code>//' |
@@ -118,8 +121,8 @@ done
 # Each link to a page, from another page or from a document in Markdown, leads to a heading that exists.
 {
     (cd "$work/html" && grep -o '<a href="[^":]*"' -- */*) | sed 's/:<a href="#/#/; s/[^/]*:<a href="//; s/"$//'
-    find ./*.md Clients/*/*.md Packaging Sources Tests docs -name '*.md' -exec grep -ho '([^( ]*\.adoc[^) ]*)' {} + |
-        sed -E 's,^\((\.\./)*,,; s/\)$//; s/\.adoc/.html/; s,^[^/]*$,docs/&,'
+    find ./*.md Benchmarks Clients/*/*.md Packaging Sources Tests -name '*.md' -exec grep -ho '([^( ]*\.adoc[^) ]*)' {} + |
+        sed -E 's,^\((\.\./)*,,; s/\)$//; s/\.adoc/.html/; s,^[^/]*$,Sources/&,'
 } | sort -u | while IFS='#' read -r file heading; do
     grep -qs "id=\"${heading:-content}\"" "$work/html/$file" || echo "$file#$heading does not exist"
 done >"$work/said"

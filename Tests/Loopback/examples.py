@@ -477,6 +477,6 @@ def draws_a_duel():
 @pytest.mark.case
 @pytest.mark.example("wire-format", "01 08 ")
 def golden_heartbeat():
-    """the bytes in the guide to the wire format are those that the encoder must produce"""
+    """the bytes in the description of the wire format are those that the encoder must produce"""
     golden = re.sub("#.*", "", (ROOT / "Tests/Unit/WireTests/testdata/1/heartbeat.hex").read_text())
     assert bytes.fromhex(text("wire-format", "01 08 ")) == bytes.fromhex(golden)

@@ -3,7 +3,7 @@
 public import Election
 public import Paxos
 
-/// The result of reading the two copies of the record (docs/wire-format.adoc, "Files").
+/// The result of reading the two copies of the record (Sources/wire-format.adoc, "Files").
 ///
 /// A crash damages at most the copy that was being written, and no message depended on that copy
 /// yet. If more is wrong than a crash can cause, the disk has lost writes.

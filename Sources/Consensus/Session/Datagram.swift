@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The kinds of datagrams and their layout; see docs/wire-format.adoc.
+/// The kinds of datagrams and their layout; see Sources/wire-format.adoc.
 ///
 /// ```
 ///   message 1   version kind  sender(4)              Noise: e, 118 zeros  proof(16)  188 bytes

@@ -15,8 +15,8 @@ taken = set()
 
 
 def sources():
-    """The files of the manual, and then those of the guides."""
-    return [path for directory in ("man", "docs") for path in sorted((ROOT / directory).glob("*.adoc"))]
+    """The files of the manual, then those of the guides, and then the wire format."""
+    return [path for directory in ("man", "docs", "Sources") for path in sorted((ROOT / directory).glob("*.adoc"))]
 
 
 def read(*names):

@@ -11,12 +11,12 @@ import Paxos
 import Testing
 @testable import Wire
 
-@Suite("docs/wire-format.adoc")
+@Suite("Sources/wire-format.adoc")
 struct WireFormatTests {
     private let page: Page
 
     init() throws {
-        page = try Page("docs/wire-format.adoc")
+        page = try Page("Sources/wire-format.adoc")
     }
 
     private func expectTable<Kind: RawRepresentable<UInt8>>(
@@ -103,7 +103,8 @@ struct WireFormatTests {
             "a call": [FrameSplitter.requestLimit],
             "unread replies": [ClientConnection.outputMax],
         ]
-        let rows = try page.section("== Bounds").rows
+        let socket = try Page("docs/socket-api.adoc").part("limits")
+        let rows = try page.section("== Bounds").rows + socket.rows
         for (buffer, numbers) in limits {
             let row = try #require(rows.first { $0[0] == buffer }, "no row '\(buffer)'")
             let shown = row[1].filter { $0 != "," }.split(separator: " ").compactMap { Int($0) }

@@ -73,7 +73,7 @@ extension MessageSample {
 }
 
 extension Layout {
-    /// The fields of all messages, as in the table of docs/wire-format.adoc.
+    /// The fields of all messages, as in the table of Sources/wire-format.adoc.
     private static let fields = Layout([
         1: Line("cluster", .opaque), 2: Line("sender's slot", .number),
         3: Line("versions", .opaque), 4: Line("abilities", .number),

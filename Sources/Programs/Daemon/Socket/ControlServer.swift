@@ -5,7 +5,7 @@ import Election
 import Linux
 
 /// Serves the Varlink calls of local programs on the control socket. Limits keep any program from
-/// delaying the event loop; "Bounds" in docs/wire-format.adoc lists them.
+/// delaying the event loop; electd-socket(7) lists them.
 final class ControlServer {
     /// The tokens of the connections for which a turn had no time left, the oldest first.
     private final class Backlog {

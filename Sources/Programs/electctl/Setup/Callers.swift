@@ -34,7 +34,7 @@ enum Callers {
             var head = [UInt8](repeating: 0, count: 2)
             for _ in 0..<1000 {
                 guard let arrival = try? socket.receive(into: &head) else { break }
-                // Recognise electd by the version and kind bytes (docs/wire-format.adoc), because
+                // Recognise electd by the version and kind bytes (see the wire format), because
                 // the rest cannot be checked without the cluster key.
                 if arrival.isTruncated, head[0] == 1, (1...5).contains(head[1]) {
                     return arrival.source
