@@ -6,7 +6,7 @@ Messages, comments, units, examples and the libraries cite in these forms:
     'A disk is lost' in electd-troubleshooting(7)       a section; capitals or a single word need no quotes
     the section "lead" of electd-socket(7)
     "Low-level holds" in docs/applications.adoc         also in a Markdown file, such as README.md
-    electd-switch(8), docs/ansible.adoc                 a page
+    electd-switch(8), docs/sidecar.adoc                 a page
     /usr/share/doc/electd/examples/upgrade-in-turn      an installed example
 
 man.sh checks the links between the documents.

@@ -19,17 +19,17 @@ from harness.systemd.site_lab import LEASE, Site, broken, install_instance_job, 
 from harness.waiting import eventually
 
 pytestmark = pytest.mark.timeout(1200)
-PAGE = pages.read("ansible")
+PAGE = (ROOT / "Packaging/ansible/README.md").read_text()
 WEB = "-e electd_instance=web"
 
 
 class Controller:
-    """A copy of Packaging/ansible, with the inventory from the manual."""
+    """A copy of Packaging/ansible, with the inventory from its README."""
 
     def __init__(self, site, directory):
         self.site = site
         self.directory = shutil.copytree(ROOT / "Packaging/ansible", directory / "ansible")
-        example = pages.example("ansible", "electd:")
+        example = pages.example("Packaging/ansible", "electd:")
         self.inventory = yaml.safe_load(example)
         self.hosts = self.inventory["electd"]["hosts"]
         self.variables = self.inventory["electd"]["vars"]
@@ -105,7 +105,7 @@ def creates_only_when_told_to(site, ansible):
 
 
 @pytest.mark.case
-@pytest.mark.example("ansible", "electd:")
+@pytest.mark.example("Packaging/ansible", "electd:")
 def creates_a_cluster(site, ansible):
     db1, db2, *_ = site.machines
     ansible.run_as_printed("cluster.yml -e electd_create=true")

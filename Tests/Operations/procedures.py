@@ -20,7 +20,7 @@ from harness.systemd.fleet import next_release, package
 from harness.systemd.site_lab import LEASE, Site, broken, install_instance_job, install_job, roles, shell, status
 from harness.waiting import eventually
 
-OPERATIONS = pages.read("electd-operations.7", "autoscaling", "ansible")
+OPERATIONS = pages.read("electd-operations.7", "autoscaling")
 UPGRADE = (ROOT / "UPGRADING.md").read_text()
 BEFORE = pages.example("electd-operations.7", "electctl lock upgrade")
 AFTER = pages.example("electd-operations.7", "electctl ok-to-stop ")

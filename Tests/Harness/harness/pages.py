@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The examples of the manual, of the guides, of README.md and of the clients' first pages, as a reader copies them."""
+"""The examples of the manual, of the guides and of the READMEs for users, as a reader copies them."""
 
 import functools
 import json
@@ -35,8 +35,8 @@ def examples():
     for path in (ROOT / "README.md", ROOT / "Sources/API/ElectClient/ElectClient.docc/ElectClient.md"):
         text = path.read_text()
         found += [(path.name, block) for block in indented(re.sub(FENCED, "", text)) + re.findall(FENCED, text)]
-    for path in sorted(ROOT.glob("Clients/*/README.md")):
-        found += [(f"Clients/{path.parent.name}", block) for block in re.findall(FENCED, path.read_text())]
+    for path in [*sorted(ROOT.glob("Clients/*/README.md")), ROOT / "Packaging/ansible/README.md"]:
+        found += [(str(path.parent.relative_to(ROOT)), block) for block in re.findall(FENCED, path.read_text())]
     return found
 
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# docs/ansible.adoc explains these variables. electd_cluster, the name of the default cluster, has no default.
+# Packaging/ansible/README.md explains these variables. electd_cluster, the name of the default cluster, has no default.
 ---
 electd_group: electd
 electd_instance: default

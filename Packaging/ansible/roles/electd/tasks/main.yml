@@ -8,7 +8,7 @@
       - electd_role in ['voter', 'witness', 'observer']
       - electd_remove is not string
       - electd_replace is mapping
-    fail_msg: A variable is missing or wrong; see docs/ansible.adoc in electd's source tree.
+    fail_msg: A variable is missing or wrong; see Packaging/ansible/README.md in electd's source tree.
     quiet: true
 
 - name: Check the requested changes against the inventory
