@@ -18,7 +18,7 @@ var (
 	errHiddenBoot = errors.New("they are not on a tmpfs, and /proc does not show the boot ID")
 )
 
-// A leasePage has the fields of docs/lease-page.adoc that a view needs. Its zero value confirms no leader.
+// A leasePage has the fields that a view needs, as lease.h describes them. Its zero value confirms no leader.
 type leasePage struct {
 	Answer         uint32
 	BootID         string

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 "use strict";
 
-// Reads the lease page as docs/lease-page.adoc describes it, but without mapping it, which Node cannot do.
+// Reads the lease page as Packaging/dev/lease.h describes it, but without mapping it, which Node cannot do.
 
 const fs = require("node:fs");
 const { timeNamespace } = require("./clock.js");

@@ -8,11 +8,72 @@
  *     uint64_t epoch = electd_lease_epoch(&lease, 20000000);
  *     if (epoch) write_as_leader(epoch);
  *
- * The epoch is the fencing token: send it along with each write of the leader, see electd(7). In every
- * case of doubt, such as a missing file, another boot or clock, or a dead daemon, the epoch is 0.
+ * The epoch is the fencing token of electd(7). Remember the one under which your work began, check before
+ * each write that the page still shows it, and send it with the write. In every case of doubt, such as a
+ * missing file, another boot or clock, or a dead daemon, the epoch is 0.
  *
  * For C99 and C++ with GCC or Clang on little-endian machines. Use each struct in one thread only.
- * docs/lease-page.adoc in electd's source tree describes the page.
+ * The comment below describes the page, in case you want to write a reader in another language.
+ */
+
+/* THE LEASE PAGE
+ *
+ * electd publishes who leads, and until when, in the file /run/electd/lease. It has 4,096 bytes; map
+ * it read-only and shared. Numbers are little-endian, and unused bytes are zero.
+ *
+ *   offset  size  field            contents
+ *        0     8  magic            the letters ELECTLP1
+ *        8     4  sequence         odd while the page is being written
+ *       12     4  answer           0 unsure, 1 follower, 2 leader, 3 closed; treat other values as unsure
+ *       16    16  boot id          the kernel's boot id, in the order of its digits
+ *       32     8  epoch            the epoch in the newest decree
+ *       40     8  decree           the number of that decree
+ *       48     8  valid until      when the answer expires, on CLOCK_BOOTTIME in nanoseconds
+ *       56     8  written at       when the page was written, on the same clock
+ *       64    64  leader           the leader's name, NUL-terminated; empty while unsure
+ *      128    64  self name        this host's name, NUL-terminated
+ *      192    16  cluster id       zeros until the cluster exists
+ *      208     8  time namespace   the inode of the daemon's time namespace
+ *      216     8  clock shift      the nanoseconds that this namespace adds to CLOCK_BOOTTIME, signed
+ *      224     8  shift namespace  the same inode again if the shift is valid; otherwise 0
+ *      232     8  restarted at     when electd last exited for a planned restart, on CLOCK_BOOTTIME; unchanged by a crash
+ *      240     8  promised until   internal: the latest end that a KeepHold reply has allowed
+ *      248     8  lost page end    internal: until when an earlier, deleted page may still say leader
+ *      256     8  address end      internal: until when a virtual IP under electctl run may exist
+ *      264     8  address digest   internal: identifies those addresses
+ *      272     8  holder count     internal: how many holds a restarted electd waits for
+ *
+ * This host leads only if the answer is 2, and the page is from the current boot and has not expired;
+ * see "What every reader must check" in electd-status(5). Your clock must also be the same as the
+ * daemon's, which it may not be in another time namespace.
+ *
+ * electd keeps the same file while it runs, and reuses it after a restart. An answer stays valid until
+ * it expires even if electd is killed, and a daemon that is back in time continues under the same
+ * lease. When electd is stopped, it sets the answer to 3, for closed.
+ *
+ * The page is protected by a sequence lock. The writer makes the sequence odd, issues a release fence,
+ * writes the fields, and stores the next even sequence with release order. A reader proceeds as follows:
+ *
+ * 1. When you open the file, check its size and its magic. Unless fstatfs(2) shows a tmpfs or ramfs,
+ *    the page may be left from an earlier boot, so also read the kernel's boot id to compare it with
+ *    the page's. If systemd's ProcSubset=pid hides that id from you, assume that this host does not lead.
+ *
+ *    For the comparison of the clocks in step 5, note the inode of /proc/self/ns/time, and your own
+ *    clock shift from the line "boottime" of /proc/self/timens_offsets. Use 0 for both if the kernel
+ *    has no time namespaces. If /proc/self/ns/time_for_children has a different inode, your shift is
+ *    unknown, because the offsets then describe that namespace.
+ * 2. Load the sequence with acquire order.
+ * 3. Load each field atomically: the answer as a 4-byte word, and the others as 8-byte words.
+ * 4. Issue an acquire fence, and load the sequence again. If it was odd or has changed, yield and return
+ *    to step 2. After 10 ms, give up and assume that this host does not lead.
+ * 5. Read the clock, and compare it with the expiry time. This must come last, because with an earlier
+ *    reading an expired lease could look valid. Your clock matches the daemon's if the two shifts are
+ *    equal; if either shift is unknown, compare the inodes instead.
+ * 6. If the answer is 3 (closed), or expired more than a second ago, reopen the file before the next
+ *    read, because it may have been replaced.
+ *
+ * The user electd could replace the page with another kind of file, so protect your callers: never
+ * block on a FIFO, and as root refuse a symbolic link named "lease" in another user's directory.
  */
 #ifndef ELECTD_LEASE_H
 #define ELECTD_LEASE_H

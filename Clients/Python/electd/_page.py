@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Reads the lease page as docs/lease-page.adoc describes it."""
+"""Reads the lease page as Packaging/dev/lease.h describes it."""
 
 from __future__ import annotations
 

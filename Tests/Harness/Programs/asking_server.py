@@ -16,7 +16,7 @@ import electd
 INTERVAL = 0.05
 FOLLOWER = 1
 LEADER = 2
-# See docs/lease-page.adoc. The library's own reader must not be its judge.
+# See Packaging/dev/lease.h. The library's own reader must not be its judge.
 LAYOUT = struct.Struct("<8x2I16xQ8xQ8x64s")
 
 

@@ -512,7 +512,7 @@ def strangers_believe_only_valid_files(commands, publish):
     strangers = behind(outside_the_group(), commands)
     expired = {"valid_until_boottime_ns": 1}
     other_boot = {"boot_id": "11111111-1111-1111-1111-111111111111"}
-    # docs/lease-page.adoc explains the offsets.
+    # Packaging/dev/lease.h explains the offsets.
     for situation, keys, fields, expected in (
         ("renewed on the page", expired, {}, "n1"),
         ("a newer decree on the page", {}, {40: word(99)}, "n1"),

@@ -198,9 +198,11 @@ struct StatusTests {
             "address digest": LeasePageLayout.addressDigestOffset,
             "holder count": LeasePageLayout.holderCountOffset,
         ]
-        let rows = try Page("docs/lease-page.adoc").part("lease").rows.dropFirst()
+        let rows = try Page("Packaging/dev/lease.h").lines.compactMap {
+            $0.prefixMatch(of: #/ \* +(?<offset>\d+) +\d+  (?<field>.+?)  /#)
+        }
         expectSame(
-            page: Set(rows.map { "\($0[2]) at \($0[0])" }),
+            page: Set(rows.map { "\($0.field) at \($0.offset)" }),
             code: offsets.map { "\($0.key) at \($0.value)" }
         )
     }

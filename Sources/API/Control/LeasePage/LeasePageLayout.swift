@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// The layout of the lease page, the memory-mapped file in which the daemon publishes its lease;
-/// see docs/lease-page.adoc. All fields are little endian.
+/// see Packaging/dev/lease.h. All fields are little endian.
 ///
 /// A sequence lock protects the 32-bit answer and the 64-bit words from `wordsOffset`. All of them
 /// are aligned, so that each can be loaded atomically.
