@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// How long this cluster can be without a leader: the formula of docs/performance.adoc, with the
+// How long this cluster can be without a leader: the formula of electd-limits(7), with the
 // current settings and the worst measured times.
 //
 //      lease ends │ stagger │ canvass │ prepare, sync, sync │ accept, sync, sync │ leads

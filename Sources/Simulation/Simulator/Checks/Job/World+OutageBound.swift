@@ -6,7 +6,7 @@ import JobRules
 import Paxos
 import Placement
 
-// How long the job may stay down after the faults. docs/performance.adoc states these times. They
+// How long the job may stay down after the faults. electd-limits(7) states these times. They
 // are written out here again, so that a change of the product's back-offs does not change the
 // check.
 
