@@ -36,7 +36,9 @@ groups:
           severity: critical
         annotations:
           summary: The cluster {{ $labels.cluster }} has no leader
-          description: No host answers and knows a leader. Run 'electctl doctor' on a host.
+          description: >-
+            No host answers and knows a leader, or Prometheus can reach none of the hosts.
+            See 'There is no leader' in electd-troubleshooting(7).
 
       - alert: ElectdHostDown
         expr: up and on (job, instance) (instance:electd_up == 0 or avg_over_time(instance:electd_up[2m]) < 0.5)
@@ -45,7 +47,9 @@ groups:
           severity: warning
         annotations:
           summary: electd on {{ $labels.instance }} does not answer
-          description: Run 'systemctl status electd electd-http' there.
+          description: >-
+            Run 'systemctl status electd electd-http' there.
+            See 'A host is down' in electd-troubleshooting(7).
 
       - record: leader:electd_quorum_at_minimum
         expr: |
@@ -66,8 +70,9 @@ groups:
         annotations:
           summary: The cluster cannot lose another voter
           description: >-
-            A majority needs all the voters that answer the leader.
-            'electctl members' lists the voters that are down.
+            A majority needs all the voters that answer the leader, so the next failure stops the job. 'electctl
+            members' lists the voters that are down.
+            See 'A host is down' in electd-troubleshooting(7).
 
       # A link is a pair of hosts in one direction: messages leave one host and arrive at the other.
       - record: link:electd_messages_received:rate1m
@@ -90,7 +95,9 @@ groups:
           severity: warning
         annotations:
           summary: No message from {{ $labels.from }} arrives at {{ $labels.to }}
-          description: The other direction works. Check firewalls and routes between the two hosts.
+          description: >-
+            The other direction works. Check firewalls and routes between the two hosts.
+            See 'A network path is broken' in electd-troubleshooting(7).
 
       - alert: ElectdLeaderChangesOften
         expr: |
@@ -102,7 +109,9 @@ groups:
           severity: warning
         annotations:
           summary: The leader changed {{ $value | printf "%.0f" }} times in 15 minutes
-          description: "'electctl history' gives the reasons, and 'electctl timing' the slowest times."
+          description: >-
+            'electctl history' gives the reasons, and 'electctl timing' the slowest times.
+            See 'The leader changes too often' in electd-troubleshooting(7).
 
       - alert: ElectdSlowDisk
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(electd_fsync_duration_seconds_bucket[15m]))) > 0.25
@@ -110,7 +119,9 @@ groups:
           severity: warning
         annotations:
           summary: The disk of {{ $labels.instance }} is slow
-          description: Writes of electd's state take {{ $value | humanizeDuration }}. Elections wait for them.
+          description: >-
+            The slowest 1 % of electd's writes take {{ $value | humanizeDuration }} or more. Elections wait for them.
+            See 'A disk is slow' in electd-troubleshooting(7).
 
       # Leases are safe while the rate of each clock is right within 10 %. Long before that, something is wrong.
       # A textfile is left out, because its age at the scrape is unknown.
@@ -132,8 +143,8 @@ groups:
         annotations:
           summary: The clocks of two hosts run at different rates
           description: >-
-            They differ by {{ $value | humanizePercentage }}. Above 10 % two hosts could lead at once. Run
-            'electctl doctor', and check the time daemons and the clock source of virtual machines.
+            They differ by {{ $value | humanizePercentage }}. Above 10 % two hosts could lead at once.
+            See 'Clocks run at different rates' in electd-troubleshooting(7).
 
       # Without units, the cluster has a job if a permanent one ran during the last week.
       - record: leader:electd_job_down
@@ -162,7 +173,9 @@ groups:
           severity: critical
         annotations:
           summary: The job is down, and did not run while {{ $labels.instance }} was the leader
-          description: The first line of 'electctl status' says why, on any host.
+          description: >-
+            The first line of 'electctl status' says why, on any host.
+            See 'The job does not run' in electd-troubleshooting(7).
 
       - record: leader:electd_members_without_job
         expr: leader:electd_up * on (job, instance) group_left () electd_members_without_job
@@ -176,7 +189,9 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $value }} hosts may lead, and lack the job"
-          description: "'electctl status' names them. Check that the job's services do not run there unattached."
+          description: >-
+            'electctl status' names them. Check that the job's services do not run there unattached.
+            See 'A host lacks the job' in electd-troubleshooting(7).
 
       - record: instance:electd_has_stray_unit
         expr: electd_units{state="stray"} > bool 0
@@ -190,7 +205,9 @@ groups:
           severity: critical
         annotations:
           summary: A unit runs on {{ $labels.instance }} that must not run there
-          description: The job may run on two hosts. 'electctl doctor' names the unit there.
+          description: >-
+            The job may run on two hosts. 'electctl doctor' names the unit there.
+            See 'The job runs on two hosts' in electd-troubleshooting(7).
 
       - alert: ElectdUnitUnguarded
         expr: |
@@ -201,7 +218,10 @@ groups:
           severity: warning
         annotations:
           summary: electd on {{ $labels.instance }} cannot keep a unit to one host
-          description: The job may run on several hosts. 'electctl doctor' there names the unit, and the mistake.
+          description: >-
+            The job may run on several hosts, for example after a misspelt Wants= line, or because a script starts a
+            container. 'electctl doctor' there names the unit, and says how to correct it.
+            See 'The job runs on two hosts' in electd-troubleshooting(7).
 
       - alert: ElectdHostNotReady
         expr: |
@@ -212,7 +232,9 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} is not ready to do the leader's work"
-          description: "'electctl status' gives the reason there."
+          description: >-
+            'electctl status' gives the reason there.
+            See 'A host is not ready' in electd-troubleshooting(7).
 
       - alert: ElectdKeyChangeUnfinished
         expr: |
@@ -223,7 +245,9 @@ groups:
           severity: warning
         annotations:
           summary: A change of the cluster key is not finished, so the old key is still valid
-          description: "'electctl status' on {{ $labels.instance }} names the hosts that lack the new key."
+          description: >-
+            'electctl status' on {{ $labels.instance }} names the hosts that lack the new key.
+            See 'Change the cluster key' in electd-operations(7).
 
       - alert: ElectdLockHeldLong
         expr: |
@@ -234,7 +258,9 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.holder }} has held the lock {{ $labels.lock }} for more than a day"
-          description: Other hosts may be waiting for it. If its work has ended, free it with 'electctl unlock'.
+          description: >-
+            Other hosts may be waiting for it. If its work has ended, free it with 'electctl unlock'.
+            See 'A lock is not released' in electd-troubleshooting(7).
 
       - alert: ElectdLockAbandoned
         expr: (electd_locks_abandoned > 0) * on (job, instance) group_left (cluster) (instance:electd_up == 1)
@@ -243,4 +269,6 @@ groups:
           severity: warning
         annotations:
           summary: A lock on {{ $labels.instance }} is still held although its holder is gone
-          description: Other hosts cannot take it. 'electctl status' on that host names the lock, and says how to free it.
+          description: >-
+            Other hosts cannot take it. 'electctl status' on that host names the lock, and says how to free it.
+            See 'A lock is not released' in electd-troubleshooting(7).

@@ -157,9 +157,10 @@ between man/electd.8 units | tags | xargs -n 1 >"$work/page"
 basename -a Packaging/systemd/*.service Packaging/systemd/*.socket Packaging/systemd/*.target HTTP/*.service >"$work/code"
 same "man/electd.8: units"
 
-between man/electd-troubleshooting.7 alerts | tags >"$work/page"
+# citations.py has checked that these sections exist.
+awk '/- alert: / { alert = $3 } /See .* in electd-[a-z]*\(7\)/ { print alert }' Packaging/monitoring/electd.rules.yml >"$work/page"
 sed -n 's/^ *- alert: //p' Packaging/monitoring/electd.rules.yml >"$work/code"
-same "man/electd-troubleshooting.7: alerts"
+same "each alert names the section with its repair"
 
 # The code names the rules of the list, and no others.
 sed -n 's/^\*\*\(R[0-9]*\), .*/\1/p' Sources/PROTOCOL.md >"$work/page"
