@@ -35,7 +35,7 @@ SECTIONS = (
 )
 EXAMPLE = r"/usr/share/doc/electd/examples/([\w.-]*\w)"
 
-# The changelog names pages that are gone.
+# The changelog may name pages that are gone.
 LEFT_OUT = ":!CHANGELOG.md"
 
 
