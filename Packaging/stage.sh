@@ -30,7 +30,13 @@ Packaging/notices.sh >"$stage/NOTICE"
 Packaging/manual.sh man "$stage/man"
 # The guides link to the manual, so both are installed as web pages too.
 Packaging/manual.sh html "$stage"
-for text in README.md UPGRADING.md; do sed 's/\.adoc\([#)]\)/.html\1/g' $text >"$stage/$text"; done
+# These texts link to the web pages. Apart from UPGRADING.md, a path that begins with a capital is not installed, so the
+# link becomes a pointer to the source tree.
+for text in README.md UPGRADING.md; do
+    sed -E -e 's,\(UPGRADING\.md,(./UPGRADING.md,g' \
+        -e 's,\[([^]]*)\]\(([A-Z][^)#]*)[^)]*\),\1 (\2 in the source tree),g' \
+        -e 's,\(((man|docs)/[^)#]*)\.adoc,(\1.html,g' $text >"$stage/$text"
+done
 
 mkdir "$stage/completion"
 for shell in bash zsh fish; do "$stage/electctl" completion $shell >"$stage/completion/$shell"; done

@@ -22,7 +22,7 @@ for source in man/*.adoc; do
     [ "$page" = electd-http.8 ] || [ -s "$root/usr/share/man/man${page##*.}/$page" ] || fail "$page is missing"
 done
 documents=$root/usr/share/doc/electd
-for guide in UPGRADING.md docs/*; do
+for guide in README.md UPGRADING.md docs/*; do
     [ -s "$documents/${guide/%adoc/html}" ] || fail "$guide is missing"
 done
 # Each link between the installed documents, and each path that a manual page names, leads to an installed file.
