@@ -93,6 +93,7 @@ lint: $(VENV)/ready ## check the format of the code, and pages, documents and mu
 	@Tests/Lint/man.sh
 	@$(PYTHON) Tests/Lint/examples.py
 	@python3 -B Tests/Lint/modules.py
+	@python3 -B Tests/Lint/commands.py
 	@python3 -B Tests/Search/Mutants/mutants.py --list >/dev/null
 
 format: ## format the code

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """What people read on a terminal and in the journal. Scripts get other output, which scripts.py checks."""
 
+import os
+import re
 import signal
 import subprocess
 
@@ -9,6 +11,7 @@ import pytest
 from harness.electctl import advised, alone, does, hears, on_terminal, started
 from harness.hosts import LONG_LEASE, Cluster, bound_socket
 from harness.paths import PROGRAMS
+from harness.socket_calls import call, status
 from harness.waiting import eventually
 
 
@@ -105,6 +108,40 @@ def only_advice_is_adapted() -> None:
         for columns in (30, 65, 80):
             said = " ".join(page(f"status --socket {instance / host.socket.name}", columns).split())
             assert "run 'electctl --instance web token' here, and 'electctl --instance web join'" in said
+
+
+@pytest.mark.case
+def a_reason_stays_as_it_is() -> None:
+    """status prints a program's reason word for word, even if it quotes a command"""
+    with alone(election=f"{LONG_LEASE}\n[Ready]\nProgram=app") as host:
+        reason = "the cache is stale; run 'systemctl reload electd'"
+        call(host, "SetReady", name="app", ready=False, reason=reason, for_ms=60_000)
+        eventually("the reason", lambda: "the cache is stale" in host.electctl("status")[1])
+        assert reason in host.electctl("status")[1]
+
+
+@pytest.mark.case
+def advice_can_be_pasted() -> None:
+    """in an interactive shell, the commands that doctor recommends set exactly the labels of electd.conf"""
+    labels = {
+        "url": "postgres://db1/app?sslmode=require&connect_timeout=5",
+        "note": """it's "$HOME", `pwd`, a\\b, *, !! and  Zürich""",
+    }
+    with alone(election=LONG_LEASE) as host:
+        lines = "".join(f"Label={key}={value}\n" for key, value in labels.items())
+        host.configuration.write_text(f"{host.configuration.read_text()}[Node]\n{lines}")
+        said = host.electctl("doctor", "--config", str(host.configuration))[1]
+        commands = re.findall(r"run '(electctl set .*)'; otherwise", said)
+        assert len(commands) == len(labels), said
+        subprocess.run(
+            ["bash", "--norc", "-i"],
+            input="\n".join(commands).encode(),
+            env={**os.environ, "PATH": str(PROGRAMS), "ELECTD_SOCKET": str(host.socket), "HISTFILE": "/dev/null"},
+            executable="/bin/bash",
+            start_new_session=True,
+            check=True,
+        )
+        assert status(host)["members"][0]["labels"] == labels
 
 
 @pytest.mark.case

@@ -223,6 +223,21 @@ def bound_units_return(more):
 
 
 @pytest.mark.case
+def advice_starts_the_stopped_unit() -> None:
+    """the command that status recommends works in a shell, even if the unit's name has a backslash"""
+    unit = r"backup-my\x2ddata.service"
+    leader = fleet.ready()
+    leader.write(f"/etc/systemd/system/{unit}", f"[Service]\nExecStart=/bin/sleep infinity\n{INSTALL}")
+    leader.run("systemctl", "enable", "--now", unit, check=True)
+    prints(leader, REPORT, f"running {unit}")
+    leader.run("systemctl", "stop", unit, check=True)
+    prints(leader, "electctl status", "stays stopped until")
+    advice = leader.run("electctl", "status").stdout.split("stays stopped until '")[1].split("'")[0]
+    leader.run("sh", "-c", advice, check=True)
+    assert leader.is_active(unit), advice
+
+
+@pytest.mark.case
 @pytest.mark.parametrize("stopped", ["db", "app db", "db electd-leader.target"])
 def stop_begins_without_the_switch(stopped):
     """a unit returns with a dependency whose stop began while electd-switch was away, unless it was stopped too"""

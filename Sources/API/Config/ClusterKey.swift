@@ -91,8 +91,8 @@ private enum KeyFileError: Error {
         switch self {
         case .system(.noSuchFileOrDirectory):
             """
-            the cluster key is missing: copy it from another host; on the first host, run 'electctl key \
-            generate \(file)'
+            the cluster key is missing: copy it from another host; on the first host, run \
+            \(command: "electctl key generate \(file)")
             """
         case .system(.fileTooLarge):
             """
@@ -105,12 +105,12 @@ private enum KeyFileError: Error {
         case .system(let error): "cannot read the cluster key: \(error)"
         case .tooOpen(let mode):
             """
-            other users can read this cluster key, because its mode is 0\(String(mode, radix: 8)): run 'chmod \
-            600 \(file)', and 'electctl key rotate' if the key may be known; if a container or a service \
+            other users can read this cluster key, because its mode is 0\(String(mode, radix: 8)): run \
+            \(command: "chmod 600 \(file)"), and \(command: "electctl key rotate") if the key may be known; if a container or a service \
             manager sets this mode, name the file cluster.key and set CREDENTIALS_DIRECTORY to its directory
             """
         case .notBase64:
-            "is not a cluster key: it must be one line of base64, as 'electctl key generate' writes it"
+            "is not a cluster key: it must be one line of base64, as \(command: "electctl key generate") writes it"
         case .wrongLength(let count):
             """
             is not a cluster key, because it has \(count) bytes instead of \(ClusterKey.length): copy the key \

@@ -199,7 +199,7 @@ struct ConfigurationReader {
         if configuration.places[.clusterName] == nil, configuration.clusterName.isEmpty {
             report(
                 top,
-                "the name of the cluster is missing: run 'electctl create' or 'join', or add Name= to [Cluster]"
+                "the name of the cluster is missing: run \(command: "electctl create") or 'join', or add Name= to [Cluster]"
             )
         }
         if configuration.nodeName.isEmpty {
@@ -302,7 +302,7 @@ func contents(of path: String, limit: Int = 1 << 20) throws(Errno) -> [UInt8] {
 private func message(_ error: Errno, isDefault: Bool) -> String {
     if error == .noSuchFileOrDirectory && isDefault {
         return """
-            the file does not exist: run 'electctl create' or 'electctl join', or name another file \
+            the file does not exist: run \(command: "electctl create") or \(command: "electctl join"), or name another file \
             with --config
             """
     }

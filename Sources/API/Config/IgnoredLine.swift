@@ -10,10 +10,10 @@ package struct IgnoredLine: Hashable, Sendable {
     /// What the line asks for, such as `lease=5s`.
     let assignment: String
     /// The arguments of `electctl set` that apply the line, together with any that it depends on.
-    package let arguments: String
+    let arguments: [String]
 
     package var remedy: String {
-        "if the file is right, run 'electctl set \(arguments)'; otherwise correct the line"
+        "if the file is right, run \(command: "electctl set \(words: arguments)"); otherwise correct the line"
     }
 }
 
@@ -23,12 +23,12 @@ extension Configuration {
         var lines: [IgnoredLine?] = []
         let agreedRole = own.waitsFor ?? own.role
         if role != agreedRole {
-            let arguments = "\(own.name) role=\(role.rawValue)"
-            lines.append(ignored(.role, "role=\(agreedRole.rawValue)", arguments))
+            let assignment = "role=\(role.rawValue)"
+            lines.append(ignored(.role, "role=\(agreedRole.rawValue)", assignment, of: own))
         }
         if priority != own.priority {
-            let arguments = "\(own.name) priority=\(priority)"
-            lines.append(ignored(.priority, "priority=\(own.priority)", arguments))
+            let assignment = "priority=\(priority)"
+            lines.append(ignored(.priority, "priority=\(own.priority)", assignment, of: own))
         }
         return lines.compactMap { $0 } + ignoredLabels(of: own.name, agreed: own.labels)
             + ignoredLines(beside: settings?.values ?? [:])
@@ -53,8 +53,8 @@ extension Configuration {
     private func ignoredAddress(of member: Member) -> IgnoredLine? {
         let own = addresses.map(\.description)
         guard Set(own) != Set(member.addresses) else { return nil }
-        let arguments = "\(member.name) address=\(own.joined(separator: ","))"
-        return ignored(.address, "address=\(member.addresses.joined(separator: ","))", arguments)
+        let agreed = "address=\(member.addresses.joined(separator: ","))"
+        return ignored(.address, agreed, "address=\(own.joined(separator: ","))", of: member)
     }
 
     private func ignoredLines(beside agreed: SettingsChange) -> [IgnoredLine] {
@@ -73,7 +73,7 @@ extension Configuration {
         let pair = differing.filter { $0.key == .lease || $0.key == .heartbeat }
         return differing.compactMap { line in
             let together = pair.contains { $0.key == line.key } ? pair : [line]
-            let arguments = together.map { $0.setting.assignment($0.value) }.joined(separator: " ")
+            let arguments = together.map { $0.setting.assignment($0.value) }
             return agreed[line.setting].flatMap {
                 let assignment = line.setting.assignment(line.value)
                 return ignored(line.key, line.setting.assignment($0), assignment, via: arguments)
@@ -91,7 +91,7 @@ extension Configuration {
                 key: .label,
                 message: "Label= has \(text), but the cluster has \(theirs)",
                 assignment: "label=\(text)",
-                arguments: "\(name) label=\(text)"
+                arguments: [name, "label=\(text)"]
             )
         }
     }
@@ -100,7 +100,8 @@ extension Configuration {
         _ key: ConfigurationKey,
         _ agreed: String,
         _ assignment: String,
-        via arguments: String? = nil
+        of member: Member? = nil,
+        via arguments: [String]? = nil
     ) -> IgnoredLine? {
         places[key].map { place in
             let message = "\(place): \(key.name)= has no effect, because the cluster has \(agreed)"
@@ -108,7 +109,7 @@ extension Configuration {
                 key: key,
                 message: message,
                 assignment: assignment,
-                arguments: arguments ?? assignment
+                arguments: arguments ?? [member?.name, assignment].compactMap(\.self)
             )
         }
     }

@@ -15,6 +15,7 @@ extension Instance {
         set {
             for variable in current.variables { ProcessEnvironment[variable.name] = nil }
             for (name, value) in newValue.variables { ProcessEnvironment[name] = value }
+            CommandStyle.current.instance = newValue
         }
     }
 

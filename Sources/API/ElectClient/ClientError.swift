@@ -25,18 +25,18 @@ public enum ClientError: Error, Hashable, Sendable, CustomStringConvertible {
         case .unreachable(let socket, .noSuchFileOrDirectory):
             "electd is not running here: there is no \(socket); start it, or check the path of its socket"
         case .unreachable(let socket, .connectionRefused):
-            "electd is not running: no process listens on \(socket); see 'systemctl status electd'"
+            "electd is not running: no process listens on \(socket); see \(command: "systemctl status electd")"
         case .unreachable(let socket, .permissionDenied):
             "cannot ask electd at \(socket): \(howToGetAccess(to: socket))"
         case .unreachable(let socket, .addressFamilyNotSupported):
             "cannot ask electd at \(socket): add AF_UNIX to RestrictAddressFamilies= of this service"
         case .unreachable(let socket, let error):
-            "cannot reach electd at \(socket): \(error); see 'systemctl status electd'"
+            "cannot reach electd at \(socket): \(error); see \(command: "systemctl status electd")"
         case .disconnected(let socket):
             "electd at \(socket) closed the connection; it may be restarting, so try again; but a "
-                + "change may have been made, which 'electctl history' on the leader shows"
+                + "change may have been made, which \(command: "electctl history") on the leader shows"
         case .silent(let socket):
-            "electd at \(socket) does not answer; see 'systemctl status electd'"
+            "electd at \(socket) does not answer; see \(command: "systemctl status electd")"
         case .answered(let error): error.description
         }
     }
@@ -114,8 +114,10 @@ private func howToGetAccess(to socket: String) -> String {
     let user = name(of: effectiveUser(), in: "/etc/passwd") ?? "USER"
     // Name the packages' second group now, so that nobody has to log in again twice.
     let both: String =
-        group == "electd" ? " (to make changes too, 'usermod -aG electd,electd-admin \(user)')" : ""
-    return "\(problem), or add its user with 'usermod -aG \(group) \(user)'\(both) and log in again"
+        group == "electd"
+        ? " (to make changes too, \(command: "usermod -aG electd,electd-admin \(user)"))" : ""
+    return
+        "\(problem), or add its user with \(command: "usermod -aG \(group) \(user)")\(both) and log in again"
 }
 
 /// Looks up a user or a group in its file, because a static program cannot load NSS modules.

@@ -129,6 +129,6 @@ extension Electd {
 }
 
 private func timedOut(_ reason: String?) -> ClientError {
-    let rest = reason.map { ": \($0)" } ?? "; see 'electctl status'"
+    let rest = reason.map { ": \($0)" } ?? "; see \(command: "electctl status")"
     return .answered(.timedOut("there was no matching leader in time\(rest)"))
 }

@@ -93,9 +93,10 @@ package struct PublicFiles {
         }
     }
 
-    fileprivate static let missingStatus =
+    fileprivate static var missingStatus: String {
         "electd has published no status.json, so it has failed or not started yet; if this lasts, "
-        + "see 'systemctl status electd'"
+            + "see \(command: "systemctl status electd")"
+    }
 
     private func unreadable(_ name: String, _ errno: Errno) -> ClientError {
         if errno == .noSuchFileOrDirectory { return .answered(.unsure(Self.missingStatus)) }

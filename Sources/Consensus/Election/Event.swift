@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 public import Paxos
 
 /// Something that happened. Its text is the line in the journal, in `electctl watch`
@@ -78,14 +79,14 @@ extension Event: CustomStringConvertible {
         case .listsDiffer(let node, let theirs, let ours):
             "\(node) lists other initial members than this host, "
                 + (theirs.isEmpty ? "" : "\(theirs.joined(separator: " ")) and not ")
-                + "\(ours.joined(separator: " ")); run 'electctl init' with the same --member "
+                + "\(ours.joined(separator: " ")); run \(command: "electctl init") with the same --member "
                 + "options on every host"
         case .foundedBefore(let node, let theirs, let ours):
             "\(node) names other members than this host, \(theirs.joined(separator: " ")) and not "
                 + "\(ours.joined(separator: " ")); the cluster exists already, and a host that is "
                 + "not a member asks to join it"
         case .notBlank(let node):
-            "\(node) cannot help to create a cluster: it was not prepared by 'electctl init', or "
+            "\(node) cannot help to create a cluster: it was not prepared by \(command: "electctl init"), or "
                 + "belongs to a cluster already"
         case .olderImage(let told, let own, let node):
             "this host runs on an older image of its disk: \(node) knows of write \(told), the "
@@ -103,7 +104,7 @@ extension Event: CustomStringConvertible {
             "the state directory cannot be written; this host no longer votes, check the disk"
         case .otherCluster(let node):
             "\(node) belongs to another cluster and sends to this host; after a recovery see "
-                + "'electctl doctor', otherwise check its Join= and the addresses of its members"
+                + "\(command: "electctl doctor"), otherwise check its Join= and the addresses of its members"
         case .joinRefused(let node, let why): "join refused (\(node)): \(why)"
         case .chosenTwice(let node, let slot):
             "two different decrees have the number \(slot), and \(node) continues from another one than "
@@ -111,7 +112,7 @@ extension Event: CustomStringConvertible {
         case .contradiction(let node, let what): "refused a message from \(node): \(what)"
         case .leaseAdapted(let lease, let set) where lease > set:
             "the lease is \(lease.exactText): no leader could hold the \(set.exactText) that "
-                + "were set, because the network or the disks are too slow; see 'electctl timing'"
+                + "were set, because the network or the disks are too slow; see \(command: "electctl timing")"
         case .leaseAdapted(let lease, _): "the lease is \(lease.exactText), as it was set"
         }
     }

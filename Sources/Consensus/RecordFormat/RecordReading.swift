@@ -83,7 +83,7 @@ public enum StateLoss: Hashable, Sendable, CustomStringConvertible {
         "\(reason): this identity has lost its memory and never votes again; electd renames its "
             + "files and joins again with a new identity; if this host was restored from a backup, "
             + "never restore the old state again; if it does not join by itself, remove the old "
-            + "member with 'electctl remove'"
+            + "member with \(command: "electctl remove")"
     }
 }
 

@@ -60,7 +60,7 @@ struct AddressHolder: ~Copyable {
         defer { try? remove() }
         if !AddressGuard.register(virtualIP) {
             log(
-                "'electctl run' cannot remove \(virtualIP.address.host), so two hosts may have it "
+                "\(command: "electctl run") cannot remove \(virtualIP.address.host), so two hosts may have it "
                     + "if this process is killed: give 'run' and 'hold-address' the same user, "
                     + "capabilities and namespaces"
             )

@@ -35,7 +35,7 @@ public enum BootstrapError: Error, Equatable, Sendable, CustomStringConvertible 
                 + "unit or line in /etc/fstab"
         case .isMember(let path, let cluster, let members):
             "\(path): this host already belongs to a cluster (\(cluster)) of other members: "
-                + "\(members.joined(separator: ", ")); nothing was changed; use 'electctl join', "
+                + "\(members.joined(separator: ", ")); nothing was changed; use \(command: "electctl join"), "
                 + "'replace' or 'remove' to change the members"
         case .isPrepared(let path, let name, let members):
             "\(path) was prepared before, for \(name) among \(members.joined(separator: ", ")); to "

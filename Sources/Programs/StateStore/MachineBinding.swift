@@ -60,6 +60,6 @@ public enum MachineBinding {
         }
         return "\(directory.path) was made under another \(source), and a copy would expel the "
             + "original: if this is the same host, or the original is gone, delete "
-            + "\(directory.path)/\(file); on a copy, run 'electctl leave' and 'electctl join'"
+            + "\(directory.path)/\(file); on a copy, run \(command: "electctl leave") and \(command: "electctl join")"
     }
 }

@@ -80,8 +80,8 @@ extension StoredState {
             "another release of electd wrote it; install that one, nothing was changed"
         case .whole(_, let record, _) where record.isOnlyVoter:
             "this host is the only voter of its cluster, as after 'recover --keep': the others "
-                + "follow it. To follow another host, run 'electctl leave --force' and 'electctl "
-                + "join'; nothing was changed"
+                + "follow it. To follow another host, run \(command: "electctl leave --force") and "
+                + "\(command: "electctl join"); nothing was changed"
         case .none, .whole, .lost: nil
         }
     }

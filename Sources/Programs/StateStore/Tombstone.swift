@@ -46,11 +46,12 @@ public struct Tombstone: Hashable, Sendable {
     public func message(at path: String) -> String {
         guard let survivor else {
             return
-                "\(text): it no longer votes; to have it join again, as a new host, run 'electctl "
-                + "token' on a member and 'electctl join' here"
+                "\(text): it no longer votes; to have it join again, as a new host, run "
+                + "\(command: "electctl token") on a member and \(command: "electctl join") here"
         }
-        return "\(text): it no longer votes; to follow, run 'electctl token' on \(survivor) and "
-            + "'electctl join' here; if the recovery was a mistake, stop electd on \(survivor), "
+        return
+            "\(text): it no longer votes; to follow, run \(command: "electctl token") on \(survivor) and "
+            + "\(command: "electctl join") here; if the recovery was a mistake, stop electd on \(survivor), "
             + "delete \(path)/tombstone, and start electd here"
     }
 }

@@ -115,7 +115,7 @@ extension Electctl {
         }
         if verb == "join", !FileSystem.exists(value) {
             return
-                " (join takes no host: run 'electctl token' on a member, then 'electctl join' here)"
+                " (join takes no host: run \(command: "electctl token") on a member, then \(command: "electctl join") here)"
         }
         let isTimeout = verb == "wait-leader" && (try? timeSpan(value)) != nil
         return " (did you mean '\(isTimeout ? "--timeout" : option) \(value)'?)"

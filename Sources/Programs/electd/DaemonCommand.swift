@@ -59,6 +59,7 @@ struct DaemonCommand: ParsableCommand {
 
     private func runToEnd() -> Int32 {
         if let config { Instance.current = Instance(reading: config) }
+        CommandStyle.current.isForService = ProcessEnvironment["NOTIFY_SOCKET"] != nil
         var options = Options()
         options.configuration = config
         options.stateDirectory = stateDir

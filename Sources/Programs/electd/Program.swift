@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Config
 import Linux
 import electd_switch
 
@@ -9,6 +10,7 @@ import electd_switch
 @main
 enum Program {
     static func main() {
+        CommandStyle.current.instance = .current
         // Match only the prefix, because dpkg-divert(1) and administrators add suffixes to the
         // name.
         switch programName() {

@@ -13,33 +13,6 @@ struct InstanceTests {
     )
     func invalidName(name: String) { #expect(Instance(name) == nil) }
 
-    @Test(
-        "advice addresses the instance, and other text stays",
-        arguments: [
-            ("h1's key: run 'electctl leave'", "h1's key: run 'electctl --instance web leave'"),
-            (
-                "'electctl ok-to-stop && systemctl stop electd'",
-                "'electctl --instance web ok-to-stop && systemctl stop electd@web.service'"
-            ),
-            (
-                "'journalctl -u electd-check.service -u app'",
-                "'journalctl -u electd-check@web.service -u app'"
-            ),
-            (
-                "'electd --check-config'",
-                "'electd --config /etc/electd@web/electd.conf --check-config'"
-            ),
-            ("electd isn't here; see 'electctl --all status'", nil),
-            ("''", nil),
-        ] as [(String, String?)]
-    )
-    func advice(message: String, expected: String?) {
-        let web = Instance(name: "web")
-        #expect(web.qualify(message) == expected ?? message)
-        #expect(web.qualify(web.qualify(message)) == expected ?? message)
-        #expect(Instance.default.qualify(message) == message)
-    }
-
     @Test("the file of an instance has that instance's paths, and needs a port")
     func configuration() throws {
         let root = "/tmp/electd-instance.\(UUID())"

@@ -12,7 +12,7 @@ extension DelayedMove: JSONWritable {
             .moveDelayed,
             "the leadership does not move to \(to) yet, because \(explanation)",
             remedy: "electd waits \(time ?? "until you change that"); to move it now, run "
-                + "'electctl transfer --to \(to)'"
+                + "\(command: "electctl transfer --to \(to)")"
         )
     }
 

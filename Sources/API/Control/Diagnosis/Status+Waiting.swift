@@ -19,12 +19,15 @@ extension Status {
             if members.isEmpty || name == selfName { return nil }
             return "there is no member \(name); the members are \(members.map(\.name).listed)"
         }
-        func until(_ state: String, _ command: String) -> String {
-            "\(name) \(state), so it cannot lead unless you run 'electctl \(command)'"
+        func until(_ state: String, _ command: ShellCommand) -> String {
+            "\(name) \(state), so it cannot lead unless you run \(command: command)"
         }
-        if member.role == .witness { return until("is a witness", "set \(name) role=voter") }
+        if member.role == .witness {
+            return until("is a witness", "electctl set \(name) role=voter")
+        }
         if member.role == .observer { return "\(name) is an observer, and only a voter can lead" }
-        if member.drained { return until("is drained", "undrain \(name)") }
-        return member.priority == 0 ? until("has priority 0", "set \(name) priority=100") : nil
+        if member.drained { return until("is drained", "electctl undrain \(name)") }
+        return member.priority == 0
+            ? until("has priority 0", "electctl set \(name) priority=100") : nil
     }
 }

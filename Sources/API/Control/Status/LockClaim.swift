@@ -38,9 +38,10 @@ package struct LockClaim: Hashable, Sendable, Decodable, JSONWritable {
 
     /// Says which command frees the lock.
     package var remedy: String {
-        let forced = "'electctl unlock \(name) --force'"
+        let forced = "\(command: "electctl unlock \(name) --force")"
         let own =
-            pid == nil ? "'electctl unlock \(name)' on \(host), or \(forced) on any host" : nil
+            pid == nil
+            ? "\(command: "electctl unlock \(name)") on \(host), or \(forced) on any host" : nil
         return "if its work has ended, run \(own ?? forced)".printable
     }
 

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
+
 /// Why a host knows no leader. The raw value is the field `cause` of its status.
 package enum NoLeaderCause: String, CaseIterable {
     case genesis = "genesis"
@@ -23,17 +25,18 @@ package enum NoLeaderCause: String, CaseIterable {
         case .stopped:
             problem(
                 "electd is not running here: it has stopped",
-                "to start it, run 'systemctl start electd'"
+                CommandStyle.current.isForService
+                    ? "to start it, \(run: "systemctl start electd")" : "start it again"
             )
         case .removed:
             problem(
                 "electd is not running here: this host was removed from the cluster",
-                "to have it join again, run 'electctl token' on a member and 'electctl join' here"
+                "to have it join again, run \(command: "electctl token") on a member and \(command: "electctl join") here"
             )
         case .silent:
             problem(
                 "electd has not renewed its answer on this host, so it may hang or have crashed",
-                "if this lasts, see 'systemctl status electd'"
+                "if this lasts, see \(command: "systemctl status electd")"
             )
         case .genesis, .noDecree, .notMember, .otherCluster, .paused, .noQuorum, .electing: nil
         }

@@ -77,7 +77,7 @@ public struct WaitLeader: Hashable, Sendable {
             """
             no answer can be valid for \(exactText(milliseconds: minimumValidityMilliseconds)), \
             because the lease is \(exactText(milliseconds: lease)); ask for less than \
-            \(exactText(milliseconds: longest)), or raise the lease with 'electctl set'
+            \(exactText(milliseconds: longest)), or raise the lease with \(command: "electctl set")
             """
         )
     }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
+
 /// An error reply. Programs tell errors apart by name; people read the message.
 public enum ControlError: Error, Hashable, Sendable {
     /// A majority of the voters cannot be reached.
@@ -71,8 +73,9 @@ public enum ControlError: Error, Hashable, Sendable {
 extension ControlError {
     /// The advice that ends each error message after which a change may still take effect. It sends
     /// the operator to the leader, because this host may have missed the decree.
-    package static let unknownOutcome =
-        "the change may or may not have been made; to find out, run 'electctl history' on the leader"
+    package static var unknownOutcome: String {
+        "the change may or may not have been made; to find out, run \(command: "electctl history") on the leader"
+    }
 }
 
 extension ControlError: CustomStringConvertible {
@@ -85,8 +88,8 @@ extension ControlError: CustomStringConvertible {
         case .interfaceNotFound(let interface): "electd has no interface \(interface)"
         case .methodNotFound(let method), .methodNotImplemented(let method):
             """
-            electd does not know \(method): if it is older than this program, run 'systemctl restart \
-            electd'
+            electd does not know \(method): if it is older than this program, \
+            \(run: "systemctl restart electd")
             """
         case .invalidParameter(let parameter): "electd rejects the parameter \(parameter)"
         case .expectedMore: "this method returns a stream, so the call needs \"more\": true"

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 import FoundationEssentials
 
 /// A reply, as a client reads it.
@@ -17,7 +18,7 @@ public struct Reply<Content: Decodable> {
             throw .malformed(
                 """
                 cannot read the reply of electd, which may be of another release: install the same release \
-                of both programs, and run 'systemctl restart electd'
+                of both programs, and \(run: "systemctl restart electd")
                 """
             )
         }

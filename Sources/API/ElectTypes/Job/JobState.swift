@@ -29,9 +29,10 @@ public struct JobState: Hashable, Sendable {
         "no signal ends it: if its disk does not return, power the host off"
 
     /// What to do about a container that would escape from its unit.
-    package static let containerAdvice: String =
-        "start the container with 'podman run --cgroups=split', or run 'electctl run' inside it; "
+    package static var containerAdvice: String {
+        "start the container with 'podman run --cgroups=split', or run \(command: "electctl run") inside it; "
         + "see \"A container as the job\" in electd-recipes(7)"
+    }
 
     public var kind: Kind
     /// The unit that is the cause of this state; empty if there is none.

@@ -53,6 +53,7 @@ public enum UnreadyReason: Hashable, Sendable {
     }
 
     private static func silence(of kind: ReadySettings.Condition.Kind) -> String {
-        kind == .program ? "no such program has reported" : "no result from 'electctl check'"
+        kind == .program
+            ? "no such program has reported" : "no result from \(command: "electctl check")"
     }
 }

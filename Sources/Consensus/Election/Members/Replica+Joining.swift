@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 package import Paxos
 
 // How a host becomes a member. It keeps asking the leader, whose decision depends on the host's
@@ -223,7 +224,7 @@ extension Replica {
             return send(to: node, .joinAnswer(.watched))
         }
         maintenance.recordApplicant(node, at: now)
-        let command = "run 'electctl replace \(node) --by \(node)'"
+        let command = "run \(command: "electctl replace \(node) --by \(node)")"
         refuseJoin(
             of: node,
             replacesAutomatically
@@ -296,7 +297,7 @@ extension Replica {
         }
         if state.member(named: name) != nil { return nil }
         if isUnannounced(name, in: state) {
-            return "\(name) was not announced; run 'electctl add \(name)' on a member"
+            return "\(name) was not announced; run \(command: "electctl add \(name)") on a member"
         }
         guard state.members.count < ClusterState.memberLimit else {
             return

@@ -62,7 +62,7 @@ struct AddressWait {
         }
         if holders.contains(where: \.isAbandoned) {
             let warning =
-                "'electctl hold-address' has ended without removing its virtual IP, "
+                "\(command: "electctl hold-address") has ended without removing its virtual IP, "
                 + "so a hand-over waits until the address has expired"
             if awaited == nil { effects.append(.warn(warning)) }
             awaited = AddressNote(endsBy: note.endsBy, digest: AddressNote.unknown)

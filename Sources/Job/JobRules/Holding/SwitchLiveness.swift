@@ -81,7 +81,7 @@ package struct SwitchLiveness {
         guard deadline <= now else { return failure }
         deadline = .never
         let advice: String =
-            "run 'systemctl status electd-switch', or 'electctl doctor' if it is masked"
+            "run \(command: "systemctl status electd-switch"), or \(command: "electctl doctor") if it is masked"
         return failure ?? "electd-switch does not report: \(advice)"
     }
 }

@@ -86,7 +86,7 @@ struct UnitWait {
         if isUnattended, isPaused {
             return
                 "electd-switch cannot end the units on \(host), so the next leader must be elected: "
-                + "run 'electctl resume' first"
+                + "run \(command: "electctl resume") first"
         }
         if let stuck = report.all(.stuck).first {
             return "\(stuck.unit) cannot end on \(host): \(stuck.detail); \(JobState.stuckAdvice)"
@@ -96,9 +96,9 @@ struct UnitWait {
         let names = culprits.count > 1 ? "\(first) and \(culprits.count - 1) more" : first.text
         return state.undemoted.isEmpty
             ? "\(names) did not stop on \(host) in \(holdLimit.exactText), so \(host) continues to lead: "
-                + "run 'systemctl status \(first)' there, or raise HoldLimit="
+                + "run \(command: "systemctl status \(first)") there, or raise HoldLimit="
             : "the stop command of \(names) failed on \(host), so \(host) continues to lead: run "
-                + "'journalctl -u \(first)' there, or set Fence="
+                + "\(command: "journalctl -u \(first)") there, or set Fence="
     }
 
     static func explainStepDown(on host: String) -> String {

@@ -176,7 +176,8 @@ struct History: ~Copyable {
         if let newest, newest.epoch != decree.epoch {
             // The reason for the new leader was probably in a decree that this host has missed.
             if newest.decree + 1 < decree.slot, !decree.state.cause.namesLeader {
-                entry.reason = "unknown: this host was away; see 'electctl history' on another one"
+                entry.reason =
+                    "unknown: this host was away; see \(command: "electctl history") on another one"
             }
             leaderChange = entry
         }

@@ -57,7 +57,7 @@ struct OpenedState: ~Copyable {
             throw Failure(
                 .configuration,
                 "\(path) is the state of \(record.node.name), and Name= in [Node] says \(name): put "
-                    + "the old name back, or run 'electctl leave' and join as a new host"
+                    + "the old name back, or run \(command: "electctl leave") and join as a new host"
             )
         }
         // After a downgrade, a voter must not vote by rules that this release does not know.

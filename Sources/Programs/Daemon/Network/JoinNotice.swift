@@ -31,12 +31,12 @@ struct JoinNotice {
         warnAt = now + Self.interval
         if join.isEmpty {
             return
-                "this electd belongs to no cluster: run 'electctl join' with the token of a member, "
-                + "or 'electctl leave' and 'electctl create' to start a new cluster"
+                "this electd belongs to no cluster: run \(command: "electctl join") with the token of a member, "
+                + "or \(command: "electctl leave") and \(command: "electctl create") to start a new cluster"
         }
         return
             "no host answers at \(join.joined(separator: " ")) (Join=): start electd there, check the "
-            + "address, let UDP through to that port and back, or run 'electctl join' with the "
+            + "address, let UDP through to that port and back, or run \(command: "electctl join") with the "
             + "current token of that cluster"
     }
 }

@@ -25,7 +25,7 @@ extension Event {
         case .follows(let leader, let epoch): "leader elected: \(leader.name), epoch=\(epoch)"
         case .ceased(_, .expired): "quorum lost: \(me.name) \(self)"
         case .ceased: "\(me.name) \(self)"
-        case .unsure: "leader lost: \(me.name) hears no leader; see 'electctl status'"
+        case .unsure: "leader lost: \(me.name) hears no leader; see \(command: "electctl status")"
         case .canvassing: "\(me.name) asks the other voters for support"
         case .candidacy(let ballot): "\(me.name) is a candidate for leader: ballot=\(ballot)"
         default: description

@@ -39,7 +39,7 @@ struct JournalLines: ~Copyable {
 
     /// Each line of the text becomes an entry.
     mutating func log(_ priority: Priority, _ text: String, _ fields: [JournalField] = []) {
-        for line in adaptAdvice(text).split(separator: "\n") {
+        for line in text.split(separator: "\n") {
             let line = line.printable
             switch logEntry(priority, line, fields) {
             case .bytes: break
@@ -93,10 +93,4 @@ struct JournalLines: ~Copyable {
         let fraction = String(1000 + milliseconds % 1000).dropFirst()
         return "\(timestamp(unixSeconds: milliseconds / 1000).dropLast()).\(fraction)Z electd: "
     }
-}
-
-/// Rewrites the commands that a message quotes, so that they work for this daemon.
-func adaptAdvice(_ message: String) -> String {
-    let isService = ProcessEnvironment["NOTIFY_SOCKET"] != nil
-    return Instance.current.qualify(isService ? message : message.withoutServiceCommands)
 }

@@ -58,7 +58,7 @@ final class ServiceManager {
     func exiting(because reason: String) {
         notifier.status = nil
         isStopping = true
-        notifier.notify("STATUS=\(adaptAdvice(reason).printable)")
+        notifier.notify("STATUS=\(reason.printable)")
     }
 }
 

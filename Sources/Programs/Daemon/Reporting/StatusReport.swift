@@ -151,8 +151,6 @@ extension Status {
     func last(because cause: NoLeaderCause) -> Status {
         var last = self
         last.withdraw(because: cause)
-        last.text = adaptAdvice(last.text)
-        last.diagnosis?.rewrite(with: adaptAdvice)
         return last
     }
 }

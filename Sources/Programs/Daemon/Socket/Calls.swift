@@ -97,7 +97,7 @@ extension ControlServer {
     func allows(_ connection: ClientConnection, unless objection: String? = nil) -> Bool {
         let denied = ControlError.permissionDenied(
             "only root and members of the group \(AdminRights.groupName) may change anything: "
-                + "use sudo, or 'usermod -aG \(AdminRights.groupName) USER' and log in again"
+                + "use sudo, or \(command: "usermod -aG \(AdminRights.groupName) USER") and log in again"
         )
         let error = mayChange(connection.stream) ? objection.map { .refused($0) } : denied
         if let error { send(error.reply(), to: connection) }

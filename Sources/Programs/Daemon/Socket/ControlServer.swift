@@ -190,9 +190,11 @@ final class ControlServer {
         }
     }
 
-    static let timedOutText = """
-        timed out: see 'electctl status', or use a longer timeout
+    static var timedOutText: String {
         """
+        timed out: see \(command: "electctl status"), or use a longer timeout
+        """
+    }
 
     func broadcast(_ reply: [UInt8]) {
         for connection in connections {

@@ -24,7 +24,6 @@ extension Node: ControlHost {
         }
         var facts = reporter.status.facts(replica.answer(at: now), view, at: now)
         let epoch = facts.answer.reply.epoch
-        facts.instance = .current
         facts.sequence = reporter.sequence
         facts.obstacle = obstacle(at: now)
         facts.listenMismatch = mistakes.listenMismatch

@@ -39,8 +39,8 @@ extension SystemError {
         case (SystemError.makeDirectory, .noSuchFileOrDirectory):
             "the directory above it must exist"
         case (_, .readOnlyFileSystem):
-            "if the disk is writable, the sandbox of the service forbids it: run 'systemctl edit "
-                + "electd' and add the lines '[Service]' and 'ReadWritePaths=\(directory)'"
+            "if the disk is writable, the sandbox of the service forbids it: run \(command: "systemctl edit electd") "
+                + "and add the lines '[Service]' and 'ReadWritePaths=\(directory)'"
         default: nil
         }
     }

@@ -138,18 +138,18 @@ enum Prerequisite: Equatable {
     private var remedy: String {
         switch self {
         case .clusterKey:
-            "run 'electctl create' on the first host and 'electctl join' on the others, or copy "
+            "run \(command: "electctl create") on the first host and \(command: "electctl join") on the others, or copy "
                 + "the key from a member"
         case .credential(let path):
-            "run 'systemctl edit electd' and add the lines '[Service]' and "
+            "run \(command: "systemctl edit electd") and add the lines '[Service]' and "
                 + "'LoadCredential=cluster.key:\(path)'"
         case .wholeCredential:
             "copy the key from a member to the file that LoadCredential= names in electd's unit"
         case .name: "set one, or write Name= in [Node]"
         case .fileSystem: "mount it, or remove its mount unit or line in /etc/fstab"
         case .membership:
-            "if it was a member, mount its disk; otherwise run 'electctl join' with the token of a "
-                + "member, or 'electctl leave' and 'electctl create' to create a cluster"
+            "if it was a member, mount its disk; otherwise run \(command: "electctl join") with the token of a "
+                + "member, or \(command: "electctl leave") and \(command: "electctl create") to create a cluster"
         }
     }
 }

@@ -102,13 +102,12 @@ extension PrerequisiteWait: ControlHost {
             quorum: Status.Quorum(needed: 0, reachable: 0, voters: 0),
             members: [],
             cause: NoLeaderCause.noDecree.rawValue,
-            text: Instance.current.qualify(missing.message)
+            text: missing.message
         )
         status.membersUntil = 0
         status.prerequisite = missing.code
         status.job = JobStatus(nil, in: status)
         status.diagnosis = Diagnosis(missing.explanation.problem)
-        status.diagnosis?.rewrite(with: adaptAdvice)
         return status
     }
 

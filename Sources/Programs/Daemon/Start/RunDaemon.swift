@@ -70,8 +70,11 @@ public func runDaemon(_ options: Options) -> Int32 {
         }
         let end = try run(startup, settings)
         guard end.exit == .failure, !end.wasAskedFor else { return end.exit.rawValue }
-        return RestartDelay.wait("electd has failed; see 'journalctl -u electd'", since: began)
-            .rawValue
+        return RestartDelay.wait(
+            "electd has failed; see \(command: "journalctl -u electd")",
+            since: began
+        )
+        .rawValue
     } catch {
         var journal = JournalLines(environment)
         journal.log(.error, error.message)

@@ -38,7 +38,7 @@ struct AddCommand: ParsableCommand {
         if SocketAddress(numericHost: name, port: 0) != nil {
             standardError(
                 "electctl: warning: \(name) was taken as a name, and no host was contacted; to add a host, "
-                    + "run 'electctl join' on it, and to undo this, run 'electctl remove \(name)'"
+                    + "run \(command: "electctl join") on it, and to undo this, run \(command: "electctl remove \(name)")"
             )
         }
     }
@@ -135,8 +135,8 @@ struct DrainCommand: ParsableCommand {
             guard error.status == .refused, isOneOfTwoCandidates else { throw error }
             throw Failure(
                 error.status,
-                "\(error.message). For maintenance without a drain, run 'electctl ok-to-stop "
-                    + "--wait' on \(member), and then 'electctl transfer --wait' if it leads"
+                "\(error.message). For maintenance without a drain, run \(command: "electctl ok-to-stop --wait") "
+                    + "on \(member), and then \(command: "electctl transfer --wait") if it leads"
             )
         }
         if !options.quiet, let reason = reasonNotToStop() {
@@ -206,7 +206,10 @@ struct PauseCommand: ParsableCommand {
 
     func run() throws {
         guard duration == nil || time == nil, let duration = duration ?? time else {
-            throw Failure(.usage, "say once how long the pause lasts, as in 'electctl pause 10min'")
+            throw Failure(
+                .usage,
+                "say once how long the pause lasts, as in \(command: "electctl pause 10min")"
+            )
         }
         let milliseconds = UInt64(clamping: duration.wholeMilliseconds)
         let done = "automatic changes of the leader are paused for \(duration.exactText)"

@@ -60,8 +60,8 @@ struct SetCommand: ParsableCommand {
             } else if old.heartbeat < lease / 50 {
                 remark =
                     "the heartbeat stays at \(exactText(milliseconds: old.heartbeat)), which is far "
-                    + "shorter than this lease needs; to send fewer packets, run 'electctl set "
-                    + "heartbeat=\(Setting.heartbeat.text(lease / 10))'"
+                    + "shorter than this lease needs; to send fewer packets, run "
+                    + "\(command: "electctl set heartbeat=\(Setting.heartbeat.text(lease / 10))")"
             }
         }
         // The change and the end of the job share the timeout.
@@ -141,8 +141,8 @@ private func changed(_ labels: Labels, by texts: [String]) throws(Failure) -> La
         guard !key.hasPrefix(LockLabel.prefix) else {
             throw Failure(
                 .usage,
-                "labels that begin with \(LockLabel.prefix) store locks: use 'electctl lock' or "
-                    + "'electctl unlock'"
+                "labels that begin with \(LockLabel.prefix) store locks: use \(command: "electctl lock") or "
+                    + "\(command: "electctl unlock")"
             )
         }
         pairs.removeAll { $0.key == key }
@@ -221,7 +221,7 @@ extension Setting {
         case .autoReplace: "Whether a reinstalled host gets its old place back automatically."
         case .maxVoters: "How many hosts get a vote automatically; 5 tolerates two failures."
         case .downAfter: "When a silent member is listed as down. Failover is not affected."
-        case .admission: "With approve, each new host also needs 'electctl add'."
+        case .admission: "With approve, each new host also needs \(command: "electctl add")."
         case .preemptAfter: "Fail back to a host with a higher priority after this; 0 is never."
         case .jobs: "Set off to stop the job on all hosts, for maintenance."
         }
@@ -255,7 +255,8 @@ extension ClusterSettings {
             return "the cluster has no setting \(key)=; write \(meant.name)=\(value) in "
                 + "[\(meant.section)] of electd.conf, on each host that needs it"
         }
-        return "the cluster has no setting \(key)=; run 'electctl set --help' for a list"
+        return
+            "the cluster has no setting \(key)=; run \(command: "electctl set --help") for a list"
     }
 }
 

@@ -50,13 +50,13 @@ struct TransferCommand: ParsableCommand {
         if let to, reply.to != to {
             throw Failure(
                 .failure,
-                "the leadership was transferred, but has since moved to \(reply.to); see 'electctl history'"
+                "the leadership was transferred, but has since moved to \(reply.to); see \(command: "electctl history")"
             )
         }
         if !lostUnits.isEmpty, !quiet {
             standardError(
                 "electctl: warning: \(reply.to) lacks \(lostUnits.joined(separator: ", ")), so the job "
-                    + "is incomplete there; 'electctl doctor' says how to add a unit"
+                    + "is incomplete there; \(command: "electctl doctor") says how to add a unit"
             )
         }
         let proof = try trial?.verify(reply)
@@ -99,7 +99,7 @@ struct TransferCommand: ParsableCommand {
         throw Failure(
             .failure,
             "\(reply.to) did not take over, so \(leader) leads instead, under epoch \(answer.epoch); "
-                + "'electctl status' shows whether \(reply.to) still answers"
+                + "\(command: "electctl status") shows whether \(reply.to) still answers"
         )
     }
 }

@@ -47,7 +47,8 @@ extension Instance {
     /// What to do about that `absence`.
     static var absenceRemedy: String {
         local.contains { $0 != current }
-            ? "select one with --instance" : "run 'electctl create' or 'electctl join'"
+            ? "select one with --instance"
+            : "run \(command: "electctl create") or \(command: "electctl join")"
     }
 
     /// The instances for which units are enabled, although this host is not in their cluster.

@@ -12,23 +12,15 @@ import SystemPackage
 /// What the command line implies for all messages. `Selection` sets it before the command runs.
 struct OutputStyle {
     var isQuiet = false
-    /// Whether systemd runs the selected daemon, so that systemctl can control it.
-    var isForService = true
 
     static let current = Mutex(OutputStyle())
-}
-
-/// Rewrites the commands that a message quotes, so that they work for the selected daemon.
-func adaptAdvice(_ message: String) -> String {
-    let isForService = OutputStyle.current.withLock { $0.isForService }
-    return Instance.current.qualify(isForService ? message : message.withoutServiceCommands)
 }
 
 // Prints a line in a single write. A reader that closes the pipe early, as in `electctl status |
 // grep -q db1`, then cannot change the exit status.
 
 func standardOutput(_ line: String) {
-    standardOutput(Array(adaptAdvice(line).utf8))
+    standardOutput(Array(line.utf8))
 }
 
 func standardOutput(_ bytes: [UInt8]) {
@@ -39,18 +31,11 @@ func standardOutput(lines: [String]) {
     if !lines.isEmpty { standardOutput(lines.joined(separator: "\n")) }
 }
 
-/// Prints lines that contain the user's own data, such as labels. Unlike in a message, a quoted
-/// command in them is not rewritten for a named instance.
-func standardOutput(data lines: [String]) {
-    if !lines.isEmpty { standardOutput(Array(lines.joined(separator: "\n").utf8)) }
-}
-
 /// Prints lines, wrapped to the width of the terminal. Output to a file or pipe is not wrapped, so
-/// that grep finds a value on the same line as its label. The caller must have adapted any
-/// advice, because a command that is split across lines can no longer be recognized.
+/// that grep finds a value on the same line as its label.
 func standardOutput(page lines: [String]) {
     let width = FileDescriptor.standardOutput.terminalWidth
-    standardOutput(data: lines.flatMap { line in width.map { folded(line, width: $0) } ?? [line] })
+    standardOutput(lines: lines.flatMap { line in width.map { folded(line, width: $0) } ?? [line] })
 }
 
 /// Prints a line that contains the cluster key. A file that the shell has created for it is usually
@@ -68,7 +53,7 @@ func standardOutput(secret bytes: [UInt8]) {
 func standardOutput(secret line: String) { standardOutput(secret: Array(line.utf8)) }
 
 func standardError(_ line: String) {
-    writeLine(Array(adaptAdvice(line).utf8), to: .standardError)
+    writeLine(Array(line.utf8), to: .standardError)
 }
 
 /// Tells the user about progress or a next step, unless the command has `--quiet`.
@@ -108,7 +93,7 @@ func printLines(
     do throws(ClientError) {
         while true {
             let status = try follower.next(output: FileDescriptor.standardOutput.rawValue)
-            standardOutput(data: lines(status))
+            standardOutput(lines: lines(status))
             endIfOutputIsClosed()
         }
     } catch {

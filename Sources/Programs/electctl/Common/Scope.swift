@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ArgumentParser
+import ElectTypes
 
 /// How a command treats a host that is in several clusters, if no option or variable selects one.
 ///
@@ -30,8 +31,8 @@ struct Scope {
         case let drain as DrainCommand where drain.name == nil:
             isHost = true
             verdicts = (
-                "this host is drained until you run 'electctl --all undrain'",
-                "this host may still lead; 'electctl --all undrain' undoes the other drains"
+                "this host is drained until you run \(command: "electctl --all undrain")",
+                "this host may still lead; \(command: "electctl --all undrain") undoes the other drains"
             )
         case is JobCommand:
             verdicts = ("all jobs run", "not every job is known to run")

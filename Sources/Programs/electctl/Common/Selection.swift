@@ -58,10 +58,9 @@ struct Selection {
     func apply() throws(Failure) {
         let instance = instance ?? .default
         let isByName = wantsAll || (!choices.isEmpty && choices.allSatisfy(\.isName))
-        let isForService = HostProbe.hasSystemd && choices.allSatisfy(\.hasUsualPath)
-        OutputStyle.current.withLock {
-            $0 = OutputStyle(isQuiet: isQuiet, isForService: isForService)
-        }
+        OutputStyle.current.withLock { $0.isQuiet = isQuiet }
+        CommandStyle.current.isForService =
+            HostProbe.hasSystemd && choices.allSatisfy(\.hasUsualPath)
         let inherited = Electd.socket
         _ = Self.callerVariables
         Instance.current = instance
@@ -75,7 +74,7 @@ struct Selection {
         throw Failure(
             .unreachable,
             "this host has no instance \(instance)\(known.isEmpty ? "" : ", only \(known)"): correct "
-                + "the name, or run 'electctl join'"
+                + "the name, or run \(command: "electctl join")"
         )
     }
 

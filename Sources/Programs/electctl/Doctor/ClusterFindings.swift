@@ -42,8 +42,8 @@ func examine(leaderOf status: Status, _ setup: Setup?) -> Examination {
             remedy:
                 !status.withOtherKey.isEmpty
                 ? Problem.otherKeyRemedy
-                : "run 'electctl status' on that host; if this host should belong to that cluster, "
-                    + "run 'electctl leave' and 'electctl join' here"
+                : "run \(command: "electctl status") on that host; if this host should belong to that cluster, "
+                    + "run \(command: "electctl leave") and \(command: "electctl join") here"
         )
     }
     return Examination("leader", summary: "\(leader), epoch \(status.answer.epoch)", findings)
@@ -102,7 +102,8 @@ extension Status {
             .fault(
                 "job-unit-on-follower",
                 "\($0) belongs to the leader, but is not attached on this host and runs here too",
-                remedy: "stop it here, then run 'systemctl edit electd-leader.target' and add "
+                remedy:
+                    "stop it here, then run \(command: "systemctl edit electd-leader.target") and add "
                     + "Wants=\($0) to [Unit], which survives package upgrades"
             )
         }

@@ -39,7 +39,7 @@ struct DoctorCommand: ParsableCommand {
         if json {
             standardOutput(report.json)
         } else {
-            standardOutput(page: report.page(TerminalColours(isOn: wantsColour())).map(adaptAdvice))
+            standardOutput(page: report.page(TerminalColours(isOn: wantsColour())))
         }
         if let failure { throw Failure(failure.exitCode) }
         if report.faults > 0 { throw Failure(.failure) }
@@ -307,8 +307,8 @@ struct Examination: JSONWritable, Sendable {
         writer.object { writer in
             writer.field("word", finding.code)
             writer.field("fault", finding.isFault)
-            writer.field("sentence", adaptAdvice(finding.message))
-            writer.field("step", adaptAdvice(finding.remedy))
+            writer.field("sentence", finding.message)
+            writer.field("step", finding.remedy)
         }
     }
 }

@@ -128,8 +128,8 @@ struct TimingSnapshot {
                 "a disk sync in the state directory took \(roundedText(nanoseconds: sync)), more "
                     + "than a quarter of the lease of \(exactText(milliseconds: lease)); this delays a "
                     + "failover, because an election needs four syncs",
-                remedy: "move the state directory to a faster disk, or run 'electctl set "
-                    + "lease=\(sync * 5 / 1_000_000)ms'"
+                remedy: "move the state directory to a faster disk, or run "
+                    + "\(command: "electctl set lease=\(sync * 5 / 1_000_000)ms")"
             )
         }
         if let late = worst("lateness"), late > heartbeat * 1_000_000 {
@@ -189,8 +189,8 @@ struct ProcessSnapshot {
     /// is only a remark, because it is normal for a daemon that was started by hand.
     func examined() -> Examination {
         let useService =
-            "in production, use the packaged service, which prevents this: 'systemctl enable "
-            + "--now electd'"
+            "in production, use the packaged service, which prevents this: "
+            + "\(command: "systemctl enable --now electd")"
         var findings: [Finding] = []
         let users = HostProbe.value("Uid", in: status)?.split(separator: "\t") ?? []
         if users.contains("0") {

@@ -53,7 +53,7 @@ struct AddressSnapshot {
                 "address-absent",
                 "the cluster has the address \(host) for this host, but no interface has it",
                 remedy:
-                    "unless a router forwards it (NAT), run 'electctl set \(selfName) address=HOST:PORT'"
+                    "unless a router forwards it (NAT), run \(command: "electctl set \(selfName) address=HOST:PORT")"
             )
         }
         for stray in virtualIPs {
@@ -86,7 +86,7 @@ struct AddressSnapshot {
                         "address-unknown",
                         "this host cannot resolve \(address), the address of \(member.name)",
                         remedy:
-                            "add \(address) to DNS or /etc/hosts here, or set a numeric address with 'electctl set'"
+                            "add \(address) to DNS or /etc/hosts here, or set a numeric address with \(command: "electctl set")"
                     )
                     findings.append(fault.excused(ifScaledIn: member))
                 } else if !isOneMachine, isLoopback(address) {
@@ -106,14 +106,14 @@ struct AddressSnapshot {
                 "Address= is \(configured.joined(separator: " ")), but the cluster uses "
                     + own.addresses.joined(separator: " "),
                 remedy:
-                    "if the file is right, run 'electctl set \(selfName) address=\(configured.joined(separator: ","))'"
+                    "if the file is right, run \(command: "electctl set \(selfName) address=\(configured.joined(separator: ","))")"
             )
         }
         return findings
     }
 
     private func advice(toSetAddressOf member: String) -> String {
-        "run 'electctl set \(member) address=HOST:PORT' with an address that all members can reach"
+        "run \(command: "electctl set \(member) address=HOST:PORT") with an address that all members can reach"
     }
 
     private func isLoopback(_ address: String) -> Bool {
@@ -246,7 +246,7 @@ struct PathSnapshot {
                     "way-parted",
                     "\(other) does not answer \(host.name)",
                     remedy:
-                        "allow UDP between \(host.name) and \(other), in both directions; run 'electctl doctor' on \(other)"
+                        "allow UDP between \(host.name) and \(other), in both directions; run \(command: "electctl doctor") on \(other)"
                 )
             }
         }
@@ -259,7 +259,7 @@ struct PathSnapshot {
                     + "more than a fifth of the lease of \(exactText(milliseconds: lease)), so renewals "
                     + "may come too late",
                 remedy:
-                    "run 'electctl set lease=\(max(1, path.roundTrip * 10 / 1_000_000))ms' or longer, or find out why the "
+                    "run \(command: "electctl set lease=\(max(1, path.roundTrip * 10 / 1_000_000))ms") or longer, or find out why the "
                     + "network is slow"
             )
         }
@@ -295,7 +295,7 @@ struct PathSnapshot {
                         "\(name) \(path.hasAnswered ? "no longer answers" : "does not answer") this host at "
                         + "\(path.address), only at another address",
                     remedy:
-                        "repair that network, or remove the address with 'electctl set \(name) address=…'"
+                        "repair that network, or remove the address with \(command: "electctl set \(name) address=…")"
                 )
             }
             return Finding.fault(
@@ -383,8 +383,8 @@ struct PathSnapshot {
             "way-silent",
             "\(name) does not answer this host",
             remedy:
-                "run 'electctl doctor' on \(name); if electd runs there, check that the firewalls "
-                + "in between allow UDP, and search 'journalctl -u electd' for another cluster key"
+                "run \(command: "electctl doctor") on \(name); if electd runs there, check that the firewalls "
+                + "in between allow UDP, and search \(command: "journalctl -u electd") for another cluster key"
         )
     }
 

@@ -21,8 +21,8 @@ extension TimingReply {
                     + "the job is stopped whenever a delay exceeds the outage tolerance of \(tolerance)",
                 remedy: longerLease(for: delay, stopGuard: stopGuard).map {
                     "if only this host stalls, look for a lack of processor time or a bad link, and "
-                        + "'electctl drain' it meanwhile; if all hosts do, run 'electctl set "
-                        + "lease=\($0.timeSpan)', but a failover then takes about as long"
+                        + "\(command: "electctl drain") it meanwhile; if all hosts do, run "
+                        + "\(command: "electctl set lease=\($0.timeSpan)"), but a failover then takes about as long"
                 }
                     ?? "find out why this host or its network stalls, because no lease is long enough to "
                     + "cover that"

@@ -6,8 +6,9 @@ import Linux
 
 /// The state of electd's own services, which an administrator may have masked or disabled.
 struct ServiceSnapshot {
-    static let startHelpers: String =
-        "run 'systemctl unmask electd-switch electd-guard' and 'systemctl start electd-switch electd-guard'"
+    static var startHelpers: String {
+        "run \(command: "systemctl unmask electd-switch electd-guard") and \(command: "systemctl start electd-switch electd-guard")"
+    }
 
     /// Whether the leader's gate is open, and the services that would close it are gone for good.
     var isGateAbandoned: Bool = false
@@ -28,7 +29,7 @@ struct ServiceSnapshot {
                 "daemon-not-enabled",
                 "\(Instance.current.unit(.daemon)) is not enabled, so it will not start by itself at the next boot",
                 remedy:
-                    "run 'systemctl unmask electd.service' if it is masked, and 'systemctl enable electd.service'"
+                    "run \(command: "systemctl unmask electd.service") if it is masked, and \(command: "systemctl enable electd.service")"
             )
         }
         return findings

@@ -40,7 +40,7 @@ struct StateSnapshot {
             findings.addFault(
                 "state-held",
                 "process \(holder) uses \(path), but does not answer",
-                remedy: "wait until it has started, or run 'journalctl -u electd'"
+                remedy: "wait until it has started, or \(run: "journalctl -u electd")"
             )
         }
         if let readError {
@@ -48,7 +48,7 @@ struct StateSnapshot {
                 "state-unreadable",
                 readError,
                 remedy:
-                    "run 'electctl doctor' as root; if the files are lost, see 'A disk is lost' in "
+                    "run \(command: "electctl doctor") as root; if the files are lost, see 'A disk is lost' in "
                     + "electd-troubleshooting(7)"
             )
         }
@@ -64,7 +64,7 @@ struct StateSnapshot {
                 "state-open",
                 "the mode of \(path) is 0\(String(mode, radix: 8)), so others can read this host's private key",
                 remedy:
-                    "run 'chmod 700 \(path)'; if another user may have read the key, see 'A key has "
+                    "run \(command: "chmod 700 \(path)"); if another user may have read the key, see 'A key has "
                     + "leaked' in electd-troubleshooting(7)"
             )
         }
@@ -78,19 +78,20 @@ struct StateSnapshot {
                 "daemon-unreachable",
                 daemon.description,
                 remedy:
-                    "run 'systemctl start electd'; if it stops again, run 'journalctl -u electd'"
+                    "\(run: "systemctl start electd"); if it stops again, \(run: "journalctl -u electd")"
             )
         case .refused:
             .fault(
                 "daemon-forbidden",
                 daemon.description,
-                remedy: "run 'electctl doctor' as root, or as a member of the group of the socket"
+                remedy:
+                    "run \(command: "electctl doctor") as root, or as a member of the group of the socket"
             )
         default:
             .fault(
                 "daemon-unable",
                 daemon.description,
-                remedy: "run 'journalctl -u electd'"
+                remedy: "\(run: "journalctl -u electd")"
             )
         }
     }
@@ -117,7 +118,7 @@ func examine(filesOf setup: Setup) -> Examination {
         Finding.fault(
             "state-gone",
             "\($0) was removed while electd runs",
-            remedy: "run 'journalctl -u electd' before you restart electd: it says what is lost"
+            remedy: "\(run: "journalctl -u electd") before you restart electd: it says what is lost"
         )
     }
     // /etc/machine-id may have changed while electd runs, which would prevent its next start.

@@ -206,7 +206,7 @@ extension KeyCommand {
             throw Failure(
                 .refused,
                 "cannot replace \(file.path) (\(reason)), so nothing was changed: put a key from "
-                    + "'electctl key generate -' into it, then run 'electctl key rotate' again"
+                    + "\(command: "electctl key generate -") into it, then run \(command: "electctl key rotate") again"
             )
         }
 
@@ -235,7 +235,7 @@ extension KeyCommand {
             throw Failure(
                 .failure,
                 "another member has created a new key at the same time: copy the key file of one "
-                    + "of these hosts to all members, and run 'electctl key rotate' there"
+                    + "of these hosts to all members, and run \(command: "electctl key rotate") there"
             )
         }
 
@@ -282,11 +282,11 @@ extension KeyCommand {
             {
                 state = "\(rotation.cause): \(rotation.remedy)"
             } else if file != nil {
-                state = "copy it to \(names), and run 'electctl key rotate' there"
+                state = "copy it to \(names), and run \(command: "electctl key rotate") there"
             } else {
                 state =
                     "the new cluster key is still missing on \(names): copy it there, and run "
-                    + "'electctl key rotate' there"
+                    + "\(command: "electctl key rotate") there"
             }
             return file.map { "\($0) holds a new key: \(state)" } ?? "\(state); \(Self.noNewKey)"
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Control
+import ElectTypes
 
 /// What keeps a rotation of the cluster key from ending, as `status`, `doctor` and `key rotate`
 /// report it.
@@ -32,9 +33,9 @@ enum UnfinishedRotation {
 
     var remedy: String {
         switch self {
-        case .waitsForMembers: "copy it there, and run 'electctl key rotate' there"
+        case .waitsForMembers: "copy it there, and run \(command: "electctl key rotate") there"
         case .waitsForLeader:
-            "wait for a leader, or run 'electctl key rotate --force'; if this host lacks the new "
+            "wait for a leader, or run \(command: "electctl key rotate --force"); if this host lacks the new "
                 + "key, copy it here first"
         }
     }

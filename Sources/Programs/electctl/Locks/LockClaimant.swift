@@ -96,7 +96,7 @@ struct LockClaimant {
                 throw Failure(
                     error.status,
                     "the lock \(name) may still be held: \(error.message); to free it, run "
-                        + "'electctl unlock \(name) --force'"
+                        + "\(command: "electctl unlock \(name) --force")"
                 )
             }
             // An unanswered claim has not shown whether the daemon is new enough to remove it.
@@ -104,7 +104,7 @@ struct LockClaimant {
                 throw Failure(
                     error.status,
                     "the lock \(name) may be granted late, and electd should then release it; if it "
-                        + "stays, run 'electctl unlock \(name) --force'"
+                        + "stays, run \(command: "electctl unlock \(name) --force")"
                 )
             }
             notice("electd will release the lock \(name) once it runs and has a quorum")
@@ -182,7 +182,7 @@ struct LockClaimant {
         throw Failure(
             .no,
             "this command already runs under the lock \(name), and would wait for it forever: "
-                + "\(status.holder(of: outer)); remove the inner 'electctl lock'"
+                + "\(status.holder(of: outer)); remove the inner \(command: "electctl lock")"
         )
     }
 

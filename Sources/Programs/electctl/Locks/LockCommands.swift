@@ -49,7 +49,7 @@ struct LockCommand: WrapperCommand {
             if !quiet {
                 standardOutput("this host holds the lock \(name), with the token \(token)")
             }
-            return notice("the lock stays until you run 'electctl unlock \(name)'")
+            return notice("the lock stays until you run \(command: "electctl unlock \(name)")")
         }
         ProcessEnvironment["ELECTD_LOCK_TOKEN"] = "\(token)"
         var status = Control.ExitCode.failure.rawValue

@@ -36,7 +36,9 @@ struct JobTrial {
             return .unknown(status.text)
         }
         guard leader == host else {
-            return .no("the leadership has moved on to \(leader); 'electctl history' says why")
+            return .no(
+                "the leadership has moved on to \(leader); \(command: "electctl history") says why"
+            )
         }
         if job.kind == .off { return .yes("no job should run") }
         if let units = lostUnits(in: status) { return .no("\(host) lacks \(units)") }

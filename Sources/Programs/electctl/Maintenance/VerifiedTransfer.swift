@@ -94,8 +94,8 @@ struct VerifiedTransfer {
         let old = priority(of: reply.to)
         guard preemptAfter != nil, old > priority(of: leader) else {
             return
-                "\(result); \(reply.to) can still be elected, so run 'electctl drain \(reply.to)' "
-                + "now, and 'electctl undrain \(reply.to)' after the repair"
+                "\(result); \(reply.to) can still be elected, so run \(command: "electctl drain \(reply.to)") "
+                + "now, and \(command: "electctl undrain \(reply.to)") after the repair"
         }
         // Otherwise `PreemptAfter=` would return the job to the host on which it has just failed.
         var settings = MemberSettings()
@@ -104,7 +104,7 @@ struct VerifiedTransfer {
             return "\(result), but preempt-after will undo that unless you stop \(reply.to)"
         }
         return "\(result), and the priority of \(reply.to) was lowered so that the job stays away; "
-            + "after the repair, run 'electctl set \(reply.to) priority=\(old)'"
+            + "after the repair, run \(command: "electctl set \(reply.to) priority=\(old)")"
     }
 
     private var preemptAfter: TimeSpan? {

@@ -90,10 +90,10 @@ private func printLeader(
     guard format.print(answer) != .unsure, answer.leader != nil else {
         throw Failure(
             .unknown,
-            "this host does not know who leads; run 'electctl status' to see why"
+            "this host does not know who leads; run \(command: "electctl status") to see why"
         )
     }
-    if format != .json { standardOutput(data: [fields.line(for: answer)]) }
+    if format != .json { standardOutput(fields.line(for: answer)) }
 }
 
 private func printRole(asking daemon: LocalDaemon, as format: AnswerFormat) throws(Failure) {

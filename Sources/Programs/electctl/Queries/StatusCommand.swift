@@ -70,13 +70,11 @@ extension Status {
         newest: HistoryEntry? = nil
     ) -> [String] {
         let diagnosis = Diagnosis(of: self, at: Instant(now))
-        var change = newest?.decree == answer.decree ? newest : nil
-        change?.reason = newest?.reason.map(adaptAdvice)
+        let change = newest?.decree == answer.decree ? newest : nil
         // The last outage is left out during a problem, or a reader would take it for the present one.
         let outage = diagnosis.mainProblem == nil ? lastOutage : nil
         let head: [String] =
             [paint.headline(of: diagnosis)] + advice(diagnosis) + ["Cluster  \(cluster.printable)"]
-        // These lines may quote a label, which must not be rewritten like advice.
         let facts = facts(change, outage, at: now, paint)
         let details: [[String]] = [
             pause(at: now, paint), lockLines, keyChange(paint),
@@ -85,7 +83,7 @@ extension Status {
             [""],
             memberTable(at: now, paint, width: width),
         ]
-        return head.map(adaptAdvice) + facts + details.joined().map(adaptAdvice)
+        return head + facts + details.joined()
     }
 
     var summary: String {
@@ -189,8 +187,9 @@ extension Status {
         }.compactMap { $0?.printable }
     }
 
-    static let pauseEffect =
-        "no other member becomes leader automatically; see 'electctl resume --help'"
+    static var pauseEffect: String {
+        "no other member becomes leader automatically; see \(command: "electctl resume --help")"
+    }
 
     private func majority(at now: UInt64, _ paint: TerminalColours, adding tolerance: String)
         -> String

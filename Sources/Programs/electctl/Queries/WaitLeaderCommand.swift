@@ -95,7 +95,7 @@ struct WaitLeaderCommand: ParsableCommand {
         if json {
             standardOutput(answer.json)
         } else if !quiet || fields != nil {
-            standardOutput(data: [(fields ?? .name).line(for: answer)])
+            standardOutput((fields ?? .name).line(for: answer))
         }
     }
 

@@ -10,7 +10,8 @@ extension HostSetup {
     func check(_ address: Endpoint) throws(Failure) {
         let host = address.host
         let own = localAddresses { _ in true }.map(\.host).joined(separator: ", ")
-        let repair = "if it is wrong, run 'electctl set \(name) address=HOST:PORT' afterwards"
+        let repair =
+            "if it is wrong, run \(command: "electctl set \(name) address=HOST:PORT") afterwards"
         if InterfaceAddress.isAbsent(host) {
             let others = own.isEmpty ? "" : ", only \(own)"
             return standardError(

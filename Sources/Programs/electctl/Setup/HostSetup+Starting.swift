@@ -31,7 +31,7 @@ extension HostSetup {
             standardError("warning: \(port.message); \(port.remedy)")
         }
         try options.prepareHelpers()
-        let option: String = options.file.config.map { " --config \($0)" } ?? ""
+        let option: [String] = options.file.config.map { ["--config", $0] } ?? []
         if let service = Service(reading: options.file) {
             try service.systemctl("enable")
             // electd-switch reads `[Switch]` only when it starts.
@@ -41,8 +41,8 @@ extension HostSetup {
             // Restart a daemon that is no member yet: it may have the key of an earlier attempt.
             try service.systemctl(state?.member == nil ? "restart" : "start")
         } else if (try? daemon.status(orFromFiles: false)) == nil {
-            return "\(name) is prepared: start 'electd\(option)', and then see "
-                + "'electctl status\(option)'"
+            return "\(name) is prepared: start \(command: "electd \(words: option)"), and then see "
+                + "\(command: "electctl status \(words: option)")"
         }
         let daemon = daemon
         let wait = LocalDaemon.Wait(goal: "for the cluster", reportsChanges: true)
@@ -56,13 +56,16 @@ extension HostSetup {
                 return .done(status.setupSummary)
             }
             let reason = state?.nameConflictAdvice ?? Self.reason(status, members)
-            let check: String = "'electctl doctor\(option)' checks this host and its firewall"
+            let check: String =
+                "\(command: "electctl doctor \(words: option)") checks this host and its firewall"
             return .waiting(reason, advice: "electd keeps trying, and \(check)")
         }
     }
 
     private static func reason(_ status: Status?, _ members: [Endpoint]) -> String {
-        guard let status else { return "electd does not answer; see 'systemctl status electd'" }
+        guard let status else {
+            return "electd does not answer; see \(command: "systemctl status electd")"
+        }
         if status.answer.role != .unsure {
             return "the cluster has not given this host its role yet"
         }
@@ -73,8 +76,8 @@ extension HostSetup {
         // A member does not reply to a wrong key, so this host cannot tell the causes apart.
         return """
             no member answers at \(members.text): a firewall may block that UDP port, electd may be \
-            stopped or listen elsewhere ('electctl doctor' there tells), or the token is out of date \
-            ('electctl token' on a member prints the current one)
+            stopped or listen elsewhere (\(command: "electctl doctor") there tells), or the token is out of date \
+            (\(command: "electctl token") on a member prints the current one)
             """
     }
 }
@@ -87,8 +90,8 @@ extension HostState {
             return "another \(name) still counts as up: wait if this host replaces it, otherwise "
                 + "join with another --name"
         }
-        return "the earlier \(name) keeps its place: if its disk is lost, run 'electctl replace "
-            + "\(name) --by \(name)' on another member"
+        return "the earlier \(name) keeps its place: if its disk is lost, run "
+            + "\(command: "electctl replace \(name) --by \(name)") on another member"
     }
 }
 
@@ -117,13 +120,15 @@ extension Status {
         let role = members.first { $0.name == selfName }?.role ?? .observer
         let place =
             "\(selfName) is \(role == .observer ? "an" : "a") \(role.rawValue) of \(cluster)"
-        if ownEntryIfDown != nil { return "\(place), but counts as down; see 'electctl status'" }
+        if ownEntryIfDown != nil {
+            return "\(place), but counts as down; see \(command: "electctl status")"
+        }
         if spare > 0 { return "\(place): \(spare) of \(quorum.voters) hosts may fail" }
         let advice =
             switch members.count {
             case 1: "failover needs 2 more hosts"
             case 2: "failover needs 1 more host"
-            default: "see 'electctl status'"
+            default: "see \(command: "electctl status")"
             }
         return "\(place): not fault-tolerant yet; \(advice)"
     }

@@ -66,7 +66,7 @@ struct HostSetup: ~Copyable {
                 let process = holder.map { " as process \($0)" } ?? ""
                 throw Failure(
                     .refused,
-                    "another 'electctl create' or 'join' runs\(process); wait for it"
+                    "another \(command: "electctl create") or 'join' runs\(process); wait for it"
                 )
             }
         }
@@ -99,19 +99,19 @@ struct HostSetup: ~Copyable {
     private mutating func checkState(for cluster: String) throws(Failure) {
         if let own = state?.cluster?.name, own != cluster {
             try handleConflict(
-                "this host is in the cluster \(own); run 'electctl leave' first, or add --instance \(cluster) to be in both"
+                "this host is in the cluster \(own); run \(command: "electctl leave") first, or add --instance \(cluster) to be in both"
             )
         }
         if state?.cluster != nil, keys == nil {
             try handleConflict(
                 "this host is in a cluster, but has no key: copy \(configuration.clusterKeyPath) "
-                    + "from a member, or run 'electctl leave' first"
+                    + "from a member, or run \(command: "electctl leave") first"
             )
         }
         let wanted = options.name ?? (mayStartOver ? configuration.nodeName : name)
         if wanted != name {
             try handleConflict(
-                "this host is called \(name); to rename it, run 'electctl leave' first"
+                "this host is called \(name); to rename it, run \(command: "electctl leave") first"
             )
         }
         if state == nil, options.name == nil, !configuration.hasOwnName {
@@ -136,7 +136,7 @@ struct HostSetup: ~Copyable {
             if addresses.allSatisfy({ member.allAddresses.contains("\($0)") }) { return }
             throw Failure(
                 .refused,
-                "\(name) is a member with another address; see 'electctl set --help'"
+                "\(name) is a member with another address; see \(command: "electctl set --help")"
             )
         }
         // `join` plans twice, and warns only the second time.
@@ -159,7 +159,7 @@ struct HostSetup: ~Copyable {
             throw Failure(
                 .refused,
                 "\(name) is a member already; add Label=\(label) to its configuration, and run "
-                    + "'electctl set \(name) label=\(label)'"
+                    + "\(command: "electctl set \(name) label=\(label)")"
             )
         }
         guard let own = configuration.labels.first(where: { $0.key == ForgetAfter.label }) else {
@@ -194,7 +194,7 @@ struct HostSetup: ~Copyable {
         guard files.isOwn(place.file) else {
             throw Failure(.refused, "\(difference); change or remove that first")
         }
-        try handleConflict("\(difference); run 'electctl leave' first")
+        try handleConflict("\(difference); run \(command: "electctl leave") first")
     }
 
     /// The addresses of this host that an option or the configuration names.

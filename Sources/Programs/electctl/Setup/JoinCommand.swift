@@ -42,7 +42,7 @@ struct JoinCommand: ParsableCommand {
         }
         throw Failure(
             .usage,
-            "the token is secret, and other users can read arguments: run 'electctl join' and paste it"
+            "the token is secret, and other users can read arguments: run \(command: "electctl join") and paste it"
         )
     }
 
@@ -128,7 +128,7 @@ struct JoinCommand: ParsableCommand {
         if host.state?.founders != nil {
             throw Failure(
                 .refused,
-                "this host is prepared to create a cluster; to join one instead, run 'electctl leave' first"
+                "this host is prepared to create a cluster; to join one instead, run \(command: "electctl leave") first"
             )
         }
         if let secret = KeyFile.ownCredential, host.lacks(token.keys) {
@@ -142,18 +142,18 @@ struct JoinCommand: ParsableCommand {
         if own != nil, own == wanted, host.lacks(token.keys) {
             try host.handleConflict(
                 "this host has another key than the token of its cluster; if the token is current, "
-                    + "copy the key file of a member, and run 'electctl key rotate'"
+                    + "copy the key file of a member, and run \(command: "electctl key rotate")"
             )
         } else if host.lacks(token.keys) || (own != nil && wanted != nil && own != wanted) {
             try host.handleConflict(
-                "this host has another cluster key or id than the token; run 'electctl leave' here if "
+                "this host has another cluster key or id than the token; run \(command: "electctl leave") here if "
                     + "the token is right, or on its host if that has created a cluster by mistake"
             )
         }
         if let role, let member = host.state?.member, member.asked ?? member.role != role {
             throw Failure(
                 .refused,
-                "\(host.name) is a member already; run 'electctl set \(host.name) role=\(role)'"
+                "\(host.name) is a member already; run \(command: "electctl set \(host.name) role=\(role)")"
             )
         }
     }
@@ -172,14 +172,14 @@ struct JoinCommand: ParsableCommand {
             if let survivor = files.tombstone?.survivor, token.generation <= cluster.generation {
                 throw Failure(
                     .refused,
-                    "the token is from before the recovery: run 'electctl token' on \(survivor) again"
+                    "the token is from before the recovery: run \(command: "electctl token") on \(survivor) again"
                 )
             }
             if token.generation < cluster.generation {
                 token.clusterID = nil
                 standardError(
                     "the token is from before the recovery of this cluster; if that was a mistake, "
-                        + "run 'electctl leave --force' first"
+                        + "run \(command: "electctl leave --force") first"
                 )
             }
         }
@@ -225,7 +225,7 @@ struct JoinCommand: ParsableCommand {
         guard state.isOnlyVoter else { return difference }
         throw Failure(
             .refused,
-            "\(difference); to give up the cluster of this host, run 'electctl leave --force' first"
+            "\(difference); to give up the cluster of this host, run \(command: "electctl leave --force") first"
         )
     }
 
@@ -265,7 +265,7 @@ struct JoinCommand: ParsableCommand {
         }
         throw Failure(
             .refused,
-            "\(fault.rawValue); copy it again from 'electctl token' on a member"
+            "\(fault.rawValue); copy it again from \(command: "electctl token") on a member"
         )
     }
 }

@@ -57,7 +57,7 @@ struct LeaveCommand: ParsableCommand {
         if mayStillBeListed {
             // A clone with the original's machine ID cannot tell that it is one.
             advice =
-                "; if the others still list it, run 'electctl remove \(name)' on a member, unless "
+                "; if the others still list it, run \(command: "electctl remove \(name)") on a member, unless "
                 + "this machine was cloned and the other copy should remain \(name)"
         }
         if isRemoved { try waitForExit(files) }

@@ -86,10 +86,10 @@ struct RecoverCommand: ParsableCommand {
         let others = root.state.members.filter { $0.id != record.node }.map { "\($0.id)" }
         standardOutput(lines: [
             "\(path) now belongs to a new cluster, \(root.cluster), with epoch \(root.epoch)",
-            "run 'systemctl start electd' here"
+            "\(run: "systemctl start electd") here"
                 + (others.isEmpty
                     ? ""
-                    : ", then 'electctl token', and with that token 'electctl join' on "
+                    : ", then \(command: "electctl token"), and with that token \(command: "electctl join") on "
                         + others.joined(separator: ", ")),
             "if this host has missed a change of the settings or of the cluster key, repeat it; see "
                 + "'A majority is lost' in electd-troubleshooting(7)",
@@ -97,7 +97,7 @@ struct RecoverCommand: ParsableCommand {
         if record.decided?.state.member(record.node)?.role == .witness {
             standardOutput(
                 "\(record.node) was a witness, and now leads; once the other hosts vote again, run "
-                    + "'electctl set \(record.node) role=witness'"
+                    + "\(command: "electctl set \(record.node) role=witness")"
             )
         }
         if yes { standardError(record.limitsOfRecovery) }
@@ -123,7 +123,7 @@ struct RecoverCommand: ParsableCommand {
             )
         }
         standardOutput(
-            "the names of the old files in \(path) now end in .\(ending): run 'systemctl start electd', and this host joins as a new one"
+            "the names of the old files in \(path) now end in .\(ending): \(run: "systemctl start electd"), and this host joins as a new one"
         )
     }
 

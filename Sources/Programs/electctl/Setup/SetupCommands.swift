@@ -92,7 +92,7 @@ struct CreateCommand: ParsableCommand {
         let outcome = try host.startAndWait()
         let step =
             isOutputTerminal ? "paste this secret token:" : "give it the secret token"
-        standardError("run 'electctl join' on each other host, and \(step)")
+        standardError("run \(command: "electctl join") on each other host, and \(step)")
         standardOutput(secret: try Token(of: host.configuration).text)
         standardError(outcome)
     }
@@ -104,12 +104,13 @@ struct CreateCommand: ParsableCommand {
         guard host.keys == nil || founders != nil else {
             // `leave` cannot take a mounted secret away.
             let command =
-                KeyFile.ownCredential == nil ? "'electctl leave' first" : "'electctl init'"
+                KeyFile.ownCredential == nil
+                ? "\(command: "electctl leave") first" : "\(command: "electctl init")"
             throw Failure(
                 .refused,
                 """
-                this host has the key of a cluster that may still run: to enter that one, run 'electctl \
-                join'; to create another, run \(command)
+                this host has the key of a cluster that may still run: to enter that one, run \
+                \(command: "electctl join"); to create another, run \(command)
                 """
             )
         }
@@ -148,7 +149,7 @@ struct CreateCommand: ParsableCommand {
             .refused,
             """
             the electd at \(caller) sends to this host, so its cluster still runs: to enter it, run \
-            'electctl token' there and 'electctl join' here; to create a second cluster, use --force
+            \(command: "electctl token") there and \(command: "electctl join") here; to create a second cluster, use --force
             """
         )
     }
@@ -186,7 +187,7 @@ extension Token {
         guard !addresses.isEmpty, let keys = try configuration.clusterKeys() else {
             throw Failure(
                 .refused,
-                "this host is not in this cluster, or lacks its key; run 'electctl token' on a member"
+                "this host is not in this cluster, or lacks its key; run \(command: "electctl token") on a member"
             )
         }
         self.init(

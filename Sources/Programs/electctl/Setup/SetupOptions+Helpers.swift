@@ -38,8 +38,8 @@ extension SetupOptions {
         guard let service = Service(reading: file) else {
             if daemonOnly, file.isDefault, HostProbe.program("systemctl", "--version") != nil {
                 standardError(
-                    "systemd is not running, so the helpers are not masked yet: run 'systemctl mask "
-                        + "electd-switch electd-guard'"
+                    "systemd is not running, so the helpers are not masked yet: run "
+                        + "\(command: "systemctl mask electd-switch electd-guard")"
                 )
             }
             return
