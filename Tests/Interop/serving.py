@@ -40,6 +40,9 @@ def a_replica_is_what_patroni_calls_one():
         for path in ("/replica?tag_zone=a", "/read-only?tag_zone=b&tag_rack=1"):
             assert site.ask(host, path)[0] == 503, path
         assert site.ask(site.leader, "/primary?tag_zone=a")[0] == 200, "a tag counts for the primary"
+        change(host, "label=site=Main Street+1")
+        eventually("a tag from a form", lambda: site.ask(host, "/replica?tag_site=Main+Street%2B1")[0] == 200)
+        assert site.ask(host, "/replica?tag_site=Main%20Street+1")[0] == 503, "a + is not read as a space"
         change(host, "label=noloadbalance=true")
         eventually("noloadbalance", lambda: site.ask(host, "/replica")[0] == 503)
 

@@ -13,10 +13,13 @@ struct Request {
     init(_ head: HTTPRequestHead) {
         self.head = head
         // A proxy may send a whole URL. Without this base, `//replica` would name a host.
-        let url = URLComponents(string: head.uri.hasPrefix("/") ? "http://-\(head.uri)" : head.uri)
+        var url = URLComponents(string: head.uri.hasPrefix("/") ? "http://-\(head.uri)" : head.uri)
         var path = url?.path ?? head.uri
         if path.hasSuffix("/") { path.removeLast() }
         self.path = ["*", ""].contains(path) ? "/" : path
+        // In a query, `+` stands for a space, but URLComponents decodes only the percent signs.
+        let form = url?.percentEncodedQuery?.replacingOccurrences(of: "+", with: "%20")
+        url?.percentEncodedQuery = form
         query = (url?.queryItems ?? []).map { ($0.name, $0.value ?? "") }
     }
 }
