@@ -145,6 +145,15 @@ def advice_can_be_pasted() -> None:
 
 
 @pytest.mark.case
+def a_label_must_be_utf8() -> None:
+    """`set` refuses Latin-1, but a damaged label that is already stored does not prevent other changes"""
+    with alone(election=f"{LONG_LEASE}\n[Node]\nLabel=old=Z\ufffdrich") as host:
+        assert "UTF-8" in does(host, "set", host.name, os.fsdecode(b"label=site=Z\xfcrich"), status=5)
+        does(host, "set", host.name, "label=site=Zürich")
+        assert status(host)["members"][0]["labels"] == {"old": "Z\ufffdrich", "site": "Zürich"}
+
+
+@pytest.mark.case
 def a_far_too_short_heartbeat_is_mentioned() -> None:
     """`set lease=` keeps a short heartbeat, and advises another only if the lease has more than fifty of them"""
     with alone(election="Lease=10s\nHeartbeat=200ms") as host:

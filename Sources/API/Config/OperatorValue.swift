@@ -157,6 +157,18 @@ extension Labels.Pair {
             ? nil
             : "the label '\(key)' is longer than 256 bytes, or contains control characters"
     }
+
+    /// The reason why a command may not set this label. It is stricter than `objection`, which must
+    /// accept every label that an earlier release has stored or has read from electd.conf.
+    package var objectionAsNew: String? {
+        if let objection { return objection }
+        if value.unicodeScalars.contains("\u{FFFD}") {
+            return "the label '\(key)' is not valid UTF-8, or contains the replacement character "
+                + "U+FFFD; convert the text to UTF-8"
+        }
+        let hasControl = value.unicodeScalars.contains { $0.properties.generalCategory == .control }
+        return hasControl ? "the label '\(key)' contains control characters" : nil
+    }
 }
 
 /// Joins words for a message, as in `a, b and c`.

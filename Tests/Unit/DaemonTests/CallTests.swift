@@ -167,6 +167,7 @@ struct ChangeTests {
                 "the label 'a' is longer than 256 bytes, or contains control characters"
             ),
             (set { $0.labels = Labels([.init(key: "a", value: "\n")]) }, "control characters"),
+            (set { $0.labels = Labels([.init(key: "a", value: "\u{9B}")]) }, "control characters"),
             (set { $0.addresses = ["0.0.0.0:7377"] }, "'0.0.0.0:7377' stands for all"),
             (set { $0.addresses = ["[fe80::1%a\nB=c]:7377"] }, "has no valid IPv6 address"),
             (set { $0.addresses = ["db2:x"] }, "'db2:x' has no valid port"),

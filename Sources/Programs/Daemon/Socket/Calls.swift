@@ -188,8 +188,9 @@ extension MemberSettings {
                 }
             }
         }
-        for label in labels?.pairs ?? [] {
-            if let objection = label.objection { return objection }
+        let old: Labels? = members.first { $0.name == name }?.labels
+        for label in labels?.pairs ?? [] where old?[label.key] != label.value {
+            if let objection = label.objectionAsNew { return objection }
         }
         return nil
     }
