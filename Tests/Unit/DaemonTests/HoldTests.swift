@@ -310,6 +310,15 @@ struct HoldTests {
         )
     }
 
+    @Test("a reason is not cut inside a character")
+    func reasonInAnotherScript() throws {
+        let long = String(repeating: "界", count: 100)
+        try server.connect().sendAndGo(
+            SetReady(name: "electd:x", isReady: false, reason: long, milliseconds: 60_000).bytes()
+        )
+        #expect(server.jobControl.readiness.reasons.map(\.text) == [String(long.prefix(66))])
+    }
+
     @Test("a hold needs no permission to change things; a oneway or single-reply call is refused")
     func rights() throws {
         let server = try SocketUnderTest(mayChange: false)

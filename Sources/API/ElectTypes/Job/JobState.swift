@@ -31,7 +31,7 @@ public struct JobState: Hashable, Sendable {
     /// What to do about a container that would escape from its unit.
     package static var containerAdvice: String {
         "start the container with 'podman run --cgroups=split', or run \(command: "electctl run") inside it; "
-        + "see \"A container as the job\" in electd-recipes(7)"
+            + "see \"A container as the job\" in electd-recipes(7)"
     }
 
     public var kind: Kind
@@ -63,7 +63,8 @@ public struct JobState: Hashable, Sendable {
 }
 
 extension String {
-    func shortened(toBytes limit: Int) -> String {
+    /// Cuts the text to a limit in UTF-8, but never inside the bytes of a character.
+    package func shortened(toBytes limit: Int) -> String {
         var text = self
         while text.utf8.count > limit { text.unicodeScalars.removeLast() }
         return text

@@ -78,7 +78,7 @@ struct UnitWait {
     func explainAbort(on host: String, holdLimit: TimeSpan, report: UnitReport) -> String {
         // The text must fit into a network message, even if a damaged file has an endless name.
         let message = reasonForAbort(on: host, holdLimit: holdLimit, report: report)
-        return String(decoding: message.utf8.prefix(2000), as: UTF8.self)
+        return message.shortened(toBytes: 2000)
     }
 
     private func reasonForAbort(on host: String, holdLimit: TimeSpan, report: UnitReport) -> String
