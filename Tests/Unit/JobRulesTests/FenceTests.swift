@@ -56,6 +56,18 @@ struct FenceTests {
         }
     }
 
+    @Test(
+        "only a Restart= that covers SIGKILL makes a service the default fence",
+        arguments: [
+            ("always", true), ("on-failure", true), ("on-abnormal", true), ("on-abort", true),
+            ("on-watchdog", false), ("on-success", false), ("no", false), ("yes", false),
+        ]
+    )
+    func restart(value: String, isFence: Bool) {
+        let set: UnitSet = set(["db.service": Self.service(restart: RestartPolicy(value))])
+        #expect(set.fence.covers(fenced) == isFence)
+    }
+
     @Test("Fence= replaces the default, and counts for every promotion")
     func named() {
         let set: UnitSet = set(["db.service": Self.service()], fence: ["other.service"])

@@ -69,7 +69,7 @@ extension UnitSet {
         let facts: UnitFacts = self[service]
         let isEngine: Bool = (EscapingCommand.engines + ["containerd"]).contains(service.prefix)
         return fault(ofFence: service) == nil && !isVital(service, isChosen: false)
-            && (facts.restart == .always || facts.restartsOnlyAfterFailure)
+            && facts.restartsAfterKill
             && facts.cgroupEscapeCause == nil && !isEngine
     }
 

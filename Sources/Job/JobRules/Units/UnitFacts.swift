@@ -92,7 +92,11 @@ package struct UnitFacts: Equatable {
     package init() {}
 
     /// Whether `Restart=` is `on-failure`, or one of its narrower variants such as `on-abort`.
-    var restartsOnlyAfterFailure: Bool { restart == .onFailure || restart == .other }
+    var restartsOnlyAfterFailure: Bool {
+        [.onFailure, .onAbnormal, .onAbort, .other].contains(restart)
+    }
+    /// Whether systemd starts the service again after SIGKILL; see the table in systemd.service(5).
+    var restartsAfterKill: Bool { [.always, .onFailure, .onAbnormal, .onAbort].contains(restart) }
     var restartsAfterSuccess: Bool { restart == .always || restart == .onSuccess }
 
     /// Whether the unit is a task: a oneshot service that becomes inactive when its work is done.

@@ -148,6 +148,9 @@ package enum RestartPolicy: String, Sendable {
     case always
     case onSuccess = "on-success"
     case onFailure = "on-failure"
+    case onAbnormal = "on-abnormal"
+    case onAbort = "on-abort"
+    /// `on-watchdog`, or a value that systemd ignores.
     case other
 
     package init(_ text: String) { self = Self(rawValue: text) ?? .other }
