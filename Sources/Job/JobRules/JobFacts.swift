@@ -131,18 +131,16 @@ extension JobState {
         let starting = report.first(.starting)
         let isLate = series.map { now - $0.since >= JobTimeout.firstStart } ?? false
 
-        // A refusal comes first, because it makes the units that require the refused one fail.
-        if let line = report.first(.refused) {
-            self.init(.stopped, unit: line.unit.text, cause: .escapingContainer)
-        } else if let failure,
-            !failure.isNotStarted || (isLate && starting == nil && stopped == nil)
-        {
+        // Failures come first, because they can move the job, and the operator needs to see why.
+        if let failure, !failure.isNotStarted || (isLate && starting == nil && stopped == nil) {
             let cause = JobReason.Cause.other(failure.statement.failureText)
             self.init(.failed, unit: failure.unit.text, cause: cause, movesAt: series?.movesAt)
         } else if let blocked = report.unitBlockedByOtherCluster {
             self.init(.failed, unit: blocked.text)
         } else if let socket = report.first(.notListening) {
             self.init(.failed, unit: socket.unit.text, cause: .notListening)
+        } else if let line = report.first(.refused) {
+            self.init(.stopped, unit: line.unit.text, cause: .escapingContainer)
         } else if let line = report.first(.unobserved, .frozen) {
             let cause: JobReason.Cause = line.statement == .frozen ? .frozen : .other("unobserved")
             self.init(.stopped, unit: line.unit.text, cause: cause)

@@ -39,6 +39,17 @@ import Testing
         )
     }
 
+    @Test("a refused container hides no failure of another unit, but outranks a stop")
+    func refusal() {
+        let refused: String = "idle a refused"
+        let failure: JobState = state(open(refused, "missing c restarting signal"))
+        #expect(failure.kind == .failed && failure.unit == "c")
+        #expect(
+            state(open("missing b inactive stopped", "starting c", refused))
+                == JobState(.stopped, unit: "a", cause: .escapingContainer)
+        )
+    }
+
     @Test("a program that is slow to let go is named, and an aborted hand-over stays visible")
     func obstacles() {
         let blocked = state("") {
