@@ -127,10 +127,17 @@ struct UnitSetTests {
             ("podman start app", "podman start"), ("podman healthcheck run app", nil),
             ("sh -c docker pull x && app run", nil),
             ("sh -c docker pull x && docker run x", "docker"),
+            ("sh -c docker pull x; app run", nil),
+            ("sh -c docker exec a b; docker run x", "docker"),
+            ("sh -c echo 'a' && docker run x", "docker"), ("env -i docker run x", "docker"),
+            ("runuser -u app -- podman run app", "podman run without --cgroups=split"),
+            ("sh -c podman run --cgroups='split' app", nil),
         ] as [(String, String?)]
     )
     func escapes(command: String, way: String?) {
-        #expect(EscapingCommand.container(startedBy: [command]) == way)
+        let script = String(command.dropFirst("sh -c ".count))
+        let words: [String] = command.hasPrefix("sh -c ") ? ["sh", "-c", script] : command.words
+        #expect(EscapingCommand.container(startedBy: words) == way)
     }
 
     @Test("names that attach no unit are reported for both targets", arguments: Side.allCases)

@@ -10,6 +10,9 @@ package enum EscapingCommand {
         "docker", "podman", "nerdctl", "docker-compose", "podman-compose",
     ]
 
+    /// In its other modes of control groups, Podman moves the container into a scope of its own.
+    package static let safeModes: [String] = ["split", "disabled"]
+
     package static let advice =
         "change the user with User= or 'runuser -u', use a snap's own service instead of /snap/bin, "
         + "and start a container with "
@@ -24,35 +27,63 @@ package enum EscapingCommand {
         "electd does not start \(unit), because \(JobReason.Cause.escapingContainer.text)"
     }
 
-    private static func isEngine(_ word: String) -> Bool {
-        engines.contains { word == $0 || word.hasSuffix("bin/\($0)") }
+    /// Whether the command calls a subcommand of an engine that starts a container outside the unit.
+    /// A wrong refusal keeps a safe job down, so whatever is not understood is uncertain.
+    ///
+    /// COMPAT(0.9.3): Packaging/check-upgrade.sh has these rules too, and one table tests both.
+    ///
+    /// - Parameter command: The program and its arguments.
+    package static func isCertain(_ command: [String]) -> Bool {
+        // A variable may hold the option that keeps Podman's container in the unit.
+        let modes: [String] = values(of: "--cgroups", in: command)
+        let mayStayInside: Bool =
+            modes.contains(where: safeModes.contains)
+            || (unquotedWords(of: command) + modes).contains { $0.hasPrefix("$") }
+        return EngineCall.all(in: command).filter(\.isCertain).contains { call in
+            switch (call.subcommand.first, call.subcommand.dropFirst().first) {
+            case ("compose", "up"), ("compose", "run"), ("compose", "start"): true
+            case ("kube", "play"), ("play", "kube"): true
+            case ("run", _): call.engine != "podman" || !mayStayInside
+            // Podman's container may have been created with --cgroups=split.
+            case ("start", _): call.engine != "podman"
+            default: false
+            }
+        }
     }
 
     /// Returns how the command probably starts a container outside its unit; nil if nothing
     /// suggests that. This is enough for a warning, whereas a refusal needs `isCertain`.
     package static func container(startedBy command: [String]) -> String? {
-        let words = command.flatMap { $0.split { $0.isWhitespace || $0 == "=" } }.map(String.init)
-        let isWrapped = ["sh", "bash", "env", "runuser"].contains(words.first?.fileName)
-        let calls = words.split(separator: "&&").map { $0.drop { isWrapped && !isEngine($0) } }
-        return calls.compactMap(container(startedByCall:)).first
+        EngineCall.all(in: command).compactMap(container(startedByCall:)).first
     }
 
-    private static func container(startedByCall call: ArraySlice<String>) -> String? {
+    private static func container(startedByCall call: EngineCall) -> String? {
         let harmless: [String] = ["exec", "healthcheck"]
-        guard let engine = call.first?.fileName, engines.contains(engine),
-            let verb = call.first(where: (["run", "start", "up", "kube"] + harmless).contains),
+        guard
+            let verb = call.arguments.first(
+                where: (["run", "start", "up", "kube"] + harmless).contains
+            ),
             !harmless.contains(verb)
         else { return nil }
-        guard engine == "podman" else { return engine }
+        guard call.engine == "podman" else { return call.engine }
         guard verb == "run" else { return "podman \(verb == "up" ? "compose" : verb)" }
-
-        func value(of option: String) -> String? { call.drop { $0 != option }.dropFirst().first }
-        // In its other modes, Podman moves the container into a scope of its own.
-        guard ["split", "disabled"].contains(value(of: "--cgroups")) else {
+        guard values(of: "--cgroups", in: call.arguments).contains(where: safeModes.contains) else {
             return "podman run without --cgroups=split"
         }
         // With these, podman-restart.service starts the container at the next boot.
-        return ["always", "unless-stopped"].contains(value(of: "--restart"))
+        return ["always", "unless-stopped"].contains(
+            values(of: "--restart", in: call.arguments).last
+        )
             ? "a restart policy" : nil
+    }
+
+    /// The values of an option, each of which follows it after `=` or a space.
+    private static func values(of option: String, in arguments: [String]) -> [String] {
+        let words: [Substring] = unquotedWords(of: arguments).flatMap { $0.split(separator: "=") }
+        return zip(words, words.dropFirst()).filter { $0.0 == option }.map { String($0.1) }
+    }
+
+    private static func unquotedWords(of arguments: [String]) -> [String] {
+        arguments.flatMap(\.words).map { $0.filter { !"\"'".contains($0) } }
     }
 }

@@ -254,7 +254,7 @@ struct UnitFiles {
             texts[unit] = UnitText(files: sources + files(of: unit))
             quadlets.insert(unit)
             let mode: String = texts[unit]?["CgroupsMode"] ?? "split"
-            if name.hasSuffix(".kube") || !["split", "disabled"].contains(mode) {
+            if name.hasSuffix(".kube") || !EscapingCommand.safeModes.contains(mode) {
                 escapingQuadlets.insert(unit)
             }
         }
