@@ -118,6 +118,7 @@ def name_lacks_its_suffix():
     heir = transferred(leader)
     app_runs_on(heir)
     eventually("the instance runs", lambda: heir.is_active(f"extra@{heir.name}"))
+    assert heir.show(f"extra@{heir.name}", "Restart") == {"Restart": "always"}
     leader.run("systemctl", "start", f"extra@{leader.name}", check=True)
     assert not leader.is_active(f"extra@{leader.name}"), "the instance has no gate"
     assert not re.search("unit-name-ignored|unit-not-found|unit-link-only", findings(heir)), findings(heir)

@@ -29,8 +29,14 @@ struct UnitFiles {
     /// All paths at which each file or directory name was found, in the order of precedence.
     private var paths: [String: [String]] = [:]
     private var aliases: [UnitName: UnitName] = [:]
+    /// The values of the specifiers that identify this host; see systemd.unit(5).
+    private let specifiers: [String: String]
 
-    init(root: String) {
+    init(root: String, hostName: String = (try? Linux.hostName()) ?? "") {
+        specifiers = [
+            "%H": hostName, "%l": String(hostName.prefix { $0 != "." }),
+            "%m": contents(of: "\(root)/etc/machine-id")?.words.first ?? "",
+        ].filter { !$0.value.isEmpty }
         var seen: Set<String> = []
         for directory in Self.unitDirectories.map({ SymbolicLink.resolve(root + $0) })
         where seen.insert(directory).inserted {
@@ -91,7 +97,15 @@ struct UnitFiles {
     func attachedUnits(in text: UnitText) -> [UnitName] {
         let short: [UnitName] = UnitFacts.starts.flatMap(text.names).filter { $0.kind == nil }
         return UnitFacts.starts.flatMap(text.words).map { UnitName($0) }.filter { $0.kind != nil }
-            + short.map(\.completed).filter { isInstalled($0) || isInstalled($0.template) }
+            + short.map(\.completed).filter {
+                let unit = UnitName(expanded($0.text))
+                return isInstalled(unit) || isInstalled(unit.template)
+            }
+    }
+
+    private func expanded(_ word: String) -> String {
+        guard word.contains("%") else { return word }
+        return specifiers.reduce(word) { $0.replacing($1.key, with: $1.value) }
     }
 
     private func isInstalled(_ unit: UnitName) -> Bool {
@@ -198,13 +212,13 @@ struct UnitFiles {
             return resolved(keys.flatMap(text.words) + linked)
         }
         func resolved(_ words: [String]) -> [UnitName] {
-            words.compactMap { word in
+            words.map(expanded).compactMap { word in
                 let name = UnitName(word)
                 guard word.contains(where: { $0 == "%" || $0 == "/" }) else {
                     return aliases[name] ?? name
                 }
-                // Expand only %i. electd-switch handles names with other specifiers later, once
-                // systemd has expanded them.
+                // electd-switch handles the names with other specifiers later, once systemd has
+                // expanded them.
                 return name.argument == "%i" ? unit.argument.map(name.with) : nil
             }
         }
