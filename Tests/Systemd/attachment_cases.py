@@ -12,6 +12,7 @@ from harness.systemd.fleet import everywhere, fleet, page
 from harness.systemd.jobs import runs_on
 from harness.systemd.lab import Machine
 from harness.systemd.units import UNITS, doctor_findings, edit, prints, write
+from harness.waiting import eventually
 
 TARGET = "electd-leader.target"
 PACKAGED = "[Service]\nExecStart=sleep infinity\n[Install]\nWantedBy=multi-user.target\n"
@@ -53,6 +54,25 @@ def container_is_refused() -> None:
     edit(leader, "app.service", "[Service]\nExecStart=\nExecStart=sleep infinity\n")
     runs_on(leader, "app.service")
     runs_on(leader, "web.service")
+
+
+@pytest.mark.case
+def container_behind_a_specifier_is_refused() -> None:
+    """`docker run` does not start if a specifier hides its unit or its command, and the corrected units start"""
+    for machine in fleet.machines:
+        machine.write("/usr/bin/docker", DOCKER, mode=0o755)
+    service = "[Service]\nExecStart=docker run --rm app\n"
+    files = {"host@.service": service, "system@.service": service, "verb@.service": service.replace("run", "%i")}
+    leader = attach(files, "[Unit]\nWants=host@%H system@%o verb@run\n")
+    units = [f"host@{leader.name}.service", "system@debian.service", "verb@run.service"]
+    for unit in units:
+        prints(leader, "electctl doctor", f"electd does not start {unit}")
+        assert leader.run("systemctl", "start", unit).returncode != 0
+    assert not any(machine.is_active("container") for machine in fleet.machines)
+    for template in files:
+        edit(leader, template, "[Service]\nExecStart=\nExecStart=sleep infinity\n")
+    for unit in units:
+        eventually(f"{unit} starts", lambda unit=unit: leader.is_active(unit))
 
 
 @pytest.mark.case

@@ -64,7 +64,9 @@ package struct UnitFacts: Equatable {
     package var isPlaceholder = false
     /// The setting or command that moves processes out of the unit's control group, if any.
     package var cgroupEscapeCause: String?
-    /// Whether electd's generator has blocked the unit, because its container is certain to escape.
+    /// Whether a command of the unit is certain to start a container outside it.
+    package var isCertainToEscape = false
+    /// Whether a drop-in of electd blocks the unit for that reason.
     package var isRefused = false
     /// The setting, such as `OnBootSec=`, that makes a timer fire again on each new leader, if any.
     package var refiringTimerSetting: String?

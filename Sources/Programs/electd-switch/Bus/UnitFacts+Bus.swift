@@ -88,6 +88,7 @@ extension UnitFacts {
         if !isPromotion { cgroupEscapeCause = programs.first(where: ["su", "docker"].contains) }
         cgroupEscapeCause =
             commands("ExecStart").compactMap(EscapingCommand.container).first ?? cgroupEscapeCause
+        isCertainToEscape = commands("ExecStart").contains(where: EscapingCommand.isCertain)
         if value("PAMName").text != "" { cgroupEscapeCause = "PAMName=" }
         if value("SourcePath").text.hasSuffix(".kube") { cgroupEscapeCause = "podman kube" }
 
