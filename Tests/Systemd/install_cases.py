@@ -329,7 +329,7 @@ def presets_disable_no_member():
 @pytest.mark.ci
 @pytest.mark.machines("bare")
 def harmful_upgrade_is_refused():
-    """each installer refuses beside a running daemon that is too old or the option --target, and else goes on"""
+    """each installer refuses beside a running daemon that is too old, --target or a container, and else goes on"""
     drop_in = "/etc/systemd/system/electd-switch.service.d/own.conf"
     for machine, kind in zip(fleet.machines, KINDS, strict=True):
         copy_files(machine, kind)
@@ -346,9 +346,20 @@ def harmful_upgrade_is_refused():
         machine.write(drop_in, "[Service]\nEnvironment=OPTIONS=--target=a.target\n")
         refuses(machine, upgrade, f"that option is used in {drop_in}")
         machine.write(drop_in, "[Service]\nExecStart=\nExecStart=electd-switch \\\n# --target a.target\n\n")
+        refuses_containers(machine, upgrade)
         machine.write("/etc/systemd/system/ship.service", "[Service]\nExecStart=ship electd-switch --target logs\n")
         does(machine, upgrade)
         assert does(machine, "electd --version").stdout == does(machine, "electctl --version").stdout
+
+
+def refuses_containers(machine, upgrade):
+    """The previous release has given these units no gate, so the installer must find them by their names."""
+    names = "/etc/systemd/system/electd-leader.target.d/names.conf"
+    for unit in ("app", "host@", "other"):
+        machine.write(f"/etc/systemd/system/{unit}.service", "[Service]\nExecStart=/usr/bin/docker run app\n")
+    machine.write(names, "[Unit]\r\nWants=app \\ \r\n host@%H # not other\r\n")
+    refuses(machine, upgrade, f"would not start these leader units: app.service host@{machine.name}.service.")
+    machine.file(names).unlink()
 
 
 def refuses(machine, upgrade, reason):
