@@ -140,6 +140,17 @@ struct UnitSetTests {
         #expect(EscapingCommand.container(startedBy: words) == way)
     }
 
+    @Test("a name is valid if systemd accepts it")
+    func validNames() {
+        let valid: String = #"a.service -.mount a@.service a@b@c:1.timer srv-my\x2ddata.mount"#
+        let invalid: String =
+            "a a.servcie .service @a.service a*.service a@%i.service ä.service a/b.service"
+        #expect([UnitName](text: valid).filter { !$0.isValid }.isEmpty)
+        #expect([UnitName](text: invalid).filter { $0.isValid }.isEmpty)
+        let longest: String = String(repeating: "a", count: 247) + ".service"
+        #expect(UnitName(longest).isValid && !UnitName("a" + longest).isValid)
+    }
+
     @Test("names that attach no unit are reported for both targets", arguments: Side.allCases)
     func names(side: Side) {
         let needs: [UnitName] = ["a.service", "jbo.service", "x@h1.service"]

@@ -31,6 +31,17 @@ package struct UnitName: Hashable, Sendable {
     /// The name as systemctl(1) understands it, which adds `.service` if there is no known suffix.
     package var completed: UnitName { kind == nil ? "\(text).service" : self }
 
+    /// Whether systemd accepts this as the name of a unit or of a template.
+    package var isValid: Bool {
+        kind != nil && !prefix.isEmpty && text.utf8.count < 256 && text.allSatisfy(Self.allows)
+    }
+
+    /// Whether a valid name can have this character.
+    package static func allows(_ character: Character) -> Bool {
+        character.isASCII
+            && (character.isLetter || character.isNumber || ":-_.\\@".contains(character))
+    }
+
     /// Whether the name has a specifier such as `%H`, which only systemd can expand.
     package var hasSpecifier: Bool { text.contains("%") }
 
