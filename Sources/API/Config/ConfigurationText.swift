@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The text format of systemd.syntax(7), without the meaning of the keys.
-//
-// Comment lines inside a continued line are skipped, so each item of a long list can have a
-// comment.
+// The assignments of electd.conf, without the meaning of their keys.
+
+import ElectTypes
 
 /// A line `Key=value`. The lines of a continued value are joined by one space.
 struct Assignment: Equatable {
@@ -27,30 +26,25 @@ struct ConfigurationText {
     private(set) var problems: [ConfigurationProblem] = []
 
     init(_ bytes: [UInt8], file: String) {
-        var unfinished: (text: String, place: ConfigurationLocation)?
-        for (index, bytes) in lines(utf8(bytes) ?? bytes).enumerated() {
-            let place = ConfigurationLocation(file: file, line: index + 1)
-            guard let line = String(validating: bytes, as: UTF8.self), !bytes.contains(0) else {
+        let bytes: [UInt8] = utf8(bytes) ?? bytes
+        let isValid: Bool = String(validating: bytes, as: UTF8.self) != nil
+        self.init(String(decoding: bytes, as: UTF8.self), file: file, isValid: isValid)
+    }
+
+    /// - Parameter isValid: false if each U+FFFD stands for bytes that are not text.
+    init(_ text: String, file: String, isValid: Bool = true) {
+        // Replace no-break spaces, which often come with text that was copied from a web page.
+        let plain = String(text.map { $0 == "\u{A0}" || $0 == "\u{202F}" ? " " : $0 })
+        for line in LogicalLine.all(in: plain) {
+            let place = ConfigurationLocation(file: file, line: line.numbers.lowerBound)
+            if line.text.unicodeScalars.contains(where: {
+                $0 == "\0" || ($0 == "\u{FFFD}" && !isValid)
+            }) {
                 report(place, "this line is not UTF-8 text: save the file as UTF-8")
-                continue
-            }
-            // Replace no-break spaces, which often come with text that was copied from a web page.
-            let text = trimmed(
-                String(line.map { $0 == "\u{A0}" || $0 == "\u{202F}" ? " " : $0 })[...]
-            )
-            if text.hasPrefix("#") || text.hasPrefix(";") { continue }
-            var joined = unfinished ?? (text: "", place: place)
-            let separator = joined.text.isEmpty ? "" : " "
-            if text.hasSuffix("\\") {
-                joined.text += separator + trimmed(text.dropLast())
-                unfinished = joined
             } else {
-                joined.text += separator + text
-                unfinished = nil
-                parseLine(joined.text, joined.place)
+                add(line, at: place)
             }
         }
-        if let unfinished { parseLine(unfinished.text, unfinished.place) }
     }
 
     /// Reads `ELECTD_CONF_SECTION_KEY=value`. Each line of the value is one assignment.
@@ -75,47 +69,26 @@ struct ConfigurationText {
         }
     }
 
-    private mutating func parseLine(_ joined: String, _ place: ConfigurationLocation) {
-        let text = trimmed(joined[...])
-        if text.isEmpty { return }
-        if text.hasPrefix("[") {
-            guard text.hasSuffix("]"), text.utf8.count > 2 else {
-                report(
-                    place,
-                    "'\(text)' is not a section: write only its name in brackets, as in [Node]"
-                )
-                return
-            }
-            sections.append(SectionHeader(name: String(text.dropFirst().dropLast()), place: place))
-            return
+    private mutating func add(_ line: LogicalLine, at place: ConfigurationLocation) {
+        switch (line.content, line.section) {
+        case (.header(let name), _): sections.append(SectionHeader(name: name, place: place))
+        case (.assignment(let key, let value), let section?):
+            assignments.append(Assignment(section: section, key: key, value: value, place: place))
+        case (.assignment(let key, _), nil):
+            report(place, "\(key.visible)= is not in a section: write [Section] above it")
+        case (.invalid, _) where line.text.hasPrefix("["):
+            report(
+                place,
+                "\(line.text.quoted) is not a section: write only its name in brackets, as in [Node]"
+            )
+        case (.invalid, _):
+            report(place, "\(line.text.quoted) is neither a [Section] nor a Key=value")
         }
-        guard let equals = text.firstIndex(of: "="), equals != text.startIndex else {
-            report(place, "'\(text)' is neither a [Section] nor a Key=value")
-            return
-        }
-        let key = String(trimmed(text[..<equals]))
-        guard let section = sections.last else {
-            report(place, "\(key)= is not in a section: write [Section] above it")
-            return
-        }
-        let value = String(trimmed(text[text.index(after: equals)...]))
-        assignments.append(Assignment(section: section.name, key: key, value: value, place: place))
     }
 
     private mutating func report(_ place: ConfigurationLocation, _ message: String) {
         problems.append(ConfigurationProblem(place: place, message: message))
     }
-}
-
-private func lines(_ text: [UInt8]) -> [ArraySlice<UInt8>] {
-    let feed = UInt8(ascii: "\n")
-    let carriageReturn = UInt8(ascii: "\r")
-    var lines: [ArraySlice<UInt8>] = []
-    for line in text.split(separator: feed, omittingEmptySubsequences: false) {
-        let line = line.last == carriageReturn ? line.dropLast() : line
-        lines += line.split(separator: carriageReturn, omittingEmptySubsequences: false)
-    }
-    return lines
 }
 
 /// Removes the quotes around the whole text. Throws if a comment follows the value.

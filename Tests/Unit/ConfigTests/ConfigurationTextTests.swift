@@ -51,6 +51,23 @@ struct ConfigurationTextTests {
         #expect(values("\u{FEFF}[S]\r\nA=1\r\nB=2 \\\r\n3\r\n") == ["2 S.A=1", "3 S.B=2 3"])
     }
 
+    @Test("files with a byte order mark can be joined")
+    func joinedFiles() {
+        #expect(
+            values("\u{FEFF}[S]\nA=1\n\u{FEFF}[T]\nB=2\n\u{FEFF}# end") == ["2 S.A=1", "4 T.B=2"]
+        )
+    }
+
+    @Test("a comment can have any bytes, and a value any character")
+    func anyText() {
+        let latin = ConfigurationText(
+            Array("[S]\n# Z".utf8) + [0xFC] + "rich\nA=1".utf8,
+            file: "a.conf"
+        )
+        #expect(latin.problems.isEmpty && latin.assignments.map(\.key) == ["A"])
+        #expect(values("[S]\n# a\u{2028}b\u{C}c\nA=\u{FFFD}") == ["3 S.A=\u{FFFD}"])
+    }
+
     @Test(
         "an invalid line is reported, and the next one is read",
         arguments: [
@@ -63,6 +80,14 @@ struct ConfigurationTextTests {
             (
                 "[T\n[S]\nA=1",
                 "a.conf:1: '[T' is not a section: write only its name in brackets, as in [Node]"
+            ),
+            (
+                "[S]\n\u{200B}[T]\nA=1",
+                "a.conf:2: '<U+200B>[T]' is neither a [Section] nor a Key=value"
+            ),
+            (
+                "[S]\n[T]\u{200B}\nA=1",
+                "a.conf:2: '[T]<U+200B>' is not a section: write only its name in brackets, as in [Node]"
             ),
             ("B=2\n[S]\nA=1", "a.conf:1: B= is not in a section: write [Section] above it"),
             ("[S]\nB=\0\nA=1", "a.conf:2: this line is not UTF-8 text: save the file as UTF-8"),

@@ -11,6 +11,8 @@ import Testing
             ("", "/etc/a.key"), ("LoadCredential=other:/b", "/etc/a.key"),
             ("#LoadCredential=cluster.key:/b", "/etc/a.key"),
             (" LoadCredential = cluster.key:/srv/b c.key ", "/srv/b c.key"),
+            ("Type=notify\r\nLoadCredential=\\\r\n cluster.key:/b\r", "/b"),
+            ("[X-Notes]\nLoadCredential=cluster.key:/b", "/etc/a.key"),
             ("LoadCredential=", nil), ("LoadCredential=cluster.key:/etc/%i.key", nil),
         ] as [(String, String?)]
     )

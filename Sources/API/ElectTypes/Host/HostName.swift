@@ -38,13 +38,16 @@ public enum HostName {
 extension String {
     /// The text in quotes for a message: at most 80 characters, with a code such as `<U+200B>` for
     /// each invisible one.
-    public var quoted: String {
+    public var quoted: String { "'\(visible)'" }
+
+    /// The same as `quoted`, for a message that has other marks around the text.
+    package var visible: String {
         let scalars = prefix(80).unicodeScalars.map { scalar in
             guard scalar.isInvisible else { return String(scalar) }
             let code = String(scalar.value, radix: 16, uppercase: true)
             return "<U+\(String(repeating: "0", count: max(0, 4 - code.count)))\(code)>"
         }
-        return "'\(scalars.joined())'"
+        return scalars.joined()
     }
 }
 

@@ -57,17 +57,11 @@ struct KeyFile {
     /// if only systemd can resolve it because it is relative or has a specifier.
     static func credentialSource(inUnitText text: String) -> String? {
         var source: Substring?
-        for line in text.split(separator: "\n") {
-            let parts = line.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-                .map { $0.drop(while: \.isWhitespace) }
-            guard parts.count == 2, parts[0].prefix(while: { !$0.isWhitespace }) == "LoadCredential"
-            else { continue }
-            if parts[1].isEmpty { source = nil }
-            if parts[1].hasPrefix("cluster.key:") {
-                source = parts[1].drop { $0 != ":" }.dropFirst()
-            }
+        for line in LogicalLine.all(in: text) where line.section == "Service" {
+            guard case .assignment("LoadCredential", let value) = line.content else { continue }
+            if value.isEmpty { source = nil }
+            if value.hasPrefix("cluster.key:") { source = value.drop { $0 != ":" }.dropFirst() }
         }
-        while source?.last?.isWhitespace == true { source?.removeLast() }
         return source.flatMap { $0.hasPrefix("/") && !$0.contains("%") ? String($0) : nil }
     }
 

@@ -61,7 +61,10 @@ extension UnitFacts {
         // where a value comes from. Skip the generated file of an init script, whose Restart=no is
         // not the administrator's choice.
         let files = (isScript ? [] : [value("FragmentPath").text]) + value("DropInPaths").texts
-        let own = UnitText(files: files.filter { !DropIn.isGenerated($0.fileName) })
+        let own = UnitText(
+            files: files.filter { !DropIn.isGenerated($0.fileName) },
+            isElectdTarget: Instance(target: unit) != nil
+        )
         restart = values["Restart"].map { RestartPolicy($0.text) }
         if restart == .no { restart = own["Restart"].map { RestartPolicy($0) } }
         hasOwnRestart = own["Restart"] != nil
@@ -72,7 +75,10 @@ extension UnitFacts {
             // The packaged file attaches nothing, and each word costs a call to systemd.
             let edited: [String] = files.filter { $0.hasPrefix("/etc/") || $0.hasSuffix(".conf") }
             named =
-                UnitText(files: edited.filter { !DropIn.isGenerated($0.fileName) }).possibleNames
+                UnitText(
+                    files: edited.filter { !DropIn.isGenerated($0.fileName) },
+                    isElectdTarget: true
+                ).possibleNames
         }
         restartDelay = .microseconds(value("RestartUSec").number)
         remainsAfterExit = value("RemainAfterExit").number == 1

@@ -65,7 +65,9 @@ struct UnitFiles {
             paths.keys.map { UnitName(Self.isUnit(UnitName($0)) ? $0 : $0.stem) } + texts.keys
         while let unit = queue.popLast() {
             guard facts[unit] == nil, aliases[unit] == nil, Self.isUnit(unit) else { continue }
-            let text = texts[unit] ?? UnitText(files: files(of: unit))
+            let text =
+                texts[unit]
+                ?? UnitText(files: files(of: unit), isElectdTarget: Instance(target: unit) != nil)
             let read = facts(of: unit, text)
             texts[unit] = text
             facts[unit] = read
@@ -177,7 +179,7 @@ struct UnitFiles {
     }
 
     private static func isUnit(_ name: UnitName) -> Bool {
-        name.text.utf8.count < 256 && kinds.contains(name.kind)
+        name.isValid && kinds.contains(name.kind)
     }
 
     /// The names whose drop-ins apply to a unit, the most specific first; see systemd.unit(5).

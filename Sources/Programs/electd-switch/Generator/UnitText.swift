@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Config
 import ElectTypes
 import JobRules
 import Linux
+import SystemPackage
 
 /// The assignments in a unit file and its drop-ins (systemd.syntax(7)). The keys that electd
 /// reads are unique, so their sections do not matter.
@@ -11,6 +13,8 @@ struct UnitText {
     /// All lines except comments and headers, including those that are no assignment.
     private var lines: [String] = []
 
+    /// Far more than any real file has, because a unit whose file is skipped would get no gate.
+    private static let limit: Int = 1 << 28
     /// The beginnings of the settings that may name a unit without meaning to start it.
     private static let otherSettings: [String] = [
         "Description", "Documentation", "After", "Before", "Conflicts", "On", "Condition", "Assert",
@@ -19,8 +23,17 @@ struct UnitText {
         "ReloadPropagatedFrom", "WantedBy", "RequiredBy", "Also", "X-",
     ]
 
-    init(files: [String]) {
-        for path in files { read(path) }
+    /// - Parameter isElectdTarget: Whether to accept UTF-16, which systemd cannot read. The generator
+    ///   repeats the names in those files for systemd, so they take effect all the same.
+    init(files: [String], isElectdTarget: Bool = false) {
+        // A pipe or a device in a unit directory must not block the boot.
+        for path in files where (try? FileSystem.status(of: path))?.type == .regular {
+            if isElectdTarget {
+                read((try? TextFile(path: path, limit: Self.limit))?.text ?? "")
+            } else {
+                read(contents(of: path, limit: Self.limit) ?? "")
+            }
+        }
     }
 
     /// The last value; nil if there is none, or if an empty assignment has reset it.
@@ -47,11 +60,7 @@ struct UnitText {
     var possibleNames: [UnitName] {
         lines.filter { line in !Self.otherSettings.contains(where: line.hasPrefix) }
             .flatMap { Self.wordsBeforeComment(in: $0.replacing("=", with: " ")) }
-            .flatMap {
-                $0.split {
-                    !($0.isASCII && ($0.isLetter || $0.isNumber || ":-_.\\@%".contains($0)))
-                }
-            }
+            .flatMap { $0.split { !UnitName.allows($0) && $0 != "%" } }
             .map { UnitName(String($0)) }
     }
 
@@ -66,63 +75,20 @@ struct UnitText {
         let all: [String] = values[key] ?? []
         return all[(all.lastIndex(of: "") ?? 0)...].flatMap { line in
             // Prefixes such as `-` only change how systemd runs the program.
-            Self.arguments(in: line.drop(while: "-:+!".contains)).split(separator: ";").map(
+            unquotedWords(in: line.drop(while: "-:+!".contains)).split(separator: ";").map(
                 Array.init
             )
         }
     }
 
-    /// Splits a command line at the spaces that are neither quoted nor escaped.
-    private static func arguments(in line: Substring) -> [String] {
-        var words: [String] = [""]
-        var quote: Character?
-        var rest: Substring = line
-        while let character = rest.popFirst() {
-            if character == "\\" {
-                words[words.count - 1] += rest.popFirst().map(String.init) ?? ""
-            } else if character == quote || (quote == nil && "\"'".contains(character)) {
-                quote = quote == nil ? character : nil
-            } else if quote == nil, character.isWhitespace {
-                words.append("")
-            } else {
-                words[words.count - 1].append(character)
-            }
-        }
-        return words.filter { !$0.isEmpty }
-    }
-
-    private mutating func read(_ path: String) {
-        var line = ""
-        var header: Substring = ""
-        // A pipe or a device in a unit directory must not block the boot. The added empty line
-        // completes an assignment whose last line ends in a backslash.
-        for text in FileSystem.lines(ofRegularFile: path) + [""] {
-            let part = text.drop { $0 == " " || $0 == "\t" }
-            if part.hasPrefix("#") || part.hasPrefix(";") { continue }
-            line += trimmed(part)
-            if line.hasSuffix("\\") {
-                line = "\(line.dropLast()) "
-                continue
-            }
-            // systemd leaves sections such as [X-Notes] to other programs.
-            if let sign = line.firstIndex(of: "="), !header.hasPrefix("[X-") {
-                let key: String = trimmed(line[..<sign])
-                let value: String = trimmed(line[sign...].dropFirst())
+    private mutating func read(_ text: String) {
+        // systemd leaves sections such as [X-Notes] to other programs.
+        for line in LogicalLine.all(in: text) where line.section?.hasPrefix("X-") != true {
+            if case .header = line.content { continue }
+            lines.append(line.text)
+            if case .assignment(let key, let value) = line.content {
                 values[key, default: []].append(value)
-                lines.append(line)
-            } else if line.hasSuffix("]"), !line.contains("=") {
-                // A byte order mark may precede the first header.
-                header = line.drop { $0 != "[" }
-            } else if !header.hasPrefix("[X-") {
-                lines.append(line)
             }
-            line = ""
         }
-    }
-
-    private func trimmed(_ text: Substring) -> String {
-        var text = text.drop(while: \.isWhitespace)
-        while text.last?.isWhitespace == true { text.removeLast() }
-        return String(text)
     }
 }

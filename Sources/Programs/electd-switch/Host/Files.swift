@@ -4,8 +4,8 @@ import JobRules
 import Linux
 
 /// The text of a file, or nil if it cannot be read.
-func contents(of path: String) -> String? {
-    (try? File.contents(path, limit: 1 << 20)).map { String(decoding: $0, as: UTF8.self) }
+func contents(of path: String, limit: Int = 1 << 20) -> String? {
+    (try? File.contents(path, limit: limit)).map { String(decoding: $0, as: UTF8.self) }
 }
 
 /// The beginning of a file that another user may have replaced with a pipe or a link.
