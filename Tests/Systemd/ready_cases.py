@@ -66,7 +66,7 @@ def once_runs_as_the_service():
         assert output(file) == ["electd-check"], "the terminal has added a variable"
     extra = "/etc/systemd/system/electd-check.service.d/extra.conf"
     lines = 'Environment = "EXTRA=of the" \\\n  MORE=service\n# Environment=EXTRA=\nWatchdogSec=9\nUMask=0027\n'
-    leader.write(extra, f"[Unit]\nAfter=network.target\n[Service]\n{lines}")
+    leader.write(extra, f"[Unit]\nAfter=network.target\n[Service]\n{lines}".replace("\n", "\r\n"))
     everywhere("systemctl daemon-reload; systemctl restart electd-check", [leader])
     for file in ("/etc/electd/electd.conf", "electd/electd.conf"):
         assert output(file) == ["electd-check", "of", "the", "service"], output(file)

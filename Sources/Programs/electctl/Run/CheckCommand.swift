@@ -75,19 +75,15 @@ struct CheckCommand: ParsableCommand {
 
     /// The `[Service]` settings of a drop-in that affect the environment of its processes, without
     /// those that control how the service starts and stops.
-    private static func settings(in dropIn: String) -> [String] {
+    static func settings(in dropIn: String) -> [String] {
         let lifeCycle = [
-            "Exec", "Type", "Notify", "Restart", "Remain", "Watchdog", "Timeout", "Standard",
+            "Exec", "Type", "Notify", "Restart", "Remain", "Watchdog", "Timeout", "Standard", "X-",
         ]
-        var section = ""
-        return dropIn.replacing("\\\n", with: " ").split(separator: "\n").compactMap { line in
-            let line = String(line.drop(while: \.isWhitespace))
-            if line.first == "[" { section = line }
-            guard section.hasPrefix("[Service]"), line.first?.isLetter == true,
-                !lifeCycle.contains(where: line.hasPrefix), let equals = line.firstIndex(of: "=")
+        return LogicalLine.all(in: dropIn).compactMap { line in
+            guard line.section == "Service", case .assignment(let key, let value) = line.content,
+                !lifeCycle.contains(where: key.hasPrefix)
             else { return nil }
-            return line[...equals].filter { !$0.isWhitespace }
-                + line[equals...].dropFirst().drop(while: \.isWhitespace)
+            return "\(key)=\(value)"
         }
     }
 
