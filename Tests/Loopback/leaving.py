@@ -53,6 +53,23 @@ def leave_undoes_create():
 
 
 @pytest.mark.case
+@pytest.mark.parametrize(("encoding", "newline"), [("utf-8", "\r\n"), ("utf-8-sig", "\n"), ("utf-16", "\r\n")])
+def leave_reads_a_file_from_windows(encoding: str, newline: str) -> None:
+    """however the generated file was saved, leave removes its own lines, and keeps the operator's and the old file"""
+    with new_hosts() as (host, _, _):
+        set_up(host, "create prdo")
+        host.kill()
+        text = host.configuration.read_text().replace("Name=", "Name = \\\n  ") + "[Switch]\nFence=db.service\n"
+        saved = text.replace("\n", newline).encode(encoding)
+        host.configuration.write_bytes(saved)
+        run(host, "leave --force --yes")
+        assert host.configuration.with_name(f"{host.configuration.name}.left.1").read_bytes() == saved
+        kept = [line for line in host.configuration.read_text().splitlines() if line and line[0] not in "#["]
+        assert kept == ["Fence=db.service"]
+        assert "is a voter of prod" in set_up(host, "create prod").stderr
+
+
+@pytest.mark.case
 @pytest.mark.slow
 def a_failed_join_blocks_nothing():
     """a host that never was a member takes the token after a rotation, another name, and another role"""

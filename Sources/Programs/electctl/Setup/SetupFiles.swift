@@ -44,7 +44,12 @@ struct SetupFiles {
 
     /// Whether `create` or `join` has written this configuration file.
     func isOwn(_ path: String) -> Bool {
-        [mainFile, dropIn].contains(path) && HostProbe.file(path)?.hasPrefix(Self.header) ?? false
+        // Reading a pipe for a second time could block.
+        guard [mainFile, dropIn].contains(path),
+            (try? FileSystem.status(of: path))?.type == .regular,
+            let file = try? TextFile(path: path)
+        else { return false }
+        return file.text.drop(while: \.isWhitespace).hasPrefix(Self.header)
     }
 
     var tombstone: Tombstone? {
@@ -131,20 +136,26 @@ struct SetupFiles {
     /// changed. The operator's lines are kept, because losing a `Fence=`, for example, would be
     /// unsafe.
     private func removeOwnLines(from path: String, _ ending: String) throws(SystemError) -> Bool {
-        let lines = (HostProbe.file(path) ?? "").split(
-            separator: "\n",
-            omittingEmptySubsequences: false
-        )
-        .map(String.init)
-        let rest = lines.filter { line in !Self.ownLines.contains { line.hasPrefix($0) } }
-        guard rest.dropFirst().contains(where: { !$0.isEmpty && !$0.hasPrefix("[") }) else {
+        let file = try TextFile(path: path)
+        let all: [LogicalLine] = LogicalLine.all(in: file.text)
+        let own: [LogicalLine] = all.filter { line in
+            guard case .assignment(let key, let value) = line.content else { return false }
+            return Self.ownLines.contains(where: "\(key)=\(value)".hasPrefix)
+        }
+        var rest: [String] = zip(1..., LogicalLine.physicalLines(of: file.text))
+            .filter { number, _ in !own.contains { $0.numbers.contains(number) } }
+            .map { String($1) }
+        while rest.last == "" { rest.removeLast() }
+        // Comments are the operator's too, apart from the header.
+        let starts: [Character] = rest.compactMap { $0.first { !$0.isWhitespace } }
+        guard starts.dropFirst().contains(where: { $0 != "[" }) else {
             try rename(path, ending)
             return true
         }
-        if rest == lines { return false }
-        try Self.write(lines, to: "\(path).\(ending)", mode: 0o644)
+        if own.isEmpty { return false }
+        try Self.write(bytes: file.bytes, to: "\(path).\(ending)", mode: 0o644)
         try Self.write(rest, to: path, mode: 0o644)
-        standardError("took out: " + lines.filter { !rest.contains($0) }.joined(separator: ", "))
+        standardError("took out: " + own.map(\.text).joined(separator: ", "))
         return true
     }
 
@@ -156,7 +167,10 @@ struct SetupFiles {
     }
 
     static func write(_ lines: [String], to path: String, mode: UInt32) throws(SystemError) {
-        let bytes = lines.flatMap { Array("\($0)\n".utf8) }
+        try write(bytes: lines.flatMap { Array("\($0)\n".utf8) }, to: path, mode: mode)
+    }
+
+    private static func write(bytes: [UInt8], to path: String, mode: UInt32) throws(SystemError) {
         let directory = try directory(of: path)
         try directory.replace(name(of: path), with: bytes, mode: mode, durable: true)
         standardError("wrote \(path)")
