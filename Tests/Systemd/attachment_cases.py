@@ -97,6 +97,16 @@ def installers_refuse_the_same_units() -> None:
 
 
 @pytest.mark.case
+def unit_with_a_backslash_is_listed_once() -> None:
+    """the doctor lists a unit under its own name, although `systemctl show` quotes that name"""
+    unit = r"backup@srv-my\x2ddata.service"
+    leader = attach({"backup@.service": "[Service]\nExecStart=sleep infinity\n"}, f"[Unit]\nWants={unit}\n")
+    eventually("the unit runs", lambda: leader.is_active(unit))
+    listed = re.findall(r"(?m)^units +(.*)", electctl(leader, "doctor"))
+    assert listed == [f"{unit} job.service"], listed
+
+
+@pytest.mark.case
 def job_on_a_new_observer() -> None:
     """an observer reports a copy of the leader's service; one that is attached before its installation never starts"""
     leader = fleet.ready()

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Config
 import Linux
 
 /// Finds out facts about this host from its files and from programs such as systemctl(1).
@@ -26,8 +27,7 @@ enum HostProbe {
 
     /// The words of a unit's property; nil if systemctl(1) fails.
     static func property(_ name: String, of unit: String) -> [String]? {
-        program("systemctl", "show", "-P", name, "--", unit)?
-            .split(whereSeparator: \.isWhitespace).map(String.init)
+        program("systemctl", "show", "-P", name, "--", unit).map { unquotedWords(in: $0[...]) }
     }
 
     static func mainProcess(of unit: String) -> Int32? {
