@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 import SystemPackage
 
 /// File systems that systemd knows and has not mounted yet.
@@ -64,7 +65,7 @@ public enum MountPoint {
                 name.unicodeScalars.append(Unicode.Scalar(byte))
             case UInt8(ascii: ".") where index > 0: name += "."
             default:
-                name += "\\x" + (byte < 16 ? "0" : "") + String(byte, radix: 16)
+                name += "\\x" + byte.hex
             }
         }
         return name.isEmpty ? "-" : name

@@ -142,9 +142,7 @@ public struct JSONWriter {
                 bytes.append(UInt8(ascii: "\\"))
                 bytes.append(byte)
             case 0..<0x20:
-                bytes.append(contentsOf: "\\u00".utf8)
-                bytes.append(hexadecimal(byte >> 4))
-                bytes.append(hexadecimal(byte & 15))
+                bytes.append(contentsOf: "\\u00\(byte.hex)".utf8)
             default:
                 bytes.append(byte)
             }
@@ -183,10 +181,6 @@ private func isPlain(_ text: Span<UInt8>) -> Bool {
         if byte < 0x20 || byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "\\") { return false }
     }
     return true
-}
-
-private func hexadecimal(_ value: UInt8) -> UInt8 {
-    value < 10 ? UInt8(ascii: "0") + value : UInt8(ascii: "a") + value - 10
 }
 
 extension StringProtocol {

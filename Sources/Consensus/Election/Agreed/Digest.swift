@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 import Paxos
 
 /// The first 16 bytes of a SHA-256.
@@ -31,10 +32,7 @@ public struct Digest: Hashable, Comparable, Sendable, CustomStringConvertible {
 
     public static func < (a: Digest, b: Digest) -> Bool { (a.high, a.low) < (b.high, b.low) }
 
-    public var description: String {
-        let digits = Array("0123456789abcdef")
-        return String(bytes.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] })
-    }
+    public var description: String { bytes.hex }
 }
 
 public typealias DecreeID = Digest

@@ -155,10 +155,6 @@ extension Status {
     }
 }
 
-extension UInt8 {
-    var hex: String { (self < 16 ? "0" : "") + String(self, radix: 16) }
-}
-
 extension [UInt8] {
     /// The bytes formatted like the kernel's boot ID: 8-4-4-4-12 hexadecimal digits.
     var uuid: String {

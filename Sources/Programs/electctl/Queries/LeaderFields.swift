@@ -56,7 +56,7 @@ struct LeaderFields: Sendable {
             guard scalar == " " || scalar == "\\" || scalar.isInvisible else {
                 return String(scalar)
             }
-            return scalar.utf8.map { "\\x\($0 < 16 ? "0" : "")\(String($0, radix: 16))" }.joined()
+            return scalar.utf8.map { "\\x\($0.hex)" }.joined()
         }.joined()
     }
 }

@@ -46,7 +46,7 @@ struct Token: Equatable {
             }
             bytes = Self.sealed(bytes + clusterID.bytes + number)
         }
-        return Self.prefix + bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+        return Self.prefix + bytes.hex
     }
 
     private static func sealed(_ bytes: [UInt8]) -> [UInt8] {

@@ -28,8 +28,7 @@ extension LastStart {
         }
 
         self.init()
-        id = value("InvocationID").list.map { String(0x100 + $0.number, radix: 16).dropFirst() }
-            .joined()
+        id = value("InvocationID").list.map { UInt8(truncatingIfNeeded: $0.number) }.hex
         hasBegun = value("ExecMainStartTimestampMonotonic").number != 0
         isComplete = SubState(value("SubState").text) == .exited
         isOver = ActiveState(value("ActiveState").text).isDown
