@@ -8,11 +8,19 @@ extension TimeSpan {
     package var exactText: String {
         if self <= .zero { return "0s" }
         if self >= .seconds(60) { return timeSpan }
-        let (unit, name): (Int64, _) = self < .seconds(1) ? (1_000_000, "ms") : (1_000_000_000, "s")
+        return self < .seconds(1)
+            ? "\(decimal(in: .milliseconds(1)))ms" : "\(decimal(in: .seconds(1)))s"
+    }
+
+    /// The duration as an exact decimal number, such as `0.0005` or `12`. A negative one becomes `0`.
+    ///
+    /// - Parameter unit: a power of ten of nanoseconds.
+    package func decimal(in unit: TimeSpan, minimumPlaces: Int = 0) -> String {
+        let (whole, rest) = max(0, nanoseconds).quotientAndRemainder(dividingBy: unit.nanoseconds)
         // Adding the unit keeps the leading zeros of the fraction.
-        var fraction = String(unit + nanoseconds % unit).dropFirst()
-        while fraction.last == "0" { fraction.removeLast() }
-        return "\(nanoseconds / unit)\(fraction.isEmpty ? "" : ".")\(fraction)\(name)"
+        var fraction = String(unit.nanoseconds + rest).dropFirst()
+        while fraction.count > minimumPlaces, fraction.last == "0" { fraction.removeLast() }
+        return fraction.isEmpty ? "\(whole)" : "\(whole).\(fraction)"
     }
 
     /// The rounded duration, for a measurement whose last digits would only distract.

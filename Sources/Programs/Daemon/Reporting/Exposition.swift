@@ -114,13 +114,5 @@ struct Exposition {
 }
 
 extension TimeSpan {
-    /// The duration in decimal seconds, such as `0.0005` or `12`. A negative duration becomes `0`.
-    fileprivate var inSeconds: String {
-        let time = max(0, nanoseconds)
-        let fraction = time % 1_000_000_000
-        guard fraction > 0 else { return String(time / 1_000_000_000) }
-        var digits = String(1_000_000_000 + fraction).dropFirst()
-        while digits.last == "0" { digits.removeLast() }
-        return "\(time / 1_000_000_000).\(digits)"
-    }
+    fileprivate var inSeconds: String { decimal(in: .seconds(1)) }
 }
