@@ -208,6 +208,11 @@ struct ReplyTests {
         #expect(timestamp(unixSeconds: 0) == "1970-01-01T00:00:00Z")
         #expect(timestamp(unixSeconds: 1_795_224_001) == "2026-11-21T01:20:01Z")
         #expect(timestamp(unixSeconds: 951_782_400) == "2000-02-29T00:00:00Z")
+        for fraction in 0..<1000 {
+            let digits = String(1000 + fraction).dropFirst()
+            let text = timestamp(unixMilliseconds: 1_795_224_001_000 + UInt64(fraction))
+            #expect(text == "2026-11-21T01:20:01.\(digits)Z")
+        }
     }
 }
 

@@ -96,6 +96,10 @@ struct StatusPageTests {
             #expect(unixSeconds(timestamp: timestamp(unixSeconds: time)) == time)
         }
         #expect(unixSeconds(timestamp: "2026-11-21") == nil)
+        // The history is a file, so its times may be damaged.
+        for year in ["", "x", "99999999999999999999"] {
+            #expect(unixSeconds(timestamp: "\(year)-11-21T01:20:01Z") == nil)
+        }
     }
 
     @Test("an isolated host is unsure, says why, and names no leader")

@@ -89,8 +89,6 @@ struct JournalLines: ~Copyable {
     private func prefix(_ priority: Priority) -> String {
         if hasPriorities { return "<\(priority.rawValue)>" }
         guard hasTimes else { return "electd: " }
-        let milliseconds = Int(WallClock.microseconds / 1000)
-        let fraction = String(1000 + milliseconds % 1000).dropFirst()
-        return "\(timestamp(unixSeconds: milliseconds / 1000).dropLast()).\(fraction)Z electd: "
+        return "\(timestamp(unixMilliseconds: WallClock.microseconds / 1000)) electd: "
     }
 }
