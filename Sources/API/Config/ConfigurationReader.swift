@@ -223,7 +223,7 @@ struct ConfigurationReader {
             )
         }
         if !isHeartbeatGiven {
-            configuration.heartbeat = configuration.lease / 10
+            configuration.heartbeat = Setting.defaultHeartbeat(forLease: configuration.lease)
         } else if configuration.heartbeat * 3 > configuration.lease {
             let longest = TimeSpan.milliseconds(configuration.lease.wholeMilliseconds / 3).exactText
             report(

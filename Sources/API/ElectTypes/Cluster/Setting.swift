@@ -100,3 +100,8 @@ extension Setting {
         return "\(name)=\(unit == .milliseconds ? time : text(value))"
     }
 }
+
+extension Setting {
+    /// The heartbeat for a lease that an operator gives without one.
+    package static func defaultHeartbeat(forLease lease: TimeSpan) -> TimeSpan { lease / 10 }
+}

@@ -53,15 +53,17 @@ struct SetCommand: ParsableCommand {
             settings.values[.heartbeat] == nil
         {
             let old = try options.daemon.read { electd throws(ClientError) in try electd.timing() }
+            let fitting = Setting.defaultHeartbeat(forLease: .milliseconds(lease))
+            let heartbeat = UInt32(fitting.wholeMilliseconds)
             if old.heartbeat > lease / 3 {
-                settings.values[.heartbeat] = lease / 10
+                settings.values[.heartbeat] = heartbeat
                 change = .set(settings)
-                what += " and, to fit it, heartbeat=\(Setting.heartbeat.text(lease / 10))"
+                what += " and, to fit it, heartbeat=\(Setting.heartbeat.text(heartbeat))"
             } else if old.heartbeat < lease / 50 {
                 remark =
                     "the heartbeat stays at \(exactText(milliseconds: old.heartbeat)), which is far "
                     + "shorter than this lease needs; to send fewer packets, run "
-                    + "\(command: "electctl set heartbeat=\(Setting.heartbeat.text(lease / 10))")"
+                    + "\(command: "electctl set heartbeat=\(Setting.heartbeat.text(heartbeat))")"
             }
         }
         // The change and the end of the job share the timeout.

@@ -114,8 +114,7 @@ extension ClusterShape {
         shape.outage = max(outage, Self.ordinaryPause)
         for lease in JobMargin.roundLeases {
             shape.lease = lease
-            // `electctl create` sets the same ratio.
-            shape.heartbeat = lease / 10
+            shape.heartbeat = Setting.defaultHeartbeat(forLease: lease)
             guard shape.margin.silence >= shape.outage,
                 let job = shape.watchJob(for: Self.adviceTestTime)
             else { continue }
