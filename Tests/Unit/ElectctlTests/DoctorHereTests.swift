@@ -411,7 +411,7 @@ struct DoctorHereTests {
             lease: 500,
             members: FakeElectd.Samples.status().members.filter { $0.name == "db2" },
             port: 7377,
-            rules: "chain input {\ntype filter hook input\nudp dport 7377 drop\n}"
+            nft: RecordedRules.nft("accept", ["udp dport 7377 drop"])
         )
         let report = DoctorReport(examinations: [
             Examination("key", summary: "/etc/electd/cluster.key"),

@@ -179,8 +179,7 @@ struct DoctorTests {
             selfName: "db1",
             hosts: hosts,
             lease: 500,
-            port: 7377,
-            rules: nil
+            port: 7377
         )
     }
 
@@ -343,33 +342,11 @@ struct DoctorTests {
         #expect(all.examined().findings.map(\.code) == expected)
     }
 
-    /// The rules of a chain at the input, as nft(8) prints them.
-    private func ruleset(_ policy: String, _ rules: String...) -> String {
-        """
-        table inet filter {
-        \tchain input {
-        \t\ttype filter hook input priority filter; policy \(policy);
-        \(rules.map { "\t\t\($0)" }.joined(separator: "\n"))
-        \t}
-
-        \tchain members {
-        \t\tip saddr { 10.0.0.2, 10.0.0.3 } accept
-        \t}
-
-        \tchain forward {
-        \t\ttype filter hook forward priority filter; policy drop;
-        \t}
-        }
-        """
-    }
-
     @Test("only the firewall rule that drops datagrams of a member is found")
     func firewall() throws {
         let db2 = try #require(SocketAddress(numericHost: "10.0.0.2", port: 7377))
         func rule(_ policy: String, _ rules: String...) -> String? {
-            var text = ruleset(policy, "RULES")
-            text = text.replacing("RULES", with: rules.joined(separator: "\n\t\t"))
-            return Firewall(text).rule(dropping: db2, port: 7377)
+            Firewall(asking: RecordedRules.nft(policy, rules)).rule(dropping: db2, port: 7377)
         }
         #expect(rule("accept") == nil)
         #expect(rule("drop", "tcp dport 22 accept") == "policy drop of chain input")
@@ -385,9 +362,17 @@ struct DoctorTests {
         #expect(rule("drop", "jump members") == nil)
         #expect(rule("drop", "ct state established,related accept") == nil)
         #expect(rule("accept", "ct state invalid drop") == nil)
+        #expect(rule("accept", "ip6 saddr fd77::/64 drop") == nil)
+        #expect(rule("drop", "meta l4proto tcp accept", "icmp type echo-request accept") != nil)
+        #expect(rule("drop", "meta l4proto { tcp, udp } th dport 7377 accept") == nil)
+        let wordy = "udp dport 7377 log prefix \"no accept\" reject comment \"not yet\""
+        #expect(rule("accept", wordy) == wordy)
         // A rule that the parser does not understand leads to no finding.
         #expect(rule("drop", "ip saddr @members accept") == nil)
         #expect(rule("drop", "udp sport 7378 accept") == nil)
+        #expect(rule("drop", "ip saddr 10.0.0.1-10.0.0.9 accept") == nil)
+        #expect(rule("accept", "udp dport != 7377 drop") == nil)
+        #expect(Firewall { _ in "no JSON" }.rule(dropping: db2, port: 7377) == nil)
         #expect(rule("accept", "ip saddr 10.0.0.2 return", "udp dport 7377 drop") == nil)
     }
 
@@ -398,7 +383,7 @@ struct DoctorTests {
         let join = [try Endpoint("10.0.0.3"), try Endpoint("db2.example")]
         func found(_ cause: NoLeaderCause, _ policy: String, _ rule: String) -> [String] {
             status.cause = cause.rawValue
-            snapshot.rules = ruleset(policy, rule)
+            snapshot.nft = RecordedRules.nft(policy, [rule])
             return snapshot.explainFailedJoin(status, at: join).map(\.message)
         }
         func dropped(_ sender: String) -> [String] {
@@ -451,14 +436,14 @@ struct DoctorTests {
         var snapshot = ways(host("db1", to: "db2"), host("db2", answered: false))
         snapshot.members = FakeElectd.Samples.status().members
         #expect(codes(snapshot.examined()) == ["way-silent"])
-        snapshot.rules = ruleset("accept", "iifname \"eth0\" udp dport 7377 drop")
+        snapshot.nft = RecordedRules.nft("accept", ["iifname \"eth0\" udp dport 7377 drop"])
         #expect(codes(snapshot.examined()) == ["firewall"])
         snapshot.own = [OwnAddress(address: "10.0.0.1:7377", heard: true)]
-        snapshot.rules = nil
+        snapshot.nft = { _ in nil }
         #expect(codes(snapshot.examined()) == ["way-silent"])
         snapshot.own[0].heard = false
         #expect(codes(snapshot.examined()) == ["way-deaf"])
-        snapshot.rules = ruleset("accept", "udp dport 7377 drop")
+        snapshot.nft = RecordedRules.nft("accept", ["udp dport 7377 drop"])
         #expect(codes(snapshot.examined()) == ["way-deaf", "firewall"])
     }
 }

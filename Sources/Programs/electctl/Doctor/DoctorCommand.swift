@@ -209,7 +209,7 @@ extension DoctorReport {
             own: snapshot.setup?.own.filter { !outdated.contains($0.address) } ?? [],
             port: snapshot.setup?.listen.lazy.compactMap { try? Endpoint($0).port }.first
                 ?? configuration?.listen.first?.port ?? Endpoint.defaultPort,
-            rules: HostProbe.program("nft", "list", "ruleset")
+            nft: { HostProbe.program(["nft"] + $0) }
         )
     }
 

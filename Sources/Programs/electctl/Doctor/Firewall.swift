@@ -1,151 +1,178 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ElectTypes
+import FoundationEssentials
 import Linux
 
-/// This host's firewall rules, parsed from `nft list ruleset` to explain why datagrams do not
-/// arrive. A rule that the parser does not understand leads to no finding. That includes the jumps
-/// to other chains that firewalld and ufw use, so `ClosedPort` asks those programs instead.
+/// This host's firewall rules, from `nft -j list ruleset` (libnftables-json(5)), which may explain why
+/// datagrams do not arrive. A rule that is not understood leads to no finding. That includes the
+/// jumps to other chains that firewalld and ufw use, so `ClosedPort` asks those programs instead.
 struct Firewall {
-    /// An nftables chain with its rules, which matters only if it filters incoming packets.
-    private struct Chain {
-        var name: String
-        var isInput = false
-        var dropsByPolicy = false
-        var rules: [String] = []
-    }
-
-    /// What a rule or chain does with a datagram. `passed` means that it makes no decision.
-    private enum Verdict {
-        case accepted
-        case dropped(by: String)
-        case passed
-        case unclear
-    }
-
-    private var chains: [Chain] = []
-
-    init(_ ruleset: String) {
-        for line in ruleset.split(separator: "\n") {
-            let words = line.split(whereSeparator: { $0 == " " || $0 == "\t" }).map(String.init)
-            switch words.first {
-            case "table": continue
-            case "chain": chains.append(Chain(name: words.count > 1 ? words[1] : ""))
-            case "type" where words.contains("hook"):
-                guard let last = chains.indices.last else { continue }
-                chains[last].isInput =
-                    line.contains("hook input") || line.contains("hook prerouting")
-                chains[last].dropsByPolicy = line.contains("policy drop")
-            case nil, "}": continue
-            default:
-                if !chains.isEmpty {
-                    chains[chains.count - 1].rules.append(words.joined(separator: " "))
-                }
-            }
+    private struct Ruleset: Decodable {
+        struct Object: Decodable {
+            let chain: Chain?
+            let rule: Rule?
         }
+
+        let nftables: [Object]
+    }
+
+    private struct Chain: Decodable {
+        let family: String
+        let table: String
+        let name: String
+        let hook: String?
+        let policy: String?
+    }
+
+    private struct Rule: Decodable {
+        let family: String
+        let table: String
+        let chain: String
+        let handle: Int
+        let expr: [Expression]
+    }
+
+    /// What a rule does with a datagram. `passed` means that it makes no decision.
+    private enum Verdict {
+        case accepted, dropped, passed, unclear
+    }
+
+    private let objects: [Ruleset.Object]
+    private let list: ([String]) -> String?
+
+    /// - Parameter nft: runs nft(8) with these arguments, and returns its output.
+    init(asking nft: @escaping ([String]) -> String?) {
+        let json = Data((nft(["-j", "list", "ruleset"]) ?? "").utf8)
+        objects = (try? JSONDecoder().decode(Ruleset.self, from: json))?.nftables ?? []
+        list = nft
     }
 
     /// The rule that drops UDP from `source` to `port`; nil if there is none, or that is unclear.
     func rule(dropping source: SocketAddress?, port: UInt16) -> String? {
-        for chain in chains where chain.isInput {
-            if case .dropped(let rule) = verdict(of: chain, source, port) { return rule }
+        for case let chain? in objects.map(\.chain)
+        where chain.hook == "input" || chain.hook == "prerouting" {
+            let rules: [Rule] = objects.compactMap(\.rule).filter {
+                ($0.family, $0.table, $0.chain) == (chain.family, chain.table, chain.name)
+            }
+            if let rule = rules.first(where: { verdict(of: $0, source, port) != .passed }) {
+                if verdict(of: rule, source, port) == .dropped { return text(of: rule) }
+            } else if chain.policy == "drop" {
+                return "policy drop of chain \(chain.name)"
+            }
         }
         return nil
     }
 
-    private func verdict(
-        of chain: Chain,
-        _ source: SocketAddress?,
-        _ port: UInt16
-    ) -> Verdict {
-        for rule in chain.rules {
-            switch verdict(of: rule, source, port) {
-            case .passed: continue
-            case let verdict: return verdict
-            }
+    /// The rule as its author knows it. The JSON lacks that form, so nft must list the chain again.
+    private func text(of rule: Rule) -> String {
+        let listing: String =
+            list(["-a", "list", "chain", rule.family, rule.table, rule.chain]) ?? ""
+        let suffix = " # handle \(rule.handle)"
+        // The table has a handle too, which may be the same number, but its line comes first.
+        guard let line = listing.split(separator: "\n").last(where: { $0.hasSuffix(suffix) }) else {
+            return "the rule with handle \(rule.handle) in chain \(rule.chain)"
         }
-        return chain.dropsByPolicy ? .dropped(by: "policy drop of chain \(chain.name)") : .passed
+        return String(line.dropLast(suffix.count).drop(while: \.isWhitespace))
     }
 
-    private func verdict(
-        of rule: String,
-        _ source: SocketAddress?,
-        _ port: UInt16
-    ) -> Verdict {
-        var words = Words(rule)
-        while let word = words.next() {
-            switch word {
-            case "accept": return .accepted
-            case "drop", "reject": return .dropped(by: rule)
-            case "tcp", "icmp", "icmpv6", "igmp", "sctp": return .passed
-            case "udp", "th":
-                guard words.next() == "dport", let ports = words.set() else { return .unclear }
-                if !ports.contains(where: { Self.matches($0, port) }) { return .passed }
-            case "ip", "ip6":
-                guard words.next() == "saddr", let source, let places = words.set() else {
-                    return .unclear
-                }
-                if source.isIPv4 != (word == "ip") { return .passed }
-                if !places.contains(where: { Self.matches($0, source) }) { return .passed }
-            case "iif", "iifname":
-                guard let names = words.set() else { return .unclear }
-                if names == ["lo"] { return .passed }
-            case "ct":
-                // Members send to each other all the time, so for the firewall their datagrams
-                // belong to an established connection.
-                guard words.next() == "state", let states = words.set() else { return .unclear }
-                if !states.contains("established") { return .passed }
-            case "meta", "counter", "packets", "bytes", "log", "prefix", "with", "type", "l4proto":
-                continue
-            default:
-                if word.first.map({ $0.isNumber || $0 == "\"" }) ?? true { continue }
+    private func verdict(of rule: Rule, _ source: SocketAddress?, _ port: UInt16) -> Verdict {
+        for statement in rule.expr {
+            if statement["accept"] != nil { return .accepted }
+            if statement["drop"] != nil || statement["reject"] != nil { return .dropped }
+            // iptables-nft rejects through an extension.
+            if statement["xt"]?["name"] == .text("REJECT") { return .dropped }
+            if statement["counter"] != nil || statement["log"] != nil { continue }
+            guard let match = statement["match"], let holds = holds(match, source, port) else {
                 return .unclear
             }
+            if !holds { return .passed }
         }
         return .passed
     }
 
-    private static func matches(_ text: String, _ port: UInt16) -> Bool {
-        let ends = text.split(separator: "-").map { UInt16($0) }
-        guard let first = ends.first ?? nil, let last = ends.last ?? nil else { return false }
-        return first <= port && port <= last
-    }
-
-    private static func matches(_ text: String, _ source: SocketAddress) -> Bool {
-        let parts = text.split(separator: "/").map(String.init)
-        guard let place = SocketAddress(numericHost: parts.first ?? "", port: 0) else {
-            return false
+    /// Whether a condition is true of the datagram; nil if that is unclear.
+    private func holds(_ match: Expression, _ source: SocketAddress?, _ port: UInt16) -> Bool? {
+        guard let left = match["left"] else { return nil }
+        let header: String? = left["payload"]?["protocol"]?.text
+        if ["tcp", "icmp", "icmpv6", "igmp", "sctp"].contains(header) { return false }
+        guard ["==", "in"].contains(match["op"]?.text), let values = match["right"]?.elements
+        else { return nil }
+        let field: Expression? =
+            left["payload"]?["field"] ?? left["meta"]?["key"] ?? left["ct"]?["key"]
+        switch (header, field?.text) {
+        case ("udp", "dport"), ("th", "dport"): return values.anySatisfy { $0.includes(port) }
+        case ("ip", "saddr"), ("ip6", "saddr"):
+            guard let source else { return nil }
+            guard source.isIPv4 == (header == "ip") else { return false }
+            return values.anySatisfy { $0.includes(source) }
+        case (nil, "l4proto"): return values.contains(.text("udp"))
+        case (nil, "iif"), (nil, "iifname"): return values != [.text("lo")]
+        // Members send to each other all the time, so for the firewall their datagrams belong to an
+        // established connection.
+        case (nil, "state"): return values.contains(.text("established"))
+        default: return nil
         }
-        let all = source.isIPv4 ? 32 : 128
-        let bits = parts.count > 1 ? Int(parts[1]) ?? all : all
-        return place.commonBits(with: source) >= bits + 128 - all
     }
 }
 
-/// Splits one nftables rule into its keywords and values.
-private struct Words {
-    private var rest: ArraySlice<String>
+/// A part of a rule. Its form depends on its kind, so it is kept as it is in the JSON.
+private enum Expression: Decodable, Equatable {
+    case object([String: Expression])
+    case list([Expression])
+    case text(String)
+    case number(Int)
+    case other
 
-    init(_ rule: String) {
-        rest = rule.split(separator: " ").map(String.init)[...]
+    init(from decoder: any Decoder) throws {
+        let value = try decoder.singleValueContainer()
+        if let text = try? value.decode(String.self) {
+            self = .text(text)
+        } else if let object = try? value.decode([String: Expression].self) {
+            self = .object(object)
+        } else if let list = try? value.decode([Expression].self) {
+            self = .list(list)
+        } else {
+            self = (try? value.decode(Int.self)).map { .number($0) } ?? .other
+        }
     }
 
-    mutating func next() -> String? { rest.popFirst() }
+    subscript(key: String) -> Expression? {
+        if case .object(let object) = self { object[key] } else { nil }
+    }
 
-    /// Parses one value, or a set of values in braces or between commas; nil for anything else.
-    mutating func set() -> [String]? {
-        guard var word = next(), word != "!=", !word.hasPrefix("@") else { return nil }
-        var values: [String] = []
-        if word == "{" {
-            while let value = next(), value != "}" { values.append(value) }
-        } else {
-            values = [word]
-            while word.hasSuffix(","), let value = next() {
-                word = value
-                values.append(value)
-            }
-        }
-        return values.flatMap { $0.split(separator: ",") }
-            .map { String($0.filter { $0 != "\"" }) }
+    var text: String? { if case .text(let text) = self { text } else { nil } }
+
+    private var number: Int? { if case .number(let number) = self { number } else { nil } }
+
+    /// The values of a set or a list, or this one value; nil for a named set.
+    var elements: [Expression]? {
+        if case .list(let list) = self["set"] ?? self { return list }
+        return text?.hasPrefix("@") == true ? nil : [self]
+    }
+
+    /// Whether this port or range of ports has `port`; nil for anything else.
+    func includes(_ port: UInt16) -> Bool? {
+        let ends: [Int] = (self["range"]?.elements ?? [self]).compactMap(\.number)
+        guard let first = ends.first, let last = ends.last else { return nil }
+        return first <= port && port <= last
+    }
+
+    /// Whether this address or network has `source`; nil for anything else.
+    func includes(_ source: SocketAddress) -> Bool? {
+        guard let host = (self["prefix"]?["addr"] ?? self).text,
+            let network = SocketAddress(numericHost: host, port: 0)
+        else { return nil }
+        let all: Int = source.isIPv4 ? 32 : 128
+        let bits: Int = self["prefix"]?["len"]?.number ?? all
+        return network.commonBits(with: source) >= bits + 128 - all
+    }
+}
+
+extension [Expression] {
+    /// Whether the test is true of any value; nil if that depends on one that it does not understand.
+    fileprivate func anySatisfy(_ test: (Expression) -> Bool?) -> Bool? {
+        let answers: [Bool?] = map(test)
+        return answers.contains(true) ? true : answers.contains(nil) ? nil : false
     }
 }

@@ -227,7 +227,8 @@ struct PathSnapshot {
     var stopped: [String] = []
     var own: [OwnAddress] = []
     var port: UInt16
-    var rules: String?
+    /// Runs nft(8) with these arguments. A large ruleset is slow to read, so only a failure asks for it.
+    var nft: ([String]) -> String? = { _ in nil }
 
     func examined() -> Examination {
         let answering = hosts.filter(\.answered)
@@ -340,7 +341,8 @@ struct PathSnapshot {
 
     /// Explains why members do not answer. The cause may be on this host, such as its firewall.
     private func explainUnreachable(_ silent: [String]) -> [Finding] {
-        let firewall = Firewall(rules ?? "")
+        if silent.isEmpty, own.allSatisfy(\.heard), withOtherKey.isEmpty { return [] }
+        let firewall = Firewall(asking: nft)
         let unheard = own.filter { !$0.heard }.map {
             Finding.fault(
                 "way-deaf",
@@ -402,7 +404,7 @@ struct PathSnapshot {
             awaited = leader.addresses.compactMap { try? Endpoint($0) }
         default: return []
         }
-        let firewall = Firewall(rules ?? "")
+        let firewall = Firewall(asking: nft)
         if let rule = firewall.rule(dropping: nil, port: port) {
             return [dropped(from: "every host", by: rule)]
         }
