@@ -272,7 +272,8 @@ def witness_of_two_clusters():
     fleet.install(witness)
     assert witness.is_active("electd@web") and witness.is_active("electd@lab"), "an instance has not returned"
     everywhere("cp -a /etc/electd@web /etc/electd@web.bak", [witness])
-    assert "bak" not in witness.run("/usr/lib/electd/services.sh", "instances").stdout, "a backup would be enabled"
+    units = witness.run("electctl", "--instance-units").stdout.split()
+    assert units == ["electd@lab.service", "electd@web.service"], f"an installer would enable {units}"
     everywhere("dpkg -P electd && test -s /etc/electd@web.bak/cluster.key && rm -r /etc/electd@web.bak", [witness])
     left = witness.run("find", "/etc", "/run", "/var/lib", "-name", "*electd*@*").stdout
     assert left.split() == [f"{UNITS}/web.service.d/zz-electd@web.conf"], f"the purge leaves {left}"

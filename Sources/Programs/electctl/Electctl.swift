@@ -2,6 +2,7 @@
 
 import ArgumentParser
 import Control
+import ElectTypes
 import Glibc
 import Linux
 
@@ -30,6 +31,9 @@ struct Electctl: ParsableCommand {
         // If a standard stream is closed, a file that a command opens must not get its number.
         reserveStandardStreams()
         endOnSignalsAsProcessOne()
+        if CommandLine.arguments.dropFirst() == [Instance.unitsOption] {
+            return standardOutput(lines: Instance.namedUnits)
+        }
         let words = normalized(Array(CommandLine.arguments.dropFirst()))
         do {
             let selection = try Selection(words)

@@ -36,6 +36,13 @@ extension Instance {
         }
     }
 
+    /// Makes electctl print `namedUnits`, so that the installers need no rule of their own. It is not
+    /// in the manual, and only the scripts of the same release may use it.
+    static let unitsOption = "--instance-units"
+
+    /// The daemon's unit for each named instance that this host is in.
+    static var namedUnits: [String] { local.filter { $0 != .default }.map { $0.unit(.daemon) } }
+
     /// Says that this host is not in the current cluster, without denying its other clusters.
     static var absence: String {
         let others = local.filter { $0 != current }.map(\.description)
