@@ -48,11 +48,12 @@ struct InitCommand: ParsableCommand {
                 """
             )
         }
-        try configuration.requireWritableDefaults(for: host.file)
-        let path = configuration.stateDirectory
         let list = InitialList(
             members.map { .init(name: $0.name, addresses: $0.addresses.map(\.description)) }
         )
+        try list.check(for: configuration)
+        try configuration.requireWritableDefaults(for: host.file)
+        let path = configuration.stateDirectory
         // Prepare the state first, so that no new key is created if the command is refused.
         let founding = try list.prepare(configuration.nodeName, at: path)
         if founding.isNew, host.stateDir == nil { try Service(reading: host.file)?.claim(path) }
@@ -102,6 +103,19 @@ struct InitCommand: ParsableCommand {
 }
 
 extension InitialList {
+    /// Throws if the cluster's rules refuse this list, or this host's `Address=`, which takes the
+    /// place of its addresses in the list.
+    fileprivate func check(for configuration: Configuration) throws(Failure) {
+        let addresses: [String] = configuration.addresses.map(\.description)
+        let own = InitialList([Entry(name: configuration.nodeName, addresses: addresses)])
+        for (source, list) in [("--member", self), ("Address= in [Node]", own)] {
+            guard let objection = list.objection(clusterName: configuration.clusterName) else {
+                continue
+            }
+            throw Failure(.usage, "\(source) does not fit into a cluster: \(objection)")
+        }
+    }
+
     /// Creates the state directory with which one of these members bootstraps the cluster.
     @discardableResult
     func prepare(_ name: String, at path: String) throws(Failure) -> BootstrapResult {
