@@ -195,6 +195,10 @@ func keepHolding(path string, introduce func(*connection) error, grants chan<- g
 		}
 	}
 	return keepConnected(path, func(ctx context.Context, c *connection) error {
+		// This tells electd whether a relay is in between, whose end would not be the end of the work.
+		if err := c.state("Hold=socket", fileIdentity(path)); err != nil {
+			return err
+		}
 		if err := introduce(c); err != nil {
 			return err
 		}

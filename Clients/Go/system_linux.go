@@ -3,6 +3,7 @@
 package electd
 
 import (
+	"fmt"
 	"io"
 	"net"
 	"os"
@@ -90,6 +91,15 @@ func inodeOf(path string) uint64 {
 		return 0
 	}
 	return file.Ino
+}
+
+// fileIdentity returns the device and inode to which a path leads, or "" if there is no file.
+func fileIdentity(path string) string {
+	var file syscall.Stat_t
+	if syscall.Stat(path, &file) != nil {
+		return ""
+	}
+	return fmt.Sprintf("%d:%d", file.Dev, file.Ino)
 }
 
 // missingGroup returns the group of the socket if its lack explains a refusal, and otherwise "".

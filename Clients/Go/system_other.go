@@ -31,6 +31,8 @@ func socketOwner(string) (uint32, bool) { return 0, false }
 
 func inodeOf(string) uint64 { return 0 }
 
+func fileIdentity(string) string { return "" }
+
 func missingGroup(string) string { return "" }
 
 func hasInput(net.Conn) bool { return false }

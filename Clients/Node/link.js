@@ -21,8 +21,8 @@ const UNMAPPED_GROUP = 65534;
 /**
  * A Varlink call that is made again on a new connection whenever the old one ends.
  *
- * The event `reply` has the reply's parameters and the time at which the call was sent. The event
- * `down` has the error that has ended a connection.
+ * The event `up` comes before anything is sent on a new connection. The event `reply` has the reply's parameters
+ * and the time at which the call was sent. The event `down` has the error that has ended a connection.
  */
 class Link extends EventEmitter {
   /**
@@ -72,6 +72,7 @@ class Link extends EventEmitter {
     let failure = new Error("the connection has ended");
     let text = "";
     socket.on("connect", () => {
+      this.emit("up");
       this.preamble.forEach((statement) => this.state(statement));
       this.call();
     });
@@ -170,6 +171,19 @@ function missingGroup(path) {
   }
 }
 
+/**
+ * Returns the device and inode to which a path leads, or nothing if there is no file.
+ * @param {string} path
+ */
+function fileIdentity(path) {
+  try {
+    const { dev, ino } = fs.statSync(path, { bigint: true });
+    return `${dev}:${ino}`;
+  } catch {
+    return undefined;
+  }
+}
+
 /** @param {{socket?: string}} options */
 function socketPath(options) {
   return options.socket || process.env.ELECTD_SOCKET || "/run/electd/electd.sock";
@@ -184,4 +198,4 @@ function sleep(milliseconds, signal) {
   return timers.setTimeout(Math.min(Math.max(0, milliseconds), LONGEST_TIMER_MS), null, { signal }).catch(() => null);
 }
 
-module.exports = { Link, RECONNECT_MS, isForbidden, isPermanent, sleep, socketPath };
+module.exports = { Link, RECONNECT_MS, fileIdentity, isForbidden, isPermanent, sleep, socketPath };

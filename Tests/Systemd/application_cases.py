@@ -8,6 +8,7 @@ Each application prints the leader's name or `working` after a start, and `unkno
 import os
 import re
 import shutil
+import time
 
 import pytest
 
@@ -15,7 +16,7 @@ from harness import releases, swift_program
 from harness.clients import installing
 from harness.paths import PROGRAMS, ROOT, TEST_PROGRAMS
 from harness.systemd.fleet import everywhere, fleet
-from harness.systemd.lab import command
+from harness.systemd.lab import Machine, command
 from harness.waiting import eventually
 
 ROUNDS = int(os.environ.get("ROUNDS", 2))
@@ -149,3 +150,32 @@ def libraries_survive_starts(machine, tmp_path):
         released |= install(machine, program, tmp_path, "old")
     services = {name: f"DynamicUser=yes\n{IN_GROUP}ExecStart={line}" for name, line in released.items()}
     survive(machine, services | for_each_user(current["follower"], current["probe"]))
+
+
+# Prints until when its work may run, and exits without a word.
+HOLDER = r"""
+import json, os, socket, sys, time
+def send(method, oneway=False, **parameters):
+    call = {"method": f"io.electd.{method}", "parameters": parameters, "oneway": oneway}
+    hold.sendall(json.dumps(call).encode() + b"\0")
+file = os.stat(sys.argv[1])
+hold = socket.socket(socket.AF_UNIX)
+hold.connect("/run/electd/electd.sock")
+send("SetReady", oneway=True, name="Hold=socket", ready=True, reason=f"{file.st_dev}:{file.st_ino}")
+sent = time.monotonic()
+send("KeepHold")
+print(sent + json.loads(hold.recv(4096)[:-1])["parameters"]["end_within_ms"] / 1000)
+"""
+
+
+@pytest.mark.case
+@pytest.mark.services(lab="clients")
+@pytest.mark.parametrize("is_direct", [True, False], ids=["direct", "relayed"])
+def electd_recognises_the_socket_from_systemd(machine: Machine, is_direct: bool) -> None:
+    """so its stop waits only for a closed hold that has named another file"""
+    machine.run("electctl", "set", "lease=10s", check=True)
+    time.sleep(2)  # the next renewal has the new length
+    path = "/run/electd/electd.sock" if is_direct else "/dev/null"
+    promised_until = float(machine.run("python3", "-c", HOLDER, path, check=True).stdout)
+    machine.run("systemctl", "stop", "electd", check=True)
+    assert (time.monotonic() < promised_until) == is_direct

@@ -91,6 +91,16 @@ int clinux_is_unix_listener(int fd) {
            option(fd, SO_ACCEPTCONN) == 1;
 }
 
+int clinux_unix_path(int fd, void *path, size_t capacity) {
+    struct sockaddr_un address = {0};
+    socklen_t size = sizeof address;
+    if (getsockname(fd, (struct sockaddr *)&address, &size) < 0) return -errno;
+    size_t length = strnlen(address.sun_path, sizeof address.sun_path);
+    if (length > capacity) return -ENAMETOOLONG;
+    memcpy(path, address.sun_path, length);
+    return (int)length;
+}
+
 int clinux_set_nonblocking(int fd) {
     int flags = fcntl(fd, F_GETFL);
     if (flags < 0 || fcntl(fd, F_SETFL, flags | O_NONBLOCK) < 0) return -errno;

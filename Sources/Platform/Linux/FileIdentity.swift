@@ -21,4 +21,7 @@ public struct FileIdentity: Hashable, Sendable {
         device = status.deviceID
         inode = status.inode
     }
+
+    /// The form that `stat -c %d:%i` prints.
+    package var text: String { "\(device.rawValue):\(inode.rawValue)" }
 }

@@ -48,6 +48,9 @@ public struct UnixListener: ~Copyable {
     /// The file to remove at the end; nil if the socket was inherited.
     private let file: (path: String, identity: FileIdentity)?
 
+    /// The socket's file when this process began to listen; nil if it could not be found.
+    public let identity: FileIdentity?
+
     /// The listen backlog. It equals electd's connection limit, because a non-blocking client is
     /// refused when the backlog is full. The kernel caps it at `net.core.somaxconn`.
     private static let backlog: Int32 = 4096
@@ -70,6 +73,7 @@ public struct UnixListener: ~Copyable {
                 throw error
             }
             file = (path, FileIdentity(status))
+            identity = FileIdentity(status)
             owned = socket
         } catch {
             throw switch error.errno {
@@ -102,6 +106,14 @@ public struct UnixListener: ~Copyable {
         }
         owned = OwnedDescriptor(descriptor.rawValue)
         file = nil
+        identity = Self.identity(of: descriptor)
+    }
+
+    private static func identity(of descriptor: FileDescriptor) -> FileIdentity? {
+        var path = [UInt8](repeating: 0, count: pathBytesMax)
+        let length = unsafe clinux_unix_path(descriptor.rawValue, &path, pathBytesMax)
+        guard length > 0 else { return nil }
+        return try? FileIdentity(String(decoding: path[..<Int(length)], as: UTF8.self))
     }
 
     deinit {

@@ -12,7 +12,7 @@ struct NamedCallers {
     /// The connections of callers whose work was already running when they connected.
     private var working: Set<UInt64> = []
     private var owners: [String: NamedCaller] = [:]
-    /// The names whose working callers have come back since the daemon's restart.
+    /// The names whose working callers have come back since they were cut off.
     private var returned: Set<String> = []
 
     /// The first statement on a connection decides to which caller it belongs.
@@ -42,10 +42,15 @@ struct NamedCallers {
         callers[connection].flatMap { owners[$0.program] } != nil && !isOwner(connection)
     }
 
-    /// Whether the owner from before a restart of the daemon may be another caller, which is not back yet.
+    /// Whether an owner that was cut off may be another caller, which is not back yet.
     func awaitsFormerOwner(_ connection: UInt64) -> Bool {
         guard let caller = callers[connection] else { return false }
         return !working.contains(connection) && !returned.contains(caller.program)
+    }
+
+    /// Keeps the name for this caller, whose work may outlast its connections.
+    mutating func expectReturn(of connection: UInt64) {
+        if let program = program(on: connection) { returned.remove(program) }
     }
 
     /// Records that the hold on this connection is granted.

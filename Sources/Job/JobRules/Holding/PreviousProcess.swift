@@ -27,7 +27,8 @@ package struct PreviousProcess {
     }
 }
 
-/// How long a restarted daemon waits for the programs that held the leadership before the restart.
+/// How long the daemon waits for programs that may be working without a connection, because the
+/// daemon has restarted, or because a relay between them has ended.
 struct FormerPrograms {
     /// The deadline for programs that use Hold to reconnect. No hand-over begins before
     /// then, because a disconnected program would miss the request to let go.

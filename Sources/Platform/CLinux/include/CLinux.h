@@ -104,6 +104,8 @@ int clinux_accept(int fd);
 // Waits up to `timeout_ns` if the listener's queue is full. The descriptor is non-blocking.
 int clinux_unix_connect(const char *path, int64_t timeout_ns);
 int clinux_is_unix_listener(int fd);
+// Writes the path to which the socket is bound, and returns its length; 0 if it has no file.
+int clinux_unix_path(int fd, void *path, size_t capacity);
 // Also sets close-on-exec, which an inherited descriptor may lack.
 int clinux_set_nonblocking(int fd);
 int64_t clinux_receive(int fd, void *bytes, size_t capacity);

@@ -4,16 +4,20 @@
 import contextlib
 import json
 import os
+import pathlib
 import shutil
 import signal
 import socket
+import subprocess
 import threading
 import time
+from collections.abc import Iterator
 
 import electd
 
 from harness.clients.trial import LEASE, Trial, stopped_terminal
 from harness.electctl import does
+from harness.hosts import Host
 from harness.readiness import PLANNED_STOP
 from harness.socket_calls import call
 
@@ -189,6 +193,30 @@ def only_the_socket(trial: Trial) -> None:
         assert has_worked != trial.row.reads_lease_page
         if has_worked:
             transfer(trial)
+
+
+@contextlib.contextmanager
+def relay(host: Host, path: pathlib.Path) -> Iterator[None]:
+    """Forwards a socket to the host's daemon, and is killed after the block."""
+    words = ["socat", f"UNIX-LISTEN:{path},fork", f"UNIX-CONNECT:{host.socket}"]
+    with subprocess.Popen(words, start_new_session=True) as process:
+        try:
+            yield
+        finally:
+            os.killpg(process.pid, signal.SIGKILL)
+
+
+def killed_relay(trial: Trial) -> None:
+    """For electd, this looks like a crash of the program, whose work however continues until its deadline."""
+    host = trial.cluster.others(trial.leader)[0]
+    path = host.directory / "relay.sock"
+    with trial.program_with_socket(host, path):
+        with relay(host, path):
+            trial.wait("a transfer", lambda: trial.leader.electctl("transfer", host.name)[0] == 0)
+            trial.settle()
+            assert trial.leader is host, f"the job has moved to {trial.leader.name}"
+        trial.wait_for_job("works", above=trial.epoch)
+        trial.wait("the end of the work", lambda: any(line[2:4] == (trial.epoch, "ended") for line in trial.lines()))
 
 
 def hung_daemon(trial):
@@ -482,6 +510,12 @@ LOST_TOUCH = {
 }
 # Each `electctl run` has its own command, so all of them work.
 LOST_TOUCH_WITH_SIBLING = {**LOST_TOUCH, "two callers": (two_callers, LEASE / 2 + SLACK)}
+# Only a client that needs no lease page works through a relay. Without one, its crash must move the job at once.
+LOST_RELAY = {
+    **LOST_TOUCH_WITH_SIBLING,
+    "killed relay": (killed_relay, SLACK),
+    "killed program": ALL["killed program"],
+}
 # The low-level holds follow the same rule, but end no process.
 LOST_HOLD = {name: LOST_TOUCH[name] for name in ("no daemon yet", "crash, return", "restarts while off", "no way back")}
 # The ways in which the work or its program ends, for the clients that supervise the work.

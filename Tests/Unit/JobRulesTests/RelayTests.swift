@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Testing
+
+@testable import JobRules
+
+@Suite("a hold whose connection passes through a relay") struct RelayTests {
+    private let host = JobUnderTest()
+    private let worker = NamedCaller(program: "app", id: "1")
+
+    /// KeepHold allows work for 1,050 ms of this lease.
+    init() {
+        let end: Instant = host.now + .milliseconds(1200)
+        host.facts.leadership = .here(.init(epoch: 1, writtenAt: host.now, validUntil: end))
+        host.facts.files.hasJob = false
+    }
+
+    /// Returns whether the call is answered.
+    private func call(as caller: NamedCaller, isWorking: Bool = false, on connection: UInt64)
+        -> Bool
+    {
+        host.jobs.introduce(caller, isWorking: isWorking, on: connection)
+        let effects = host.change { $0.jobs.keepHold(connection, at: $0.now) }
+        return effects.contains { if case .reply(_, connection) = $0 { true } else { false } }
+    }
+
+    @Test(
+        "only then does a hand-over wait after the connection has closed",
+        arguments: [false, true]
+    )
+    func handover(isRelayed: Bool) {
+        if isRelayed { host.jobs.markRelayed(1) }
+        #expect(call(as: worker, on: 1))
+        host.change { $0.facts.election.handsOver = true }
+        host.change { $0.jobs.close(1) }
+        #expect(host.jobs.local.isHeld == isRelayed)
+        host.pass(1049)
+        #expect(host.jobs.local.isHeld == isRelayed)
+        host.pass(1)
+        #expect(!host.jobs.local.isHeld)
+    }
+
+    @Test("a caller that was only waiting delays nothing")
+    func waiting() {
+        host.facts.election.handsOver = true
+        host.jobs.markRelayed(1)
+        #expect(!call(as: worker, on: 1))
+        host.change { $0.jobs.close(1) }
+        #expect(!host.jobs.local.isHeld)
+    }
+
+    @Test("the worker may come back each time, and its sibling does not start meanwhile")
+    func sibling() {
+        for connection: UInt64 in [1, 3] {
+            host.jobs.markRelayed(connection)
+            #expect(call(as: worker, isWorking: connection > 1, on: connection))
+            host.change { $0.jobs.close(connection) }
+            #expect(
+                !call(as: NamedCaller(program: "app", id: "\(connection + 1)"), on: connection + 1)
+            )
+        }
+    }
+}
