@@ -137,7 +137,7 @@ extension ClientError {
 
 /// A call with a stream of replies, which is repeated on a new connection when the old one is lost.
 /// `Watch` and `Hold` are built on it.
-struct Subscription: ~Copyable {
+struct Subscription: ~Copyable, HoldConnection {
     let socket: String
     /// Calls without a reply, which are sent before each call.
     var preamble: [UInt8]

@@ -115,7 +115,7 @@ public struct Hold: ~Copyable {
     package var descriptor: FileDescriptor? { subscription.descriptor }
 
     /// Whether electd knows of this hold at this moment, and so will announce its end.
-    package var isGranted: Bool { subscription.isAnswered }
+    package var isAnswered: Bool { subscription.isAnswered }
 
     /// Returns the next notice, or nil after `timeout`. Waits forever if `timeout` is nil.
     ///
@@ -188,15 +188,14 @@ public struct Hold: ~Copyable {
     /// lost, or so close to its end that the program must stop working.
     private mutating func renewed(_ reply: HoldReply) -> HoldReply? {
         var reply = reply
-        // The read fails if electd was suspended during a write. The previous expiry time then
-        // stays valid.
-        if let fields = page?.read() {
+        if let reading = page?.read(under: &subscription) {
+            let fields: LeaseFields = reading.fields
             guard fields.answer == .leader, fields.epoch == reply.epoch else { return nil }
-            let isHoldGranted: Bool = isGranted
-            if loss == .atExpiry || page?.extendsWork(fields, isHoldGranted: isHoldGranted) == true
-            {
+            if loss == .atExpiry || reading.extendsWork {
                 reply.validUntil = fields.validUntil
                 renewedAt = Instant(fields.writtenAt)
+            } else if reply.outlastsConnection != true, reading.showsCrash(since: renewedAt) {
+                return nil
             }
         }
         return .now() < stopAt(renewedAt, Instant(reply.validUntil)) ? reply : nil
@@ -245,3 +244,5 @@ public struct Hold: ~Copyable {
         subscription.close()
     }
 }
+
+extension Hold: HoldConnection {}

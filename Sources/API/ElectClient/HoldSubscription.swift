@@ -8,7 +8,7 @@ import SystemPackage
 ///
 /// The program does not call `next` in that time, so nothing else would reconnect after a restart
 /// of electd, and a hand-over could proceed while the job is still running.
-struct HoldSubscription: ~Copyable {
+struct HoldSubscription: ~Copyable, HoldConnection {
     let socket: String
     private let shared: Shared
     private var keeper: Worker?

@@ -114,14 +114,16 @@ public struct LeasePageReader: ~Copyable {
         return end.stopAt <= now && now < validUntil
     }
 
-    /// Whether a reading may move the deadlines of work. That needs a lease which electd gave while
-    /// it knew of the work's hold, because a restarted electd waits for no other.
+    /// Reads the page for work under this hold. Returns nil if electd is frozen in the middle of a
+    /// change, and the previous lease then still applies.
     ///
-    /// - Parameter isHoldGranted: Whether the hold was still granted after the page had been read.
-    package func extendsWork(_ fields: LeaseFields, isHoldGranted: Bool) -> Bool {
-        // The long lease for a planned restart may be read only after the connection has ended.
-        let restartedAt: UInt64 = page.load64(at: LeasePageLayout.restartedAtOffset, .acquire)
-        return isHoldGranted || fields.writtenAt <= restartedAt
+    /// The hold is examined last. In the other order, electd could restart in between, and a lease
+    /// from a daemon that has never heard of the hold would extend the work.
+    package mutating func read(under hold: inout some HoldConnection & ~Copyable) -> WorkReading? {
+        guard let fields = readForRunningJob() else { return nil }
+        let isHoldGranted: Bool = hold.isAnswered
+        let restartedAt = Instant(page.load64(at: LeasePageLayout.restartedAtOffset, .acquire))
+        return WorkReading(fields: fields, isHoldGranted: isHoldGranted, restartedAt: restartedAt)
     }
 
     /// Returns whether this host leads, with a lease that does not expire within `nanoseconds`. A

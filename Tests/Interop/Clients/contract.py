@@ -10,7 +10,7 @@ import tempfile
 
 import pytest
 
-from harness import swift_program
+from harness import releases, swift_program
 from harness.clients import client_rows as rows
 from harness.clients import installing, workload_rows
 from harness.clients.trial import Trial
@@ -115,6 +115,13 @@ def real_programs_keep_the_contract():
 def earlier_releases_still_work():
     """released programs work with today's libraries, and released Python modules with today's electd"""
     run_tables(rows.earlier())
+
+
+@pytest.mark.long
+def test_libraries_on_the_previous_daemon() -> None:
+    """after its crash, no work that cannot reconnect overlaps its successor"""
+    releases.previous_package()
+    run_tables(rows.ON_RELEASED_DAEMON)
 
 
 TIMEOUTS = """

@@ -9,16 +9,20 @@ import Testing
 struct WorkDeadlinesTests {
     private var deadlines = WorkDeadlines(epoch: 3)
 
-    init() { readPage(.leader, writtenAt: 0) }
+    init() {
+        receive(.held)
+        readPage(.leader, writtenAt: 0)
+    }
 
-    private func time(_ milliseconds: Int) -> Instant { .zero + .milliseconds(milliseconds) }
+    private func time(_ milliseconds: Int) -> Instant { .zero + .milliseconds(1000 + milliseconds) }
 
     /// Each lease lasts for 1,200 ms.
     private mutating func readPage(
         _ answer: LeaseAnswer,
         epoch: UInt64 = 3,
         writtenAt: Int,
-        extendsWork: Bool = true
+        isHoldGranted: Bool = true,
+        restartedAt: Int = -1
     ) {
         var page = LeaseFields(
             answer: answer.rawValue,
@@ -27,7 +31,13 @@ struct WorkDeadlinesTests {
         page.epoch = epoch
         page.writtenAt = UInt64(time(writtenAt))
         page.validUntil = UInt64(time(writtenAt + 1200))
-        deadlines.update(from: page, extendsWork: extendsWork)
+        deadlines.update(
+            from: WorkReading(
+                fields: page,
+                isHoldGranted: isHoldGranted,
+                restartedAt: time(restartedAt)
+            )
+        )
     }
 
     private mutating func receive(_ state: HoldReply.State, letGoBy: Int? = nil) {
@@ -48,11 +58,27 @@ struct WorkDeadlinesTests {
 
     @Test("a lease from a daemon that does not know of the hold moves no deadline")
     mutating func renewalWithoutHold() {
-        readPage(.leader, writtenAt: 500, extendsWork: false)
+        readPage(.leader, writtenAt: 500, isHoldGranted: false)
         #expect(deadlines.stopAt == time(800))
         #expect(deadlines.endBy == time(1050))
-        readPage(.follower, epoch: 4, writtenAt: 600, extendsWork: false)
+        readPage(.follower, epoch: 4, writtenAt: 600, isHoldGranted: false)
         #expect(deadlines.endBy <= .zero)
+    }
+
+    // COMPAT(0.9.3): that release does not promise to wait for the deadlines.
+    @Test(
+        "under the previous release, a crash stops the work at once, but a planned restart does not"
+    )
+    mutating func previousRelease() {
+        var reply = HoldReply(.held, epoch: 3, bootID: "", validUntil: 0)
+        reply.outlastsConnection = nil
+        deadlines.update(from: reply)
+        readPage(.leader, writtenAt: 100, isHoldGranted: false, restartedAt: 110)
+        readPage(.leader, writtenAt: 200, isHoldGranted: false, restartedAt: 110)
+        #expect(deadlines.stopAt == time(900))
+        readPage(.leader, writtenAt: 300, restartedAt: 110)
+        readPage(.leader, writtenAt: 300, isHoldGranted: false, restartedAt: 110)
+        #expect(deadlines.stopAt == .zero && deadlines.endBy == time(1350))
     }
 
     /// Renews the lease, as the supervisor sees it while the work is stopping.

@@ -26,6 +26,7 @@ struct WorkDeadlines {
     /// When a hand-over gives up waiting.
     private var letGoBy: Instant?
     private var isRevoked = false
+    private var outlastsConnection = false
     private var giveUpAt = Instant.never
 
     init(epoch: UInt64) { self.epoch = epoch }
@@ -51,12 +52,15 @@ struct WorkDeadlines {
         giveUpAt = isLimited && !isHandingOver ? min(giveUpAt, now + Self.longestStop) : .never
     }
 
-    /// - Parameter extendsWork: See `LeasePageReader.extendsWork`.
-    mutating func update(from page: LeaseFields, extendsWork: Bool) {
+    mutating func update(from reading: WorkReading) {
+        let page: LeaseFields = reading.fields
         if page.answer == .leader, page.epoch == epoch {
-            guard extendsWork else { return }
-            writtenAt = Instant(page.writtenAt)
-            validUntil = Instant(page.validUntil)
+            if reading.extendsWork {
+                writtenAt = Instant(page.writtenAt)
+                validUntil = Instant(page.validUntil)
+            } else if !outlastsConnection, reading.showsCrash(since: writtenAt) {
+                isRevoked = true
+            }
             return
         }
         // The voters' grants outlast a daemon that has crashed, so the last lease
@@ -66,6 +70,7 @@ struct WorkDeadlines {
     }
 
     mutating func update(from reply: HoldReply) {
+        outlastsConnection = reply.outlastsConnection == true
         if reply.state != .held || reply.epoch != epoch { isRevoked = true }
         switch reply.state {
         // `held` after `let_go` means that the hand-over was aborted.

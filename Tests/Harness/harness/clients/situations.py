@@ -15,6 +15,7 @@ from collections.abc import Iterator
 
 import electd
 
+from harness import releases
 from harness.clients.trial import LEASE, Trial, stopped_terminal
 from harness.electctl import does
 from harness.hosts import Host
@@ -162,7 +163,7 @@ def two_callers(trial: Trial) -> None:
     trial.start_program(leader)
 
 
-def no_way_back(trial: Trial) -> None:
+def no_way_back(trial: Trial, number: int = signal.SIGUSR1) -> None:
     """The program cannot reconnect after a restart, and the new daemon is told to wait for no program."""
     host = trial.cluster.others(trial.leader)[0]
     link = host.runtime / "link.sock"
@@ -173,10 +174,22 @@ def no_way_back(trial: Trial) -> None:
         trial.settle()
         link.unlink()
         host.configuration.write_text(settings + "[Node]\nHoldLimit=0\n")
-        restart(trial)
+        restart(trial, number)
         move_on(trial)
     host.configuration.write_text(settings)
     host.send(signal.SIGHUP)
+
+
+def released_daemons(trial: Trial) -> None:
+    releases.unpack(trial.cluster.directory)
+    for host in trial.cluster.hosts:
+        host.programs = trial.cluster.directory
+    no_daemon_yet(trial)
+
+
+def crash_of_a_released_daemon(trial: Trial) -> None:
+    no_way_back(trial, signal.SIGKILL)
+    expect_a_clean_up(trial)
 
 
 def only_the_socket(trial: Trial) -> None:
@@ -551,4 +564,10 @@ UNLISTED = {
     "unlisted, fails": (lambda trial: unlisted_work_ends(trial, "fail", 1, moves=True), RESTART_LIMIT + SLACK),
 }
 RELEASED = {"daemon first": (daemon_first, SLACK), "transfer": ALL["transfer"]}
+# COMPAT(0.9.3): after a crash, that release may hand over before the deadlines, so the work must stop at once.
+RELEASED_DAEMON = {
+    "no daemon yet": (released_daemons, SLACK),
+    "transfer": ALL["transfer"],
+    "crash, no way back": (crash_of_a_released_daemon, LEASE + SLACK),
+}
 DEPLOYMENT = {"no daemon yet": ALL["no daemon yet"], "rolling restart": (rolling_restart, SLACK)}
