@@ -170,6 +170,22 @@ def fails_over_without_a_program_line() -> None:
 
 @pytest.mark.case
 @pytest.mark.slow
+def one_command_hides_no_crash_of_another() -> None:
+    """although both have the default name"""
+    with alone(election=LONG_LEASE) as host, forever(host, JOB) as other:
+        assert next_line(other) == "start"
+        script = "echo start; read line"
+        with forever(host, script) as run:
+            assert next_line(run) == "start"
+            run.stdin.close()
+            assert run.wait(PATIENCE) == 1
+        eventually("the complaint", lambda: host.electctl("status")[1].startswith("run has crashed"))
+        with forever(host, script):
+            eventually("a healthy job", lambda: host.electctl("job")[0] == 0)
+
+
+@pytest.mark.case
+@pytest.mark.slow
 def crashes_reach_the_third_host() -> None:
     """without Program=, the job does not return to a preferred host on which it has crashed, if another is left"""
     with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:

@@ -24,8 +24,8 @@ import Testing
         start("app", on: 1)
     }
 
-    private func start(_ name: String, on connection: UInt64) {
-        host.jobs.readiness.permanent.declare(connection)
+    private func start(_ name: String, on connection: UInt64, command: String? = nil) {
+        host.jobs.readiness.permanent.declare(connection, command: command)
         host.state(name, from: connection)
     }
 
@@ -89,6 +89,25 @@ import Testing
         #expect(complaint == nil && host.jobs.local.lostPrograms == [])
         host.change { $0.jobs.close(2) }
         #expect(complaint == crashed && host.jobs.local.lostPrograms == ["app"])
+    }
+
+    @Test(
+        "a different command with the same name hides no crash, but the same or an edited one ends it",
+        arguments: ["a", "edited"]
+    )
+    func twoCommands(successor: String) {
+        start("app", on: 2, command: "a")
+        start("app", on: 3, command: "b")
+        host.change { $0.jobs.close(2) }
+        host.pass(3000)
+        #expect(complaint == crashed)
+        host.change { $0.jobs.close(3) }
+        host.pass(3000)
+        #expect(complaint == crashed)
+        start("app", on: 4, command: "b")
+        #expect(complaint == crashed)
+        start("app", on: 5, command: successor)
+        #expect(complaint == nil)
     }
 
     @Test("a leader with other work reports the crash, but stays", arguments: [false, true])

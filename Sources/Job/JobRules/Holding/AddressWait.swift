@@ -18,10 +18,9 @@ package struct AddressNote: Equatable {
         self.digest = digest
     }
 
-    /// Hashes the addresses; 0 if there are none. `Hasher` is unsuitable, because its result
-    /// changes when the daemon restarts.
+    /// Hashes the addresses; 0 if there are none.
     static func digest(of addresses: [String]) -> UInt64 {
-        addresses.sorted().joined(separator: " ").utf8.reduce(0) { $0 &* 1_000_003 &+ UInt64($1) }
+        addresses.sorted().joined(separator: " ").stableHash
     }
 }
 

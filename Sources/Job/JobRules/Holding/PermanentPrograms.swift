@@ -12,59 +12,91 @@ package import ElectTypes
 /// Only a crash counts, and never an absence. Otherwise a deployment, a program that has finished, or
 /// one that is installed on only some hosts would move the leadership.
 package struct PermanentPrograms {
-    private struct Crash {
+    /// A process that reports under a name. Several commands of `electctl run` may share that name.
+    struct Process: Equatable {
         let name: String
+        /// Tells those commands apart; nil for the callers of `lead`, which replace each other.
+        let command: String?
+    }
+
+    private struct Crash {
+        let process: Process
         let time: Instant
+        /// The different commands that had the same name at that time. They have their own work.
+        let others: [Process]
+
+        func isReplaced(by running: [Process]) -> Bool {
+            running.contains { $0.name == process.name && !others.contains($0) }
+        }
     }
 
     /// How long a crashed program has to come back on the same leader.
     package static let restartLimit = TimeSpan.seconds(10)
 
     private var connections: Set<UInt64> = []
+    private var commands: [UInt64: String] = [:]
     /// The programs that have ended without notice since the last update.
-    private var exited: [String] = []
+    private var exited: [Process] = []
     private var crashes: [Crash] = []
     /// When a crash becomes old enough to be reported, or to cause a move.
     private(set) var deadline = Instant.never
 
     /// Records that the programs which report on this connection are meant to run for good.
-    package mutating func declare(_ connection: UInt64) { connections.insert(connection) }
+    package mutating func declare(_ connection: UInt64, command: String? = nil) {
+        connections.insert(connection)
+        commands[connection] = command
+    }
 
     /// Records that they have finished or were told to stop, so that their end is no crash.
     package mutating func withdraw(_ connection: UInt64) { connections.remove(connection) }
 
     func contains(_ connection: UInt64) -> Bool { connections.contains(connection) }
 
+    func process(named name: String, on connection: UInt64?) -> Process {
+        Process(name: name, command: connection.flatMap { commands[$0] })
+    }
+
     mutating func close(_ connection: UInt64, of names: [String]) {
-        if connections.remove(connection) != nil { exited += names }
+        let command: String? = commands.removeValue(forKey: connection)
+        guard connections.remove(connection) != nil else { return }
+        exited += names.map { Process(name: $0, command: command) }
     }
 
     /// The programs that have ended without notice, and are not known to have come back.
-    var missing: [String] { exited + crashes.map(\.name) }
+    var missing: [String] { exited.map(\.name) + crashes.map(\.process.name) }
 
     /// - Parameters:
     ///   - hasWork: Whether this host leads, and the job is allowed to run.
-    ///   - covered: Those of `missing` that have come back, or that `Program=` now watches.
+    ///   - running: The permanent processes that have one of the names in `missing`.
+    ///   - listed: Those of `missing` that `Program=` now watches.
     mutating func update(
         _ leadership: JobControl.Leadership,
         hasWork: Bool,
-        covered: [String],
+        running: [Process],
+        listed: [String],
         at now: Instant
     ) {
-        for name in exited where hasWork {
-            crashes.removeAll { $0.name == name }
-            if crashes.count < Inventory.itemLimit { crashes.append(Crash(name: name, time: now)) }
+        let known: [Process] = running + exited + crashes.map(\.process)
+        for process in exited where hasWork {
+            crashes.removeAll { $0.process == process }
+            guard crashes.count < Inventory.itemLimit else { continue }
+            let others: [Process] = known.filter { $0.name == process.name && $0 != process }
+            crashes.append(Crash(process: process, time: now, others: others))
         }
         exited = []
-        crashes.removeAll { leadership == .elsewhere || covered.contains($0.name) }
+        crashes.removeAll {
+            leadership == .elsewhere || listed.contains($0.process.name)
+                || $0.isReplaced(by: running)
+        }
         let times: [Instant] = crashes.flatMap {
             [$0.time + ReadySettings.grace, $0.time + Self.restartLimit]
         }
         deadline = times.filter { $0 > now }.min() ?? .never
     }
 
-    /// The programs that have crashed at least this long ago, and have not come back.
-    func crashed(for time: TimeSpan, at now: Instant) -> [String] {
-        crashes.filter { now - $0.time >= time }.map(\.name).sorted()
+    /// The programs that have crashed at least this long ago, unless one of `running` stands in.
+    func crashed(for time: TimeSpan, running: [Process], at now: Instant) -> [String] {
+        let due: [Crash] = crashes.filter { now - $0.time >= time && !$0.isReplaced(by: running) }
+        return Set(due.map(\.process.name)).sorted()
     }
 }
