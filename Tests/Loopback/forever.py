@@ -199,3 +199,19 @@ def crashes_reach_the_third_host() -> None:
             with forever(first, JOB):
                 assert cluster.agreed(above=second.page().epoch) is third
                 assert next_line(waiting) == "start"
+
+
+@pytest.mark.case
+@pytest.mark.slow
+def a_failback_waits_for_the_program() -> None:
+    """the preferred host gets the job only when its unlisted program runs"""
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
+        leader = cluster.start()
+        preferred = cluster.others(leader)[0]
+        with forever(leader, JOB) as run:
+            assert next_line(run) == "start"
+            does(leader, "set", preferred.name, "priority=200")
+            does(leader, "set", "preempt-after=100ms")
+            eventually("the reason", lambda: "lacks a unit or a program" in leader.electctl("status")[1])
+            with forever(preferred, JOB) as waiting:
+                assert next_line(waiting) == "start"

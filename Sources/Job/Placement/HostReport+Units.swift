@@ -21,4 +21,9 @@ extension HostReport {
         !other.units.isEmpty && other.units.allSatisfy(units.contains)
             && wanted.contains { units.contains($0) && !other.units.contains($0) }
     }
+
+    /// Whether one of these permanent programs is known not to be waiting on the host.
+    func lacksAny(of names: [String]) -> Bool {
+        areProgramsKnown && !names.allSatisfy { name in programs.contains { $0.name == name } }
+    }
 }

@@ -28,6 +28,18 @@ import Testing
         #expect(lost.with { $0.c.programs = [] }.move == nil)
     }
 
+    @Test("a failback waits until the leader's programs run on the preferred host")
+    func failback() {
+        let due = hosts.with {
+            $0.b.priority = 1
+            $0.leader.preemptAfter = .seconds(10)
+            $0.leader.job.programs = ["app"]
+        }
+        #expect(due.move == nil && due.delay == .missingUnit)
+        #expect(due.with { $0.b.programs.append(Inventory.Item("app")) }.move == "b priority")
+        #expect(due.with { $0.b.areProgramsKnown = false }.move == "b priority")
+    }
+
     @Test("a host on which the program has crashed before comes last, but is not excluded")
     func turns() {
         var lost = hosts.with { $0.leader.job.lostPrograms = ["app"] }

@@ -23,7 +23,7 @@ extension DelayedMove: JSONWritable {
         case .shutdown: "\(to) or its program stopped during or soon after several moves there"
         case .silent: "\(to) stopped answering during the last move there"
         case .missedRenewals, .suspect: "\(to) has repeatedly renewed its lease too late"
-        case .missingUnit: "\(to) lacks a unit of the job"
+        case .missingUnit: "\(to) lacks a unit or a program of the job"
         case .stoppedUnit: "a unit is stopped here, and would be started there"
         case .abortedStop: "the job did not stop for the last move"
         case .scheduledRun: "a scheduled run is under way"
