@@ -65,7 +65,7 @@ def an_exit_loses_no_message():
     """although they are written in the background"""
     done = run_node(MANY_MESSAGES + "process.exit(3);")
     assert done.returncode == 3
-    assert done.stderr.count("is waiting until this host leads\n") == 10
+    assert done.stderr.count("is waiting until this host leads and no other caller with that name works\n") == 10
 
 
 @pytest.mark.case
