@@ -19,6 +19,7 @@ import sys
 import tempfile
 import threading
 import time
+from unittest import mock
 
 import electd.aio
 import pytest
@@ -192,6 +193,30 @@ def a_sibling_gives_way_after_a_failure(caplog):
         with pytest.raises(KeyError) as failure:
             electd.lead(fail, program="app")
         assert times.get(timeout=PATIENCE) >= failure.value.args[0] + 2
+
+
+@pytest.mark.case
+def a_planned_stop_waits_only_for_a_sibling(caplog: pytest.LogCaptureFixture) -> None:
+    """the host stays ready while the work passes to a waiting worker, but the last worker leaves at once"""
+    caplog.set_level(logging.INFO, "electd")
+    starts: queue.Queue[int] = queue.Queue()
+
+    def work(epoch: int, stop: threading.Event) -> None:
+        starts.put(epoch)
+        stop.wait()
+
+    pauses: list[float] = []
+    with contextlib.ExitStack() as sibling:
+        with electd.leading(work, program="app"):
+            starts.get(timeout=PATIENCE)
+            sibling.enter_context(electd.leading(work, program="app"))
+            eventually("the sibling waits", lambda: "other worker" in caplog.text)
+        assert "unready_reasons" not in electd.status()
+        starts.get(timeout=PATIENCE)
+        with mock.patch("electd._supervisor.time", wraps=time) as clock:
+            clock.sleep.side_effect = pauses.append
+            sibling.close()
+    assert not pauses
 
 
 RELOADER = """

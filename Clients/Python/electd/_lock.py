@@ -18,11 +18,52 @@ import hashlib
 import os
 import re
 import stat
+import struct
 import tempfile
 import weakref
 
 # This entry stays in the directory if the lock's owner fails or is killed.
 _MARKER = "in-use"
+# `struct flock`: type, whence, start, length and process.
+_RANGE = struct.Struct("hhqqi0q")
+
+
+class WorkerQueue:
+    """Shows whether other workers are waiting for a lock.
+
+    Each of them has a shared lock on the same byte of the temporary directory, which the kernel releases when the
+    worker ends. Another user could lock that byte too, but would only delay a planned stop for a moment.
+    """
+
+    def __init__(self, directory: str, byte: int):
+        self._directory = directory
+        self._byte = byte
+        self._descriptor: int | None = None
+
+    def join(self) -> None:
+        if self._descriptor is None and hasattr(fcntl, "F_OFD_SETLK"):
+            with contextlib.suppress(OSError):
+                self._descriptor = os.open(self._directory, os.O_RDONLY | os.O_DIRECTORY)
+                fcntl.fcntl(self._descriptor, fcntl.F_OFD_SETLK, self._range(fcntl.F_RDLCK))
+
+    def leave(self) -> None:
+        """In a forked child, this leaves the parent in the queue."""
+        descriptor = self._descriptor
+        self._descriptor = None
+        if descriptor is not None:
+            os.close(descriptor)
+
+    def may_have_workers(self) -> bool:
+        """The answer is also yes if the system cannot tell."""
+        with contextlib.suppress(OSError, AttributeError), contextlib.ExitStack() as cleanup:
+            descriptor = os.open(self._directory, os.O_RDONLY | os.O_DIRECTORY)
+            cleanup.callback(os.close, descriptor)
+            conflict = fcntl.fcntl(descriptor, fcntl.F_OFD_GETLK, self._range(fcntl.F_WRLCK))
+            return bool(_RANGE.unpack(conflict)[0] != fcntl.F_UNLCK)
+        return True
+
+    def _range(self, kind: int) -> bytes:
+        return _RANGE.pack(kind, os.SEEK_SET, self._byte, 1, 0)
 
 
 class WorkerLock:
@@ -32,7 +73,9 @@ class WorkerLock:
         # `tempfile.gettempdir` would fall back to another directory if this one is full, and miss the others' lock.
         self._directory = directory or os.path.abspath(os.environ.get("TMPDIR") or "/tmp")
         key = os.fsencode(f"{os.path.realpath(socket)}\0{program}")
-        self._prefix = f"electd-lock-{hashlib.sha256(key).hexdigest()[:16]}-"
+        digest = hashlib.sha256(key).hexdigest()[:16]
+        self._prefix = f"electd-lock-{digest}-"
+        self.queue = WorkerQueue(self._directory, int(digest[:15], 16))
         self._descriptors: dict[str, int] = {}
         self._is_acquired = False
         # Whether the previous owner has failed or was killed.
@@ -41,7 +84,8 @@ class WorkerLock:
 
     def try_acquire(self) -> bool:
         try:
-            return self._try_acquire()
+            # After a release, the first try only finds that the directory is gone.
+            return self._try_acquire() or (not self._descriptors and self._try_acquire())
         except OSError as error:
             raise OSError(
                 error.errno,
@@ -155,6 +199,7 @@ _locks: weakref.WeakSet[WorkerLock] = weakref.WeakSet()
 def _close_inherited() -> None:
     for lock in _locks:
         lock.close()
+        lock.queue.leave()
 
 
 os.register_at_fork(after_in_child=_close_inherited)
