@@ -20,25 +20,52 @@ const (
 )
 
 // currentStatus returns the status if the files are as good as a reply of the daemon. In every case of
-// doubt, the caller must ask the socket.
-func currentStatus(socket string) (s status, isCurrent bool) {
+// doubt, the caller must ask the socket. Unless it needsTimes, those in the result may be outdated.
+func currentStatus(socket string, needsTimes bool) (s status, isCurrent bool) {
 	// Without the check of the owner, anybody could plant files beside a forwarded socket.
 	owner, isSocket := socketOwner(socket)
 	if !isSocket || filepath.Base(socket) != "electd.sock" {
 		return s, false
 	}
-	s, err := lastStatus(socket, &owner)
-	if err != nil || s.hasExited() {
+	page, err := readPage(socket, &owner)
+	if err != nil {
 		return s, false
 	}
-	page, err := readPage(socket, &owner)
-	if err != nil || !s.hasAnswerOf(page) || page.Decree != s.Decree {
+	if !needsTimes {
+		if s, isUnchanged := unchangedStatus(socket, owner, page); isUnchanged {
+			return s, true
+		}
+	}
+	s, err = readStatus(socket, &owner, page.StatusRevision)
+	return s, err == nil && s.isConfirmedBy(page)
+}
+
+// unchangedStatus returns the last status without reading the file, if it names a leader, and the page
+// shows that only its times have changed.
+func unchangedStatus(socket string, owner uint32, page leasePage) (s status, isUnchanged bool) {
+	parsedLock.Lock()
+	last := parsedFiles[socket]
+	parsedLock.Unlock()
+	if last.status.Leader == "" || last.revision == 0 || last.revision != page.StatusRevision {
 		return s, false
+	}
+	// systemd deletes the file when electd has failed.
+	file, err := openBeside(socket, "status.json", &owner)
+	if err != nil {
+		return s, false
+	}
+	file.close()
+	return last.status, last.status.isConfirmedBy(page)
+}
+
+func (s status) isConfirmedBy(page leasePage) bool {
+	if s.hasExited() || !s.hasAnswerOf(page) || page.Decree != s.Decree {
+		return false
 	}
 	if s.Leader == "" {
-		return s, boottime() < s.RefreshBy
+		return boottime() < s.RefreshBy
 	}
-	return s, boottime() < page.ValidUntil
+	return boottime() < page.ValidUntil
 }
 
 // publicStatus answers from the files that every user may read, after the socket has refused this
@@ -51,7 +78,7 @@ func publicStatus(socket string, refused error) (status, error) {
 	for {
 		began := boottime()
 		// electd writes the page first. In this order, the page is never older than the file.
-		s, err := lastStatus(socket, nil)
+		s, err := lastStatus(socket)
 		if err != nil {
 			return status{}, unusable(err, refused)
 		}
@@ -111,7 +138,10 @@ func openBeside(socket, name string, owner *uint32) (publicFile, error) {
 }
 
 // lastStatus returns the contents of status.json, however old they are. Its maps and slices are shared.
-func lastStatus(socket string, owner *uint32) (status, error) {
+func lastStatus(socket string) (status, error) { return readStatus(socket, nil, 0) }
+
+// readStatus is like lastStatus. It also notes the revision that the lease page had before this call.
+func readStatus(socket string, owner *uint32, revision uint64) (status, error) {
 	file, err := openBeside(socket, "status.json", owner)
 	if err != nil {
 		return status{}, err
@@ -124,12 +154,13 @@ func lastStatus(socket string, owner *uint32) (status, error) {
 	if err := file.fill(data); err != nil {
 		return status{}, err
 	}
-	return parseStatus(socket, data)
+	return parseStatus(socket, data, revision)
 }
 
 type parsedFile struct {
-	data   []byte
-	status status
+	data     []byte
+	status   status
+	revision uint64
 }
 
 var (
@@ -138,10 +169,14 @@ var (
 	parsedFiles = map[string]parsedFile{}
 )
 
-func parseStatus(socket string, data []byte) (status, error) {
+func parseStatus(socket string, data []byte, revision uint64) (status, error) {
 	parsedLock.Lock()
 	defer parsedLock.Unlock()
 	if last, exists := parsedFiles[socket]; exists && bytes.Equal(last.data, data) {
+		if revision != 0 {
+			last.revision = revision
+			parsedFiles[socket] = last
+		}
 		return last.status, nil
 	}
 	var s status
@@ -151,7 +186,7 @@ func parseStatus(socket string, data []byte) (status, error) {
 	if len(parsedFiles) > mostParsedFiles {
 		parsedFiles = map[string]parsedFile{}
 	}
-	parsedFiles[socket] = parsedFile{data, s}
+	parsedFiles[socket] = parsedFile{data, s, revision}
 	return s, nil
 }
 

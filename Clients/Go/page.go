@@ -28,6 +28,8 @@ type leasePage struct {
 	TimeNamespace  uint64
 	ClockShift     time.Duration
 	ShiftNamespace uint64
+	// Changes whenever status.json changes in more than its times; 0 if it is unknown.
+	StatusRevision uint64
 }
 
 // readPage returns the zero value for a page that is half written, or of another boot.
@@ -62,7 +64,7 @@ func readPage(socket string, owner *uint32) (leasePage, error) {
 // because the daemon may be suspended in the middle of a write.
 func readConsistently(file publicFile) (leasePage, error) {
 	for tries := 0; tries < 10; tries++ {
-		var readings [2][256]byte
+		var readings [2][288]byte
 		for i := range readings {
 			if err := file.fill(readings[i][:]); err != nil {
 				return leasePage{}, err
@@ -91,6 +93,7 @@ func parsePage(data []byte) leasePage {
 		TimeNamespace:  word(208),
 		ClockShift:     time.Duration(word(216)),
 		ShiftNamespace: word(224),
+		StatusRevision: word(280),
 	}
 }
 

@@ -22,6 +22,7 @@ type row struct {
 	Name                                  string
 	Status                                map[string]any
 	Page                                  map[string]int64
+	EarlierPage                           map[string]int64 `json:"earlier_page"`
 	Socket, Link, Chown, Truncate, Delete string
 	View, Members, Forbidden              string
 }
@@ -111,6 +112,7 @@ func (f *fixture) publish(r row) {
 		208: int64(own.namespace) + page["time_namespace"],
 		216: int64(own.shift) + page["clock_shift"],
 		224: int64(own.namespace) + page["shift_namespace"],
+		280: page["status_revision"],
 	} {
 		binary.LittleEndian.PutUint64(data[offset:], uint64(word))
 	}
@@ -193,6 +195,7 @@ func TestTable(t *testing.T) {
 	for _, r := range readTable(t).Rows {
 		t.Run(r.Name, func(t *testing.T) {
 			f := prepare(t)
+			f.publish(row{Page: r.EarlierPage})
 			f.expect("db2", "current") // an earlier answer, which must not be kept
 			f.publish(r)
 			f.tamper(r)

@@ -42,7 +42,7 @@ type View struct {
 // With [Wait], it waits for a leader first.
 func GetView(ctx context.Context, options ...Option) (View, error) {
 	settings := settingsOf(options)
-	s, isCurrent := currentStatus(settings.socket)
+	s, isCurrent := currentStatus(settings.socket, false)
 	var err error
 	switch {
 	case ctx.Err() != nil:
@@ -279,7 +279,7 @@ func (s status) validity(sentBoottime time.Duration) time.Duration {
 // isRenewed reports whether status.json shows that this leadership lasts. Another reply could expire
 // again before a busy program reads it.
 func (s status) isRenewed(socket string) bool {
-	latest, err := lastStatus(socket, nil)
+	latest, err := lastStatus(socket)
 	if err != nil {
 		return false
 	}

@@ -21,7 +21,7 @@ func waitForLeader(ctx context.Context, path string, wait time.Duration) (status
 	end := noteMiss(path, time.Now()).Add(wait)
 	for {
 		var err error
-		s, isCurrent := currentStatus(path)
+		s, isCurrent := currentStatus(path, false)
 		if !isCurrent {
 			replyTime := shorter(replyTimeout, longer(time.Until(end), shortestWaitReplyTime))
 			s, err = askForStatus(ctx, path, replyTime)

@@ -13,7 +13,8 @@ const MOST_PARSED_FILES = 16;
 
 /**
  * The last status.json beside each socket. Only its bytes identify it, because inodes are reused.
- * @type {Map<string, {bytes: Buffer, status: Status}>}
+ * `revision` is the one that the lease page had before the file was read.
+ * @type {Map<string, {bytes: Buffer, status: Status, revision?: bigint}>}
  */
 const parsedFiles = new Map();
 
@@ -42,21 +43,48 @@ const parsedFiles = new Map();
  * Returns the status if the files are as good as a reply of the daemon. In every case of doubt it returns
  * nothing, and the caller must ask the socket.
  * @param {string} socket
+ * @param {{needsTimes?: boolean}} options without `needsTimes`, the times in the result may be outdated
  * @returns {Status | undefined}
  */
-function currentStatus(socket) {
+function currentStatus(socket, { needsTimes } = {}) {
   try {
     const entry = fs.lstatSync(socket);
     if (!entry.isSocket() || basename(socket) !== "electd.sock") return undefined;
     // Without the check of the owner, anybody could plant files beside a forwarded socket.
-    const status = lastStatus(socket, entry.uid);
     const page = readBeside(socket, "lease", readPage, entry.uid);
-    if (!page || !hasAnswerOf(page, status) || page.decree !== status.decree || hasExited(status)) return undefined;
-    const end = status.leader ? page.validUntil : (status.refresh_by_boottime_ns ?? 0);
-    return boottime() < end / 1e6 ? status : undefined;
+    if (!page) return undefined;
+    const unchanged = needsTimes ? undefined : unchangedStatus(socket, entry.uid, page);
+    if (unchanged) return unchanged;
+    const status = lastStatus(socket, entry.uid, page.statusRevision);
+    return confirms(page, status) ? status : undefined;
   } catch {
     return undefined;
   }
+}
+
+/**
+ * Returns the last status without reading the file, if it names a leader, and the page shows that only its times
+ * have changed.
+ * @param {string} socket
+ * @param {number} owner
+ * @param {import("./page.js").Page} page
+ */
+function unchangedStatus(socket, owner, page) {
+  const last = parsedFiles.get(socket);
+  if (!last?.status.leader || !last.revision || last.revision !== page.statusRevision) return undefined;
+  // systemd deletes the file when electd has failed.
+  const entry = fs.lstatSync(pathBeside(socket, "status.json"));
+  return entry.isFile() && entry.uid === owner && confirms(page, last.status) ? last.status : undefined;
+}
+
+/**
+ * @param {import("./page.js").Page} page
+ * @param {Status} status
+ */
+function confirms(page, status) {
+  if (!hasAnswerOf(page, status) || page.decree !== status.decree || hasExited(status)) return false;
+  const end = status.leader ? page.validUntil : (status.refresh_by_boottime_ns ?? 0);
+  return boottime() < end / 1e6;
 }
 
 /**
@@ -121,18 +149,22 @@ function publicStatusOrUnsure(socket, refusal) {
  * Returns the contents of status.json, however old they are. The result is shared, so do not modify it.
  * @param {string} socket
  * @param {number} [owner]
+ * @param {bigint} [revision] the one that the lease page had before this call
  * @returns {Status}
  */
-function lastStatus(socket, owner) {
+function lastStatus(socket, owner, revision) {
   const bytes = readBeside(socket, "status.json", (descriptor, _, size) => {
     const buffer = Buffer.allocUnsafe(Math.min(size, LONGEST_STATUS));
     return buffer.subarray(0, fs.readSync(descriptor, buffer, 0, buffer.length, 0));
   }, owner);
   const last = parsedFiles.get(socket);
-  if (last?.bytes.equals(bytes)) return last.status;
+  if (last?.bytes.equals(bytes)) {
+    last.revision = revision ?? last.revision;
+    return last.status;
+  }
   const status = JSON.parse(bytes.toString());
   if (parsedFiles.size > MOST_PARSED_FILES) parsedFiles.clear();
-  parsedFiles.set(socket, { bytes, status });
+  parsedFiles.set(socket, { bytes, status, revision });
   return status;
 }
 
@@ -160,6 +192,14 @@ function confirmedUntil(status, page) {
 }
 
 /**
+ * @param {string} socket
+ * @param {string} name
+ */
+function pathBeside(socket, name) {
+  return socket.slice(0, socket.lastIndexOf("/") + 1) + name;
+}
+
+/**
  * Opens a file without trusting the user electd, who can replace it with a FIFO or a link to any file.
  * @template T
  * @param {string} socket
@@ -168,7 +208,7 @@ function confirmedUntil(status, page) {
  * @param {number} [owner] the user to whom the file must belong
  */
 function readBeside(socket, name, read, owner) {
-  const path = socket.slice(0, socket.lastIndexOf("/") + 1) + name;
+  const path = pathBeside(socket, name);
   const descriptor = fs.openSync(path, fs.constants.O_RDONLY | fs.constants.O_NONBLOCK | fs.constants.O_NOFOLLOW);
   try {
     const { uid, size } = fs.fstatSync(descriptor);

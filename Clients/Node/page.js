@@ -11,12 +11,20 @@ const BOOT_ID = "/proc/sys/kernel/random/boot_id";
 const IN_MEMORY = [0x01021994, 0x858458f6];
 const MOST_TRIES = 1000;
 
-const bytes = Buffer.alloc(232);
+const bytes = Buffer.alloc(288);
 const bytesAgain = Buffer.alloc(bytes.length);
 /** @type {string | undefined} */
 let knownBootId;
 
-/** @typedef {{role: string, bootId: string, epoch: number, decree: number, validUntil: number}} Page */
+/**
+ * @typedef {object} Page
+ * @property {string} role
+ * @property {string} bootId
+ * @property {number} epoch
+ * @property {number} decree
+ * @property {number} validUntil
+ * @property {bigint} statusRevision changes whenever status.json changes in more than its times; 0 if it is unknown
+ */
 
 /** This process can never tell when the answers of the page expire. */
 class ForeignPage extends Error {}
@@ -35,6 +43,7 @@ function readPage(descriptor, path) {
     epoch: Number(bytes.readBigUInt64LE(32)),
     decree: Number(bytes.readBigUInt64LE(40)),
     validUntil: Number(bytes.readBigUInt64LE(48)),
+    statusRevision: bytes.readBigUInt64LE(280),
   };
   // A page in memory is from this boot, even if /proc hides the boot ID, or shows a container's.
   if (!isOfBoot(page, ownBootId()) && !isInMemory(path)) {

@@ -3,7 +3,7 @@
 
 const { performance } = require("node:perf_hooks");
 const timers = require("node:timers/promises");
-const { isDeepStrictEqual } = require("node:util");
+const { inspect, isDeepStrictEqual } = require("node:util");
 const { boottime } = require("./clock.js");
 const { currentStatus, lastStatus, publicStatus, publicStatusOrUnsure } = require("./files.js");
 const { Link, RECONNECT_MS, isForbidden, isPermanent, sleep, socketPath } = require("./link.js");
@@ -40,7 +40,7 @@ const getView = async (options = {}) => {
       return currentStatus(socket) ?? askForStatus({ socket, signal, timeout });
     });
   }
-  const view = viewOf(status ?? (await askForStatus(options)));
+  const view = lazyViewOf(status ?? (await askForStatus(options)));
   if (view.leader) noteLeader(socket);
   return view;
 };
@@ -49,7 +49,7 @@ const getView = async (options = {}) => {
 const getMembers = async (options = {}) => {
   await yieldToEventLoop();
   if (options.signal?.aborted) throw Object(options.signal).reason;
-  const status = currentStatus(socketPath(options));
+  const status = currentStatus(socketPath(options), { needsTimes: true });
   if (status) {
     // Under a leader, electd may have renewed the list since it wrote the file.
     const list = membersOf(status);
@@ -260,14 +260,36 @@ class Watch {
  * @returns {View}
  */
 function viewOf(status) {
+  return { ...lazyViewOf(status) };
+}
+
+/**
+ * Copies the members only when they are used, because most callers read only the leader.
+ * @param {Status} status
+ * @returns {View}
+ */
+function lazyViewOf(status) {
   /** @param {import("./files.js").Entry} entry */
   const member = ({ name, addresses: [address = ""], labels, up }) => {
     const host = address.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");
     return { name, host, labels: { ...labels }, up, isLocal: name === status.self };
   };
   const { leader: name, leader_address: address, leader_labels: labels } = status;
-  const leader = name ? member({ name, addresses: [address ?? ""], labels, up: true }) : null;
-  return { leader, epoch: status.epoch, members: status.members.map(member) };
+  /** @type {View["members"] | undefined} */
+  let members;
+  const view = {
+    leader: name ? member({ name, addresses: [address ?? ""], labels, up: true }) : null,
+    epoch: status.epoch,
+    get members() {
+      members = members ?? status.members.map(member);
+      return members;
+    },
+    set members(value) {
+      members = value;
+    },
+  };
+  // Otherwise a log would show the getter instead of the members.
+  return Object.defineProperty(view, inspect.custom, { value: () => ({ ...view }) });
 }
 
 /**

@@ -42,6 +42,7 @@
  *      256     8  address end      internal: until when a virtual IP under electctl run may exist
  *      264     8  address digest   internal: identifies those addresses
  *      272     8  holder count     internal: how many holds a restarted electd waits for
+ *      280     8  status revision  internal: changes with all of status.json but its times; 0 if unknown
  *
  * This host leads only if the answer is 2, and the page is from the current boot and has not expired;
  * see "What every reader must check" in electd-status(5). Your clock must also be the same as the

@@ -7,6 +7,7 @@ const assert = require("node:assert/strict");
 const fs = require("node:fs");
 const net = require("node:net");
 const test = require("node:test");
+const util = require("node:util");
 const table = require("../../readers.json");
 const { getMembers, getView } = require("..");
 const { boottime, timeNamespace } = require("../clock.js");
@@ -46,6 +47,7 @@ function publish(directory, row) {
   bytes.writeBigInt64LE(inode + BigInt(page.time_namespace), 208);
   bytes.writeBigInt64LE(shifts.boottime + BigInt(page.clock_shift), 216);
   bytes.writeBigInt64LE(inode + BigInt(page.shift_namespace), 224);
+  bytes.writeBigInt64LE(BigInt(page.status_revision), 280);
   fs.writeFileSync(`${directory}/lease`, bytes);
 }
 
@@ -90,6 +92,7 @@ for (const row of table.rows) {
     const { directory, socket } = prepare(t);
     if (row.chown && process.geteuid() !== 0) return t.skip("needs root");
     if (row.page?.other_boot && fs.statfsSync?.(directory).type === TMPFS) return t.skip("needs a disk");
+    publish(directory, { page: row.earlier_page });
     assert.ok((await getView({ socket })).leader, "an earlier answer, which must not be kept");
     publish(directory, row);
     tamper(directory, row);
@@ -107,6 +110,18 @@ test("a caller may modify its result, and no descriptor is kept", async (t) => {
   members.reverse();
   await expectResults(socket, { view: "db2", members: "current" });
   assert.deepEqual(fs.readdirSync("/proc/self/fd"), before);
+});
+
+test("a view is plain data before its members are copied", async (t) => {
+  const { socket } = prepare(t);
+  const view = await getView({ socket });
+  const plain = { leader: view.leader, epoch: view.epoch, members: view.members };
+  assert.equal(view.members, plain.members);
+  for (const use of [(same) => same, JSON.stringify, util.inspect, Object.entries, Object.freeze]) {
+    assert.deepEqual(use(await getView({ socket })), use(plain));
+  }
+  view.members = [];
+  assert.deepEqual(view.members, []);
 });
 
 test("a query lets the event loop run, and fails once it is cancelled", async (t) => {

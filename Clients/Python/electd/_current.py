@@ -2,7 +2,8 @@
 """Answers a single query from the public files, if they are as good as a reply of the daemon.
 
 In every case of doubt the result is None, and the caller asks the socket. A server comes here at each request, so
-status.json is parsed only when it has changed. Only its bytes show that, because inode numbers are reused.
+status.json is parsed only when its bytes have changed. A view with a leader needs none of the file's times, so the
+file is not even read as long as the lease page shows the same status revision.
 """
 
 from __future__ import annotations
@@ -24,12 +25,12 @@ _UNTRUSTED = os.O_RDONLY | os.O_NONBLOCK | os.O_NOFOLLOW
 
 
 def current_view(socket: str) -> View | None:
-    file = _reader(socket).current()
+    file = _reader(socket).current(needs_times=False)
     return copy_of(file.view) if file else None
 
 
 def current_members(socket: str) -> MemberList | None:
-    file = _reader(socket).current()
+    file = _reader(socket).current(needs_times=True)
     if not file:
         return None
     members = members_of(file.status)
@@ -60,21 +61,34 @@ class _Reader:
         self._socket = os.fsencode(socket)
         self._status_path = os.path.join(directory, b"status.json")
         self._page_path = os.path.join(directory, b"lease")
-        self._last: _StatusFile | None = None
+        # The last file, and the revision that the page had before it was read.
+        self._last: tuple[_StatusFile | None, int] = (None, 0)
 
-    def current(self) -> _StatusFile | None:
+    def current(self, needs_times: bool) -> _StatusFile | None:
         try:
             socket = os.lstat(self._socket)
             if not self._has_usual_name or not stat.S_ISSOCK(socket.st_mode):
                 return None
             # Without the check of the owner, anybody could plant files beside a forwarded socket.
-            file = self._read_status(socket.st_uid)
             page = self._read_page(socket.st_uid)
-            return file if file and page and file.is_confirmed_by(page) else None
+            if not page:
+                return None
+            if not needs_times and (file := self._unchanged_status(page, socket.st_uid)):
+                return file
+            file = self._read_status(socket.st_uid, page.status_revision)
+            return file if file and file.is_confirmed_by(page) else None
         except (OSError, ValueError, LookupError, TypeError, AttributeError):
             return None
 
-    def _read_status(self, owner: int) -> _StatusFile | None:
+    def _unchanged_status(self, page: Answer, owner: int) -> _StatusFile | None:
+        file, revision = self._last
+        if not (file and file.view.leader and 0 != revision == page.status_revision):
+            return None
+        # systemd deletes the file when electd has failed.
+        entry = os.lstat(self._status_path)
+        return file if stat.S_ISREG(entry.st_mode) and entry.st_uid == owner and file.is_confirmed_by(page) else None
+
+    def _read_status(self, owner: int, revision: int) -> _StatusFile | None:
         descriptor = os.open(self._status_path, _UNTRUSTED)
         try:
             entry = os.fstat(descriptor)
@@ -83,10 +97,10 @@ class _Reader:
             data = os.pread(descriptor, entry.st_size, 0)
         finally:
             os.close(descriptor)
-        file = self._last
+        file, _ = self._last
         if file is None or file.data != data:
             file = _StatusFile(data)
-            self._last = file
+        self._last = (file, revision)
         return file
 
     def _read_page(self, owner: int) -> Answer | None:

@@ -17,7 +17,7 @@ UNSURE, FOLLOWER, LEADER, CLOSED = range(4)
 # tmpfs and ramfs (linux/magic.h).
 _IN_MEMORY = (0x01021994, 0x858458F6)
 _TEN_MILLISECONDS = 10_000_000
-_LAYOUT = struct.Struct("<8s2I6Q144x4Q")
+_LAYOUT = struct.Struct("<8s2I6Q144x4Q40xQ")
 # Only Linux has this clock. electd needs Linux too, but a program that queries it should also run on a developer's Mac.
 _CLOCK: int = getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC)
 
@@ -40,6 +40,8 @@ class Answer(NamedTuple):
     restarted_at: int
     decree: int
     boot: list[int]
+    # Changes whenever status.json changes in more than its times; 0 if it is unknown.
+    status_revision: int = 0
 
     @property
     def stop_at(self) -> int:
@@ -119,14 +121,13 @@ def read_unmapped(descriptor: int) -> Answer | None:
         data = os.pread(descriptor, _LAYOUT.size, 0)
         if len(data) < _LAYOUT.size:
             return None
-        magic, sequence, role, *boot, epoch, decree, until, written, namespace, offset, offset_of, restarted = (
-            _LAYOUT.unpack(data)
-        )
+        magic, sequence, role, *words, restarted, revision = _LAYOUT.unpack(data)
+        *boot, epoch, decree, until, written, namespace, offset, offset_of = words
         if not sequence & 1 and data == os.pread(descriptor, _LAYOUT.size, 0):
             if magic != b"ELECTLP1" or not _is_of_this_boot(boot, descriptor):
                 return None
             _check_clock(_cached_clock(), namespace, offset, offset_of)
-            return Answer(role, epoch, until, written, restarted, decree, boot)
+            return Answer(role, epoch, until, written, restarted, decree, boot, revision)
         # The daemon may be suspended in the middle of a write.
         time.sleep(0.001)
     return None

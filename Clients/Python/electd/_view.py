@@ -33,8 +33,25 @@ class Member:
     is_local: bool
 
 
+class _CopyAtFirstUse:
+    """Gives a view from `copy_of` its own members. Python then finds them in the view, and does not come here again."""
+
+    def __get__(self, view: _SharesMembers | None, owner: type) -> tuple[Member, ...]:
+        if view is None:
+            raise AttributeError("members")  # or `dataclass` would take this object for a default value
+        members = tuple(map(_copy_member, view._shared_members))
+        object.__setattr__(view, "members", members)
+        return members
+
+
+class _SharesMembers:
+    __slots__ = ("__dict__", "__weakref__", "_shared_members")
+    _shared_members: tuple[Member, ...]
+    members: Any = _CopyAtFirstUse()
+
+
 @dataclasses.dataclass(frozen=True)
-class View:
+class View(_SharesMembers):
     """The cluster as this host knows it.
 
     `leader` is None while the leader is unknown. The epoch and the members are then the last known ones.
@@ -43,6 +60,16 @@ class View:
     leader: Member | None
     epoch: int
     members: tuple[Member, ...]
+
+    @property
+    def __dict__(self) -> dict[str, Any]:  # type: ignore[override]
+        """`vars` and some serializers read the fields here, and must find the members too."""
+        fields: dict[str, Any] = super().__dict__
+        fields["members"] = self.members
+        return fields
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return type(self), (self.leader, self.epoch, self.members)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -95,8 +122,12 @@ def _host(address: str | None) -> str:
 
 
 def copy_of(view: View) -> View:
-    """Returns a view whose labels the caller may modify."""
-    return View(view.leader and _copy_member(view.leader), view.epoch, tuple(map(_copy_member, view.members)))
+    """Returns a view whose labels the caller may modify. Most callers read only the leader, so the members wait."""
+    copy = object.__new__(View)
+    object.__setattr__(copy, "leader", view.leader and _copy_member(view.leader))
+    object.__setattr__(copy, "epoch", view.epoch)
+    object.__setattr__(copy, "_shared_members", view.members)
+    return copy
 
 
 def _copy_member(member: Member) -> Member:
@@ -141,7 +172,7 @@ class Follower:
             if not (previous and previous.leader):
                 raise
             self._failure = error
-            return dataclasses.replace(previous, leader=None)
+            return copy_of(dataclasses.replace(previous, leader=None))
 
     def _next_change(self) -> Steps[View]:
         previous = self._view

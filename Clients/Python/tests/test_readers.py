@@ -4,11 +4,13 @@
 from __future__ import annotations
 
 import asyncio
+import copy
 import dataclasses
 import errno
 import gc
 import json
 import os
+import pickle
 import socket
 import struct
 import tempfile
@@ -45,7 +47,7 @@ def publish(directory: Path, row: dict[str, Any]) -> None:
     page = TABLE["page"] | row.get("page", {})
     namespace, shift = _page._own_clock()
     data = struct.pack(
-        "<8s2I16s3Q152x3Q",
+        "<8s2I16s3Q152x3Q48xQ",
         b"ELECTLP%d" % page["version"],
         page["sequence"],
         page["answer"],
@@ -56,6 +58,7 @@ def publish(directory: Path, row: dict[str, Any]) -> None:
         namespace + page["time_namespace"],
         (shift or 0) + page["clock_shift"],
         namespace + page["shift_namespace"],
+        page["status_revision"],
     )
     with open(directory / "lease", "wb") as file:
         file.write(data.ljust(4096, b"\0"))
@@ -107,6 +110,7 @@ def result_if_forbidden(path: Path) -> str:
 
 @pytest.mark.parametrize("row", TABLE["rows"], ids=lambda row: row["name"])
 def test_table(path: Path, row: dict[str, Any]) -> None:
+    publish(path.parent, {"page": row.get("earlier_page", {})})
     assert electd.get_view(socket=path).leader, "an earlier answer, which must not be kept"
     publish(path.parent, row)
     path = path.rename(path.with_name(row.get("socket", path.name)))
@@ -124,6 +128,19 @@ def test_a_caller_may_modify_its_result(path: Path) -> None:
         member.labels["port"] = "modified"
     assert result_of(electd.get_view, path) == TABLE["results"]["db2"]
     assert result_of(electd.get_members, path) == TABLE["results"]["current"]
+
+
+@pytest.mark.parametrize(
+    "use",
+    [repr, hash, vars, dataclasses.asdict, dataclasses.replace, copy.copy, copy.deepcopy, pickle.dumps],
+    ids=lambda use: use.__name__,
+)
+def test_a_view_is_plain_data_before_its_members_are_copied(path: Path, use: Callable[..., Any]) -> None:
+    view = electd.get_view(socket=path)
+    plain = electd.View(view.leader, view.epoch, view.members)
+    assert view.members is view.members
+    assert electd.get_view(socket=path) == plain
+    assert use(electd.get_view(socket=path)) == use(plain)
 
 
 @pytest.mark.parametrize("query", [electd.aio.get_view, electd.aio.get_members])

@@ -19,9 +19,10 @@ extension Electd {
     ) async throws -> ClusterView {
         try Task.checkCancellation()
         let socket = socket ?? Electd.socket
-        var status = PublicFiles(beside: socket).currentStatus()
-        if status == nil { status = try await ask(socket, timeout: timeout) }
-        return makeView(of: status, from: socket)
+        if let view = PublicFiles(beside: socket).currentView() { return noted(view, from: socket) }
+        var view = ClusterView()
+        view.update(try await ask(socket, timeout: timeout).withdrawnIfExpired())
+        return noted(view, from: socket)
     }
 
     /// Asks like ``view(socket:timeout:)``, but waits while the leader is unknown or electd is
@@ -43,8 +44,9 @@ extension Electd {
         guard wait > .zero else { return try await view(socket: socket, timeout: timeout) }
         try Task.checkCancellation()
         let socket: String = socket ?? Electd.socket
-        let first = makeView(of: PublicFiles(beside: socket).currentStatus(), from: socket)
-        if first.leader != nil { return first }
+        if let first = PublicFiles(beside: socket).currentView(), first.leader != nil {
+            return noted(first, from: socket)
+        }
 
         let end: Instant = Outages.shared.noteMiss(on: socket, at: .now()) + TimeSpan(wait)
         var left: Duration { Duration(end - .now()) }
@@ -64,10 +66,8 @@ extension Electd {
     private static let pollInterval: Duration = .milliseconds(20)
     private static let shortestReplyTime: Duration = .milliseconds(200)
 
-    /// Makes the result of a query, and ends the outage if it names a leader.
-    private static func makeView(of status: Status?, from socket: String) -> ClusterView {
-        var view = ClusterView()
-        view.update(status?.withdrawnIfExpired())
+    /// Returns the result of a query, and ends the outage if it names a leader.
+    private static func noted(_ view: ClusterView, from socket: String) -> ClusterView {
         if view.leader != nil { Outages.shared.noteLeader(on: socket) }
         return view
     }

@@ -24,6 +24,12 @@ struct LeasePageCopier: Sendable {
         return (isOfThisBoot && obstacle == nil ? fields : nil, obstacle)
     }
 
+    /// See `LeasePageLayout.statusRevisionOffset`.
+    static func statusRevision(_ file: borrowing File) throws(SystemError) -> UInt64 {
+        let bytes: [UInt8] = try file.read(at: LeasePageLayout.statusRevisionOffset, count: 8)
+        return word(bytes[...])
+    }
+
     /// Gives up after about 10 ms, because the daemon may be suspended in the middle of a write.
     private func readConsistently(_ file: borrowing File) -> LeaseFields? {
         for _ in 0..<10 {

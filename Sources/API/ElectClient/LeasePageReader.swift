@@ -292,6 +292,6 @@ private struct LeaseSnapshot {
     }
 }
 
-private func word(_ bytes: ArraySlice<UInt8>) -> UInt64 {
+func word(_ bytes: ArraySlice<UInt8>) -> UInt64 {
     bytes.reversed().reduce(0) { $0 << 8 | UInt64($1) }
 }

@@ -9,42 +9,70 @@ import SystemPackage
 private let parsedFiles = Mutex<[String: ParsedFile]>([:])
 private let mostParsedFiles = 16
 
-private typealias ParsedFile = (bytes: [UInt8], status: Status, copier: LeasePageCopier)
+private struct ParsedFile {
+    let bytes: [UInt8]
+    let status: Status
+    let view: ClusterView
+    let copier: LeasePageCopier
+    /// The status revision that the lease page had before the file was read.
+    var revision: UInt64 = 0
 
-extension PublicFiles {
-    /// The status, if the files are as good as a reply of the daemon; nil in every case of doubt.
-    func currentStatus() -> Status? {
-        // Without the check of the owner, anybody could plant files beside a forwarded socket.
-        guard socket == RuntimeFile.socket.path(beside: socket),
-            let entry = try? FileSystem.status(of: socket, followingLink: false),
-            entry.type == .socket,
-            let parsed = try? parseStatus(ownedBy: entry.userID),
-            let page = try? parsed.copier.read(open(.lease, ownedBy: entry.userID)).fields,
-            parsed.status.answer.decree == page.decree
-        else { return nil }
-        var status = parsed.status
+    /// Whether this page shows that the status is as good as a reply of the daemon.
+    func isConfirmed(by file: borrowing File) -> Bool {
+        guard let page = copier.read(file).fields, status.answer.decree == page.decree else {
+            return false
+        }
         if status.answer.role == .unsure {
             let isRunning = page.answer == .unsure && status.noLeaderCause?.absence == nil
             let isFresh = UInt64(.now()) < status.refreshBy ?? 0
-            return isRunning && isFresh && status.isFromDaemon(of: page) ? status : nil
+            return isRunning && isFresh && status.isFromDaemon(of: page)
         }
-        status.answer.validUntil = page.validUntil
-        return status.hasLeadership(of: page) && !status.isExpired ? status : nil
+        return status.hasLeadership(of: page) && UInt64(.now()) < page.validUntil
+    }
+}
+
+extension PublicFiles {
+    /// The status, if the files are as good as a reply of the daemon; nil in every case of doubt.
+    /// Its answer was valid just now, even if its own expiry time has passed.
+    func currentStatus() -> Status? { (try? current(needsTimes: true))?.status }
+
+    /// The same for a view, which usually needs only the lease page.
+    func currentView() -> ClusterView? { (try? current(needsTimes: false))?.view }
+
+    private func current(needsTimes: Bool) throws(SystemError) -> ParsedFile? {
+        guard socket == RuntimeFile.socket.path(beside: socket) else { return nil }
+        let entry = try FileSystem.status(of: socket, followingLink: false)
+        guard entry.type == .socket else { return nil }
+        // Without the check of the owner, anybody could plant files beside a forwarded socket.
+        let page = try File.open(RuntimeFile.lease.path(beside: socket), ownedBy: entry.userID)
+        let revision: UInt64 = try LeasePageCopier.statusRevision(page)
+        // Open it in any case, because systemd deletes this file when electd has failed.
+        let file = try File.open(RuntimeFile.status.path(beside: socket), ownedBy: entry.userID)
+        let last: ParsedFile? = parsedFiles.withLock { $0[socket] }
+        if !needsTimes, let last, last.view.leader != nil, revision != 0, revision == last.revision,
+            last.isConfirmed(by: page)
+        {
+            return last
+        }
+        let bytes = try file.contents(limit: FrameSplitter.replyLimit)
+        let found: ParsedFile? = try last?.bytes == bytes ? last : Self.parse(bytes)
+        guard var parsed = found else { return nil }
+        parsed.revision = revision
+        keep(parsed)
+        return parsed.isConfirmed(by: page) ? parsed : nil
     }
 
-    private func open(_ file: RuntimeFile, ownedBy owner: UserID) throws(SystemError) -> File {
-        try File.open(file.path(beside: socket), ownedBy: owner)
-    }
-
-    private func parseStatus(ownedBy owner: UserID) throws(SystemError) -> ParsedFile? {
-        let bytes = try open(.status, ownedBy: owner).contents(limit: FrameSplitter.replyLimit)
-        if let last = parsedFiles.withLock({ $0[socket] }), last.bytes == bytes { return last }
+    private static func parse(_ bytes: [UInt8]) throws(SystemError) -> ParsedFile? {
         guard let status = Status(file: bytes) else { return nil }
-        let parsed: ParsedFile = (bytes, status, try LeasePageCopier())
+        var view = ClusterView()
+        view.update(status)
+        return ParsedFile(bytes: bytes, status: status, view: view, copier: try LeasePageCopier())
+    }
+
+    private func keep(_ parsed: ParsedFile) {
         parsedFiles.withLock { files in
             if files.count > mostParsedFiles { files.removeAll() }
             files[socket] = parsed
         }
-        return parsed
     }
 }

@@ -2,7 +2,8 @@
 """The table of the calls that find the leader. Its rows are the clients, which all read from the same host.
 
 Each reader prints a line for each view: the epoch, the leader or `unknown`, and the members. With the argument `once`
-it asks once, and with `poll` again and again, like a server. Otherwise it follows, until SIGTERM cancels the call.
+it asks once, with `asked` once for each line of its input, and with `poll` again and again, like a server. Otherwise
+it follows, until SIGTERM cancels the call.
 `$READER_TURN` makes each turn of an event loop take that many seconds.
 
 A stranger is a reader that may not open the socket, and so uses the public files.
@@ -30,7 +31,7 @@ import pytest
 from harness import pages, releases, socket_calls, swift_program
 from harness.clients import installing
 from harness.electctl import does
-from harness.hosts import Cluster, free_ports
+from harness.hosts import Cluster, Host, free_ports
 from harness.machine import memory_disk
 from harness.paths import PROGRAMS, TEST_PROGRAMS
 from harness.processes import outside_the_group, someone, unshared, with_proc_subset
@@ -91,7 +92,8 @@ class Readers(contextlib.ExitStack):
         self.down = set()
         for name, command in commands.items():
             with self._logs[name].open("w") as output, self._logs[name].with_suffix(".err").open("w") as errors:
-                self.processes.append(self.enter_context(subprocess.Popen(command, stdout=output, stderr=errors)))
+                process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=output, stderr=errors, bufsize=0)
+                self.processes.append(self.enter_context(process))
             self.callback(self.processes[-1].kill)
         self.callback(lambda: sys.exc_info()[0] and print(self.lines(), self.lines(".err")))
 
@@ -128,6 +130,14 @@ class Readers(contextlib.ExitStack):
 
     def _print(self, situation, result):
         print(f"   {situation:16}", f"{len(self._logs)} readers: {result}")
+
+    def ask(self) -> set[str]:
+        """Lets each reader with the argument `asked` make one query, and returns the results."""
+        counts = {name: len(lines) for name, lines in self.lines().items()}
+        for process in self.processes:
+            process.stdin.write(b"\n")
+        eventually("the answers", lambda: all(len(lines) > counts[name] for name, lines in self.lines().items()))
+        return {lines[-1] for lines in self.lines().values()}
 
     def send(self, number):
         for process in self.processes:
@@ -260,6 +270,63 @@ def strangers_outlast_passing_trouble(cluster, commands):
         assert second.electctl("set", second.name, "label=port=5432")[0] == 0
         readers.ports[second] = 5432
         readers.expect("open again", second)
+
+
+def status_revision(host: Host) -> int:
+    return struct.unpack_from("<Q", (host.runtime / "lease").read_bytes(), 280)[0]
+
+
+def await_refresh(host: Host) -> None:
+    text = (host.runtime / "status.json").read_text()
+    eventually("a refresh", lambda: (host.runtime / "status.json").read_text() != text)
+
+
+@pytest.mark.case
+def the_next_query_shows_each_change(cluster: Cluster, commands: dict[str, list[str]]) -> None:
+    """although a refresh keeps the status revision, and with it the view that each library has parsed"""
+    local, second, third = cluster.hosts
+    start_with_leader(cluster, second)
+
+    def keeps_its_revision() -> bool:
+        revision = status_revision(local)
+        await_refresh(local)
+        return 0 != revision == status_revision(local)
+
+    with Readers(cluster, {name: [*command, "asked"] for name, command in commands.items()}) as readers:
+
+        def expect(leader: Host) -> None:
+            assert readers.ask() == {readers.line_for(leader)}
+            # The next change must find a view that is kept.
+            eventually("a refresh that changes only the times", keeps_its_revision)
+            assert readers.ask() == {readers.line_for(leader)}
+
+        expect(second)
+        does(local, "set", second.name, "label=port=1")
+        readers.ports[second] = 1
+        expect(second)
+
+        move_to(cluster, third)
+        expect(third)
+
+        revision = status_revision(local)
+        local.kill()
+        does(third, "set", second.name, "label=port=2")
+        readers.ports[second] = 2
+        local.start()
+        eventually("the new decree", lambda: local.page().decree == third.page().decree)
+        cluster.agreed()
+        expect(third)
+        assert status_revision(local) > revision
+
+        second.send(signal.SIGTERM)
+        second.ended()
+        readers.down.add(second)
+        eventually("a member that is down", lambda: not local.status()["members"][1]["up"])
+        expect(third)
+
+        local.send(signal.SIGSTOP)
+        eventually("the expiry", lambda: (page := local.page()) and not page.holds(page.seen_at))
+        assert {line.split()[1] for line in readers.ask()} == {"unknown"}
 
 
 @pytest.mark.case

@@ -197,6 +197,7 @@ struct StatusTests {
             "address end": LeasePageLayout.addressEndOffset,
             "address digest": LeasePageLayout.addressDigestOffset,
             "holder count": LeasePageLayout.holderCountOffset,
+            "status revision": LeasePageLayout.statusRevisionOffset,
         ]
         let rows = try Page("Packaging/dev/lease.h").lines.compactMap {
             $0.prefixMatch(of: #/ \* +(?<offset>\d+) +\d+  (?<field>.+?)  /#)

@@ -15,10 +15,15 @@ struct ReaderTableTests {
     struct Row: Decodable, CustomTestStringConvertible {
         let name, view, members: String
         let status: [String: JSON]?
-        let page: [String: Int64]?
+        let page, earlierPage: [String: Int64]?
         let socket, link, chown, truncate, delete, forbidden: String?
 
         var testDescription: String { name }
+
+        enum CodingKeys: String, CodingKey {
+            case name, view, members, status, page, socket, link, chown, truncate, delete, forbidden
+            case earlierPage = "earlier_page"
+        }
     }
 
     struct Table: Decodable {
@@ -64,25 +69,27 @@ struct ReaderTableTests {
         directory = try TemporaryDirectory()
         let made = unsafe mknod(path("electd.sock"), S_IFSOCK | 0o600, 0)
         try #require(made == 0)
-        try publish(nil)
+        try publish()
     }
 
     private func path(_ name: String) -> String { "\(directory.path)/\(name)" }
 
     private func fromNow(_ seconds: Int64) -> Int64 { BootClock.now() + seconds * 1_000_000_000 }
 
-    private func publish(_ row: Row?) throws {
+    private func publish(status edits: [String: JSON]? = nil, page fields: [String: Int64]? = nil)
+        throws
+    {
         let bootID = try BootClock.bootID()
         let digits = bootID.map { String(String(0x100 + Int($0), radix: 16).dropFirst()) }
         var status = table.status
         status["boot_id"] = JSON(digits.joined(separator: ""))
-        status.merge(row?.status ?? [:]) { $1 }
+        status.merge(edits ?? [:]) { $1 }
         for (key, entry) in status where key.hasSuffix("_boottime_ns") {
             status[key] = JSON(fromNow(entry.value as? Int64 ?? 0))
         }
         try JSONEncoder().encode(status).write(to: URL(filePath: path("status.json")))
 
-        func field(_ name: String) -> Int64 { row?.page?[name] ?? table.page[name] ?? 0 }
+        func field(_ name: String) -> Int64 { fields?[name] ?? table.page[name] ?? 0 }
         var page = [UInt8](repeating: 0, count: 4096)
         func put(_ bytes: [UInt8], at offset: Int) {
             page.replaceSubrange(offset..<offset + bytes.count, with: bytes)
@@ -102,6 +109,7 @@ struct ReaderTableTests {
         put(word: namespace + field("time_namespace"), at: 208)
         put(word: (BootClock.offset() ?? 0) + field("clock_shift"), at: 216)
         put(word: namespace + field("shift_namespace"), at: 224)
+        put(word: field("status_revision"), at: 280)
         try Data(page).write(to: URL(filePath: path("lease")))
     }
 
@@ -143,9 +151,10 @@ struct ReaderTableTests {
 
     @Test("each row gives its results", arguments: try shared.get().rows)
     func results(of row: Row) async throws {
+        try publish(page: row.earlierPage)
         let earlier = try await Electd.view(socket: path("electd.sock"))
         #expect(earlier.leader != nil, "an earlier answer, which must not be kept")
-        try publish(row)
+        try publish(status: row.status, page: row.page)
         guard try tamper(row) else { return }
         let socket = path(row.socket ?? "electd.sock")
         let view = try await result { describe(try await Electd.view(socket: socket)) }

@@ -51,6 +51,9 @@ public enum LeasePageLayout {
     package static let addressDigestOffset = 264
     /// How many calls of Hold are granted, 8 bytes. Only the daemon reads it.
     package static let holderCountOffset = 272
+    /// A number that changes whenever status.json changes in more than its times, 8 bytes. It is 0
+    /// during such a change, and on the page of a daemon that does not write it.
+    package static let statusRevisionOffset = 280
 
     public static let nameLength = 64
     /// Where the 64-bit words that the sequence lock protects begin, just after the answer.

@@ -96,8 +96,12 @@ struct Publisher: ~Copyable {
         membersUntil = Instant(status.membersUntil ?? 0)
         // An unchanged status is not written again, and so would not show that writing works.
         if lastWriteError != nil { files = StatusFile() }
+        let isRefresh: Bool = files.isRefresh(status)
+        if !isRefresh { page.statusRevision = 0 }
         do throws(SystemError) {
             try files.write(status, in: directory)
+            // The time makes the number differ from those of earlier daemons too.
+            if !isRefresh { page.statusRevision = UInt64(Instant.now()) }
             lastWriteError = nil
             hasOutdatedFiles = false
             return nil
@@ -114,7 +118,11 @@ struct Publisher: ~Copyable {
         }
     }
 
-    func recordRestart(at now: Instant) { page.recordRestart(at: now) }
+    func recordRestart(at now: Instant) {
+        // COMPAT(0.9.3): after a downgrade, the next daemon would leave the revision as it is.
+        page.statusRevision = 0
+        page.recordRestart(at: now)
+    }
 
     mutating func close(_ status: Status, at now: Instant) {
         page.close(after: published, at: now)

@@ -38,6 +38,11 @@ struct StatusFile {
         json: RuntimeFile.status.rawValue, environment: "status.env", members: "members"
     )
 
+    /// Whether the files already have this status, apart from its times.
+    func isRefresh(_ status: Status) -> Bool {
+        written?.status.differsOnlyInMoments(from: status) == true
+    }
+
     mutating func write(
         _ status: Status,
         in directory: borrowing Directory

@@ -4,6 +4,7 @@
 package main
 
 import (
+	"bufio"
 	"context"
 	"electd"
 	"encoding/json"
@@ -34,11 +35,16 @@ func show(view electd.View) {
 	}
 }
 
+func query(ctx context.Context) electd.View {
+	limited, cancel := context.WithTimeout(ctx, 200*time.Millisecond)
+	defer cancel()
+	view, _ := electd.GetView(limited)
+	return view
+}
+
 func poll(ctx context.Context) {
 	for shown := ""; ctx.Err() == nil; time.Sleep(50 * time.Millisecond) {
-		limited, cancel := context.WithTimeout(ctx, 200*time.Millisecond)
-		view, _ := electd.GetView(limited)
-		cancel()
+		view := query(ctx)
 		if text, _ := json.Marshal(view); string(text) != shown {
 			shown = string(text)
 			show(view)
@@ -51,6 +57,10 @@ func main() {
 	defer cancel()
 	if os.Args[len(os.Args)-1] == "poll" {
 		poll(ctx)
+	} else if os.Args[len(os.Args)-1] == "asked" {
+		for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+			show(query(ctx))
+		}
 	} else if len(os.Args) > 1 {
 		view, err := electd.GetView(ctx)
 		if err != nil {

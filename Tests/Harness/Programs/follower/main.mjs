@@ -11,9 +11,11 @@ function show({ epoch, leader, members }) {
   members.reverse();
 }
 
+const query = () => getView({ timeout: 200 }).catch(() => ({ leader: null, epoch: 0, members: [] }));
+
 async function poll(signal) {
   for (let shown; !signal.aborted; await setTimeout(50)) {
-    const view = await getView({ timeout: 200 }).catch(() => ({ leader: null, epoch: 0, members: [] }));
+    const view = await query();
     const text = JSON.stringify(view);
     if (text !== shown) show(view);
     shown = text;
@@ -22,6 +24,7 @@ async function poll(signal) {
 
 async function main() {
   if (process.argv.includes("once")) return show(await getView());
+  if (process.argv.includes("asked")) return process.stdin.on("data", async () => show(await query()));
   const shutdown = new AbortController();
   process.once("SIGTERM", () => shutdown.abort());
   if (process.argv.includes("poll")) return poll(shutdown.signal);

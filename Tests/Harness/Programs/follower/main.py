@@ -64,7 +64,17 @@ async def with_asyncio():
             show(view)
 
 
-if "poll" in sys.argv:
+def answer_each_line() -> None:
+    for _ in sys.stdin:
+        try:
+            show(electd.get_view(timeout=0.2))
+        except electd.Error:
+            show(electd.View(None, 0, ()))
+
+
+if "asked" in sys.argv:
+    answer_each_line()
+elif "poll" in sys.argv:
     poll(electd.get_view if "threads" in sys.argv else lambda **limit: asyncio.run(electd.aio.get_view(**limit)))
 elif sys.argv[1] == "asyncio":
     asyncio.run(with_asyncio())

@@ -17,10 +17,18 @@ func show(_ view: ClusterView) {
     write(STDOUT_FILENO, line, line.utf8.count)
 }
 
+func query() async -> ClusterView {
+    (try? await Electd.view(timeout: .milliseconds(200))) ?? ClusterView()
+}
+
+func answerEachLine() async {
+    while readLine() != nil { show(await query()) }
+}
+
 func poll() async {
     var shown: ClusterView?
     while !Task.isCancelled {
-        let view = (try? await Electd.view(timeout: .milliseconds(200))) ?? ClusterView()
+        let view = await query()
         if view != shown { show(view) }
         shown = view
         try? await Task.sleep(for: .milliseconds(50))
@@ -35,6 +43,7 @@ func wait(for host: String) async {
 
 let call = Task.detached {
     if CommandLine.arguments.contains("once") { return show(try await Electd.view()) }
+    if CommandLine.arguments.contains("asked") { return await answerEachLine() }
     if CommandLine.arguments.contains("poll") { return await poll() }
     if CommandLine.arguments.contains("wait") { return await wait(for: CommandLine.arguments[2]) }
     for try await view in Electd.follow() { show(view) }
