@@ -52,7 +52,8 @@ def has_the_version_of_the_release():
     """the module's version is that of electd"""
     version = electd.status(socket=str(leader.socket))["version"]
     assert electd.__version__ == version, f"{electd.__version__} is not {version}"
-    assert f'"version": "{version}"' in (ROOT / "Clients/Node/package.json").read_text(), "Node has another version"
+    for name in "package.json", "Clients/Node/package.json":
+        assert f'"version": "{version}"' in (ROOT / name).read_text(), f"{name} has another version"
 
 
 @pytest.mark.case

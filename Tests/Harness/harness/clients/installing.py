@@ -57,11 +57,16 @@ def go_program(directory, *sources, package=ROOT / "Clients/Go"):
     return [directory / "app"]
 
 
-@functools.cache
-def node_project():
+def empty_node_project() -> pathlib.Path:
     directory = lasting_directory()
     (directory / "package.json").write_text("{}")
     (directory / ".npmrc").write_text("offline=true\naudit=false\nupdate-notifier=false\ncache=cache\n")
+    return directory
+
+
+@functools.cache
+def node_project():
+    directory = empty_node_project()
     run(example("Node", "npm install").replace("path/to/electd", f"'{ROOT}'"), directory)
     return directory
 
