@@ -151,7 +151,7 @@ silent "the pages and sections that are cited"
 # --- The socket, the units, the alerts, the rules.
 
 PYTHONPATH=Tests/Harness python3 -B Tests/Lint/socket_page.py >"$work/said" 2>&1 || echo "socket_page.py fails" >>"$work/said"
-silent "man/electd-socket.7, docs/socket-api: methods and errors"
+silent "man/electd-socket.7: methods"
 
 between man/electd.8 units | tags | xargs -n 1 >"$work/page"
 basename -a Packaging/systemd/*.service Packaging/systemd/*.socket Packaging/systemd/*.target HTTP/*.service >"$work/code"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The calls of electd-socket(7) and docs/socket-api.adoc, with real daemons."""
+"""The calls of electd-socket(7) and of socket_calls.adoc, with real daemons."""
 
 import json
 import socket
@@ -10,10 +10,10 @@ import pytest
 
 from harness import pages
 from harness.hosts import LONG_LEASE, Cluster, free_ports
-from harness.paths import PROGRAMS
+from harness.paths import PROGRAMS, ROOT
 from harness.waiting import PATIENCE, eventually
 
-PAGE = pages.read("electd-socket.7", "socket-api")
+PAGE = pages.read("electd-socket.7") + (ROOT / "Tests/Loopback/socket_calls.adoc").read_text()
 
 
 def first_reply(host, call):
@@ -30,7 +30,6 @@ def shape(reply):
 
 @pytest.mark.case
 @pytest.mark.example("electd-socket.7", "printf ", "> ")
-@pytest.mark.example("socket-api", "> ")
 def each_call_gets_its_reply():
     """each call of the page, in its order, gets a reply with the keys and types that the page shows"""
     endpoints = [f"127.0.0.1:{port}" for port in free_ports(4)]

@@ -103,7 +103,7 @@ struct WireFormatTests {
             "a call": [FrameSplitter.requestLimit],
             "unread replies": [ClientConnection.outputMax],
         ]
-        let socket = try Page("docs/socket-api.adoc").part("limits")
+        let socket = try Page("man/electd-socket.7.adoc").part("limits")
         let rows = try page.section("== Bounds").rows + socket.rows
         for (buffer, numbers) in limits {
             let row = try #require(rows.first { $0[0] == buffer }, "no row '\(buffer)'")
