@@ -5,6 +5,7 @@ import ForkIsolation
 import Glibc
 import Linux
 import Paxos
+import StateStore
 import Testing
 
 @testable import Daemon

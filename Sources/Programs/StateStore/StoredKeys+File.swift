@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
-import Election
-import Linux
+package import Election
+package import Linux
 import RecordFormat
-import Session
+package import Session
 
 /// The file `cluster.keys` in the state directory.
 extension StoredKeys {
@@ -16,7 +15,7 @@ extension StoredKeys {
     /// - Parameters:
     ///   - read: the keys of the key file.
     ///   - isMember: whether this host is in a cluster. Otherwise only the key file counts.
-    init(
+    package init(
         _ read: [ClusterKey],
         in directory: borrowing Directory,
         isMember: Bool
@@ -24,7 +23,7 @@ extension StoredKeys {
         self.init(file: read, stored: isMember ? try Self.contents(in: directory) : [])
     }
 
-    func isStored(in directory: borrowing Directory) throws(SystemError) -> Bool {
+    package func isStored(in directory: borrowing Directory) throws(SystemError) -> Bool {
         try Self.contents(in: directory) == bytes
     }
 
@@ -34,13 +33,13 @@ extension StoredKeys {
         return try directory.open(file).read(at: 0, count: limit)
     }
 
-    func write(in directory: borrowing Directory) throws(SystemError) {
+    package func write(in directory: borrowing Directory) throws(SystemError) {
         try directory.replace(Self.file, with: bytes, mode: 0o600, durable: true)
     }
 
     /// When the last rotation ended, if one has. Its end writes the file, so the modification time
     /// tells.
-    func endOfRotation(in directory: borrowing Directory) -> Instant? {
+    package func endOfRotation(in directory: borrowing Directory) -> Instant? {
         let path = "\(directory.path)/\(Self.file)"
         guard hasEndedRotation, let file = try? FileSystem.status(of: path) else { return nil }
         let age = min(max(0, WallClock.seconds - file.modified.seconds), 86_400)
