@@ -323,8 +323,7 @@ def old_key_file_on_a_later_host():
     with new_site() as site:
         first_token = restore_first_key(site, site.app1, is_forgotten=False)
         eventually("app1 warns of the file", lambda: "has an older cluster key" in site.app1.journal)
-        # The token for the control is made from this file. The running daemon does not read it again.
-        shutil.copy(key_file(site.db1), key_file(site.app1))
+        # The token for the control comes from app1, and must have the current key in spite of that file.
         site.assert_locked_out(first_token, site.app1)
         assert "without_new_key" not in site.db2.status()
 

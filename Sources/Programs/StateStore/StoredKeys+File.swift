@@ -46,3 +46,10 @@ extension StoredKeys {
         return Instant.now() - TimeSpan.seconds(age)
     }
 }
+
+/// The keys that a member with this key file and state directory gives to a new host. They are those
+/// of the file, unless the file is outdated, as after it was restored from a backup.
+package func keysForToken(file: [ClusterKey], at path: String) throws(SystemError) -> [ClusterKey] {
+    let accepted = try StoredKeys(file, in: Directory.open(path), isMember: true).ring
+    return accepted.first == file.first ? file : accepted.keys
+}

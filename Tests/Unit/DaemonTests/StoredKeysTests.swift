@@ -105,4 +105,16 @@ struct StoredKeysTests {
         #expect(restored.hasRetired(try Self.key(70)))
         #expect(!restored.hasRetired(try Self.key(81)))
     }
+
+    @Test("a token has the keys of the key file, unless that file is outdated")
+    func token() throws {
+        let temporary = try TemporaryDirectory()
+        let (first, second, third) = try (Self.key(1), Self.key(2), Self.key(3))
+        var keys = StoredKeys(file: [second, first], stored: [])
+        keys.retireOldKeys()
+        try keys.write(in: Directory.open(temporary.path))
+        #expect(try keysForToken(file: [second, first], at: temporary.path) == [second, first])
+        #expect(try keysForToken(file: [third, second], at: temporary.path) == [third, second])
+        #expect(try keysForToken(file: [first], at: temporary.path) == [second])
+    }
 }

@@ -184,11 +184,16 @@ extension Token {
     fileprivate init(of configuration: Configuration) throws(Failure) {
         let state = try configuration.hostState()
         let addresses = (state?.addresses ?? []).compactMap { try? Endpoint($0) }
-        guard !addresses.isEmpty, let keys = try configuration.clusterKeys() else {
+        guard !addresses.isEmpty, var keys = try configuration.clusterKeys() else {
             throw Failure(
                 .refused,
                 "this host is not in this cluster, or lacks its key; run \(command: "electctl token") on a member"
             )
+        }
+        if state?.cluster != nil {
+            do { keys = try keysForToken(file: keys, at: configuration.stateDirectory) } catch {
+                throw Failure(error)
+            }
         }
         self.init(
             cluster: state?.cluster?.name ?? configuration.clusterName,
