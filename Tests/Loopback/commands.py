@@ -253,8 +253,8 @@ def key_behind_a_link():
         assert not any(word.startswith("key-") for word in findings(host)), "the link is a fault"
         does(host, "key", "rotate")
         assert key.is_symlink() and not target.read_text().startswith(old), "the target has the old key"
-        # The new key, a separator, and the checksum of the old key.
-        eventually("the end of the change on disk", lambda: stored.stat().st_size == 96)
+        # The new key, a separator, the checksum of the old key, and the separator that marks the end.
+        eventually("the end of the change on disk", lambda: stored.stat().st_size == 128)
         restart(host)
         assert "a moment ago" in does(host, "key", "rotate", str(key), status=5), "another refusal"
         os.utime(stored, (0, 0))

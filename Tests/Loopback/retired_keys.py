@@ -142,6 +142,24 @@ def later_host_retires_the_key():
 
 
 @pytest.mark.case
+def later_host_begins_the_next_rotation() -> None:
+    """a host that has joined after a rotation does not take the next one for a repetition, even after a restart"""
+    with new_site() as site:
+        does(site.db1, "key", "rotate")
+        site.pass_key(site.db2, site.db3, site.app1)
+        await_end(site.db1, site.db2, site.db3, site.app1)
+        later = site.guests[0]
+        set_up(later, "join --observer", token_of(site.db1))
+        eventually("it retires the key", lambda: "no longer accepted" in later.journal)
+        for host in (later, site.app1):
+            site.stop(host)
+            start(host)
+            does(host, "wait-leader")
+        assert "since a moment ago" in does(site.app1, "key", "rotate", status=5)
+        assert "holds a new key" in does(later, "key", "rotate")
+
+
+@pytest.mark.case
 def one_force_is_enough():
     """a rotation waits for a member that is down until one member is forced; the others absorb one more --force"""
     with new_site() as site:
