@@ -66,6 +66,31 @@ struct NetworkTests {
         #expect(network.observe(global, of: Samples.db2) == .elsewhere)
     }
 
+    @Test("a host at a dead member's address does not blame that member for its own old key")
+    func ownGreeting() throws {
+        var network = try network()
+        let poller = try Poller()
+        try network.start(poller)
+        let old = try #require(ClusterKey(bytes: [UInt8](repeating: 6, count: 32)))
+        let new = try #require(ClusterKey(bytes: [UInt8](repeating: 7, count: 32)))
+        network.use(StoredKeys(file: [new, old], stored: []), at: .now())
+        _ = network.connect(
+            to: [Contact(node: Samples.db2, addresses: network.listening)],
+            at: .now()
+        )
+        // The host has greeted itself under both keys, and retires the old one before it reads them.
+        network.use(StoredKeys(KeyRing(new)), at: .now())
+        while network.sessions.drops[.ourselves] == 0 {
+            let ready = try poller.wait(timeout: .seconds(20)).map(\.token)
+            try #require(!ready.isEmpty)
+            for port in 0..<2 where ready.contains(PollToken.socket(port)) {
+                _ = try network.receive(from: port)
+            }
+        }
+        #expect(network.sessions.drops[.badProof] > 0)
+        #expect(network.membersWithOtherKey(at: .now()).isEmpty)
+    }
+
     @Test("a resolver that hangs does not delay numeric addresses")
     func hangingResolver() throws {
         let resolver = HangingResolver()
