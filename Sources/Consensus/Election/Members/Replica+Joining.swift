@@ -329,7 +329,7 @@ extension Replica {
             + "this cluster speaks \(version); install a release that speaks it"
     }
 
-    private mutating func refuseJoin(of node: NodeID, _ reason: String, at now: Instant) {
+    mutating func refuseJoin(of node: NodeID, _ reason: String, at now: Instant) {
         send(to: node, .joinAnswer(.refused(reason)))
         let shouldReport = withPeer(node) { $0.joinRefusal.shouldReport(reason, at: now) }
         if shouldReport { emit(.joinRefused(node, reason)) }

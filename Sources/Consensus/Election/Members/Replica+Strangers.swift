@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 import Paxos
 
 // Whom a host believes (R27, strangers). A *stranger* has the cluster key, but is not a member by
@@ -46,7 +47,8 @@ extension Replica {
     /// There is no default case, so that a new kind of message needs a decision here.
     mutating func screen(_ body: Message.Body, ofStranger node: NodeID, at now: Instant) -> Bool {
         switch body {
-        case .hello, .canvass, .join, .ask: return true
+        case .hello, .canvass, .ask: return true
+        case .join: return !refuseIfAhead(node, at: now)
         // A host that is to replace a member answers heartbeats first.
         case .ack: return maintenance.joiners.contains { $0.member.id == node }
         // A leader that has removed itself sends the decree first, and then its Release.
@@ -58,6 +60,19 @@ extension Replica {
             .joinAnswer, .inventory, .inventoryAck:
             return false
         }
+    }
+
+    /// Refuses a host that has a later decree than the leader, which can only come from a copy of
+    /// the cluster. Once that host was a member, everyone would believe its decree.
+    private mutating func refuseIfAhead(_ node: NodeID, at now: Instant) -> Bool {
+        guard acceptsCommands(at: now), peer(node)?.shownSlot ?? 0 > learner.slot else {
+            return false
+        }
+        let reason: String =
+            "\(node) knows a later state of the cluster than its leader, probably from a copy of "
+            + "this cluster; run \(command: "electctl leave") on \(node), and join it again"
+        refuseJoin(of: node, reason, at: now)
+        return true
     }
 
     // A stranger's decree.
@@ -105,10 +120,20 @@ extension Replica {
         }
     }
 
-    /// Prepares an ephemeral member that is no longer listed to join again. It may come from a copy
-    /// of the cluster, so it forgets the write numbers, which would be believed once it is a member.
+    // The write numbers that a new host knows. It may have learned them in a copy of the cluster,
+    // and would be believed as soon as it is a member. So it keeps them neither for another session,
+    // nor beyond its admission. Heartbeats then tell it the true numbers.
+
+    /// Whether this host waits to be admitted.
+    var isNewHost: Bool { !joining.wasMember && !isFounder }
+
+    /// Prepares an ephemeral member that is no longer listed to join again.
     mutating func startAsNewHost() {
         joining = Joining()
+        forgetWriteNumbers()
+    }
+
+    mutating func forgetWriteNumbers() {
         for index in peers.indices { peers[index].copyDetector.forgetWrites() }
     }
 
