@@ -27,6 +27,8 @@ struct Liveness: Hashable, Sendable {
     private(set) var answersLeader = false
     /// When this run of the peer was first heard while it was down and did not answer the leader.
     private var heardOnlyHereSince: Instant?
+    /// When the peer's last message arrived, if that message named another cluster.
+    private var heardInOtherClusterAt: Instant?
 
     // Questions.
 
@@ -45,6 +47,10 @@ struct Liveness: Hashable, Sendable {
 
     func isReporting(within window: TimeSpan, at now: Instant) -> Bool {
         isRecent(reportedAt, window, now)
+    }
+
+    func isInOtherCluster(within window: TimeSpan, at now: Instant) -> Bool {
+        heardInOtherClusterAt.map { now - $0 <= window } ?? false
     }
 
     /// Whether the network seems to work in one direction only: messages from the peer still
@@ -78,13 +84,15 @@ struct Liveness: Hashable, Sendable {
     mutating func heard(at now: Instant) {
         heardAt = now
         aliveAt = now
+        heardInOtherClusterAt = nil
         if downSince != nil, !answersLeader { heardOnlyHereSince = heardOnlyHereSince ?? now }
     }
 
     /// Returns whether it is time to report that the peer belongs to another cluster. For such a
     /// peer, `heardAt` is the time of the last report, and not of the last message.
     mutating func heardFromOtherCluster(at now: Instant) -> Bool {
-        heardAt.fireIfDue(now, after: .reportInterval)
+        heardInOtherClusterAt = now
+        return heardAt.fireIfDue(now, after: .reportInterval)
     }
 
     mutating func canvassed(at now: Instant) { unansweredSince = unansweredSince ?? now }
@@ -152,5 +160,6 @@ struct Liveness: Hashable, Sendable {
         stoppedAt = nil
         if heardAt != nil { heardAt = .never }
         if reportedAt != nil { reportedAt = .never }
+        if heardInOtherClusterAt != nil { heardInOtherClusterAt = .never }
     }
 }

@@ -23,6 +23,10 @@ extension Settings {
     /// The liveness window while there is no leader, and therefore no heartbeat.
     var contactWindow: TimeSpan { contactInterval * 2 }
 
+    /// A running host of another cluster is heard within this time. It may send nothing but the
+    /// Hello after each handshake, and handshakes with a silent host are a second apart.
+    var otherClusterWindow: TimeSpan { contactWindow + .seconds(3) }
+
     /// After two hosts were found to share an identity, how long only one of them must be heard
     /// before its messages count again (R23, copies and old images).
     var copyQuarantine: TimeSpan { max(lease * 2, .seconds(1)) }
