@@ -196,7 +196,7 @@ def hosts_return_after_a_recovery():
         second.start()
         assert second.ended() == 77 and (second.state / "record").exists()
         assert "to follow, run 'electctl token' on n1 and 'electctl join' here" in second.journal
-        assert findings(first)["cluster-split"] and "n2 is in another cluster" in first.electctl("status")[1]
+        assert "n2 is in another cluster" in first.journal
         token = run(first, "token").stdout
         refused(second, "join --yes", old, "from before the recovery")
         refused(second, "join", token, "add --yes")
@@ -209,7 +209,7 @@ def hosts_return_after_a_recovery():
         # A playbook has stored the old token.
         for host in (first, second, third):
             said = run(host, "join --yes", old).stderr
-            assert advised(said) == ["leave --force"] and said.endswith("1 of 3 hosts may fail\n"), said
+            assert "'Undo a mistaken recovery'" in said and said.endswith("1 of 3 hosts may fail\n"), said
 
 
 @pytest.mark.case

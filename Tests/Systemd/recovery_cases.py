@@ -121,8 +121,8 @@ def recovery_by_mistake():
         h2.cut()
         at_once(Machine.boot, (h1, h2))
         eventually("the majority has a leader again", lambda: status(h2).get("leader"), within=30)
-        (step,) = advised(electctl(h3, "join", token_of(h1)))[:1]
-        electctl(h3, f"{step} --yes")
+        assert "'Undo a mistaken recovery'" in electctl(h3, "join", token_of(h1)), "join names no way back"
+        electctl(h3, "leave --force --yes")
         assert "h3" not in watch.places["job"], "the job still runs on h3"
         *_, replace, _doctor = advised(electctl(h3, "join --timeout 15s", token_of(h1), code=124))
         electctl(h1, replace)

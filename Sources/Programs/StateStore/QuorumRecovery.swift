@@ -31,7 +31,8 @@ public func readRecord(at path: String) throws(RecoveringError) -> Record {
 }
 
 /// Starts a new cluster from this host's record, with this host as the only voter. Returns the new
-/// cluster's first decree.
+/// cluster's first decree. If this host has given way to an earlier recovery, the new cluster begins
+/// above every epoch of that one.
 ///
 /// - Parameters:
 ///   - kept: the names of other members to keep.
@@ -47,6 +48,8 @@ public func recover(at path: String, keeping kept: [String], above: UInt64 = 0)
             reason: "this host never belonged to a cluster; there is nothing to recover"
         )
     }
+    let tombstone = try attempt(Tombstone(in: directory))
+    let above = max(above, ClusterState.lastEpoch(of: tombstone?.generation ?? 0))
     let state: ClusterState
     do throws(RecoveryDecreeError) {
         let now = WallClock.microseconds / 1000
@@ -57,6 +60,11 @@ public func recover(at path: String, keeping kept: [String], above: UInt64 = 0)
     let root = Decree(state, digest: SHA256Digest.self)
     let file = try attempt(directory.open(StateFile.record.name, .readWrite))
     _ = try attempt(file.renew(record.recovered(by: root), &slots))
+    // The tombstone goes last, so that an interruption cannot let the old cluster continue.
+    if tombstone != nil {
+        try attempt(directory.removeIfPresent(StateFile.tombstone.name))
+        try attempt(directory.sync())
+    }
     return root
 }
 
@@ -124,7 +132,8 @@ private func readRecord(
 ) throws(RecoveringError) -> (record: Record, slots: RecordSlots<SHA256Digest>) {
     let tombstone = try attempt(Tombstone(in: directory))
     let stored = try attempt(directory.loadState(SHA256Digest.self))
-    if let tombstone {
+    // A host that has only given way to a survivor is still a member of its own cluster.
+    if let tombstone, tombstone.survivor == nil {
         throw .unusableState(path: directory.path, reason: tombstone.message(at: directory.path))
     }
     switch stored {

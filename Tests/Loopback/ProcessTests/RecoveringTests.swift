@@ -89,7 +89,7 @@ extension ProcessTests {
             #expect(try host.program?.says(sentence) == true)
             #expect(try survivor.program?.says(sentence) == true)
             #expect(try host.program?.waitForEnd() == 77)
-            // As after a mistaken recovery: without its tombstone the host is a voter again.
+            // Without its tombstone, the host is like one that has not met the survivor.
             #expect(try host.run("/bin/rm", ["\(host.state)/tombstone"]).status == 0)
         }
 

@@ -142,9 +142,9 @@ struct OpenedStateTests {
         #expect(
             refusal()?.message
                 == "db1 learned at noon that the cluster unknown was recovered on db2 without it: "
-                + "it no longer votes; to follow, run 'electctl token' on db2 and 'electctl join' "
-                + "here; if the recovery was a mistake, stop electd on db2, delete \(path)/tombstone, "
-                + "and start electd here"
+                + "it no longer votes, but keeps its state in \(path); to follow, run 'electctl "
+                + "token' on db2 and 'electctl join' here; if db2 is lost too, or was recovered by "
+                + "mistake, see 'Old members return after a recovery' in electd-troubleshooting(7)"
         )
         // The other files were not touched.
         try directory.removeIfPresent("tombstone")

@@ -31,6 +31,33 @@ struct RecoveringTests {
         #expect(try readRecord(at: path).decided == root)
     }
 
+    @Test("a host that has given way is recovered above the survivor, whatever the clock says")
+    func afterGivingWay() throws {
+        let temporary = try TemporaryDirectory()
+        let path = "\(temporary.path)/state"
+        do { _ = try belong(at: path) }
+        let directory = try Directory.open(path)
+        let generation: UInt32 = 1 << 22
+        try Tombstone(of: "db1", by: decided, survivor: "db2", generation: generation, time: "noon")
+            .write(in: directory)
+        let root = try recover(at: path, keeping: ["db3"])
+        #expect(root.state.generation == generation + 1)
+        #expect(try OpenedState(at: path, name: "db1").record.decided == root)
+    }
+
+    @Test("a tombstone without the survivor's generation allows a recovery too, a removal does not")
+    func otherTombstones() throws {
+        let temporary = try TemporaryDirectory()
+        let path = "\(temporary.path)/state"
+        do { _ = try belong(at: path) }
+        let directory = try Directory.open(path)
+        try Tombstone(of: "db1", by: decided, time: "noon").write(in: directory)
+        #expect(throws: RecoveringError.self) { try recover(at: path, keeping: []) }
+        let stored = Array("db1 learned of a recovery\ndb2\n".utf8)
+        try directory.replace("tombstone", with: stored, mode: 0o600, durable: false)
+        #expect(try recover(at: path, keeping: []).state.generation > 0)
+    }
+
     @Test("'recover --follow' renames the files once")
     func following() throws {
         let temporary = try TemporaryDirectory()

@@ -41,6 +41,41 @@ import Placement
         #expect(stage.hosts.map(\.record.promised) == before)
     }
 
+    /// The members that the host reports as being in another cluster.
+    private func others(seenBy name: String) -> [String] {
+        let host = stage[name]
+        let members = host.replica?.view(at: host.clock(stage.now)).members ?? []
+        return members.filter(\.isOfOtherCluster).map(\.id.name)
+    }
+
+    @Test("the survivor stops reporting another cluster once its hosts have given way")
+    func reportEnds() throws {
+        try loseMajority()
+        stage.run("start n2 n3", "advance 200ms")
+        #expect(others(seenBy: "n1") == ["n2", "n3"])
+        let old = stage["n2"]
+        #expect(old.replica?.view(at: old.clock(stage.now)).reachable == 2, "n1 has no vote here")
+        stage.run("advance 6s")
+        #expect(stopped == ["n2", "n3"] && others(seenBy: "n1").isEmpty)
+    }
+
+    @Test("both sides keep reporting another cluster while it runs")
+    func reportStays() throws {
+        stage.run("cluster n1 n2 n3 lease=400ms")
+        try recover("n3")
+        for _ in 0..<10 {
+            stage.run("advance 1s")
+            #expect(others(seenBy: "n3").contains("n1") && others(seenBy: "n1") == ["n3"])
+        }
+    }
+
+    @Test("a host that meets a survivor notes its generation")
+    func generation() throws {
+        try loseMajority()
+        stage.run("start n2 n3", "advance 200ms")
+        #expect(stage["n2"].replica?.survivorsGeneration == 1)
+    }
+
     @Test("returning hosts wait for a silent voter, from the moment when they meet each other")
     func lateNetwork() throws {
         try loseMajority()

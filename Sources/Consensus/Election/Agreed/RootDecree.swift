@@ -39,6 +39,11 @@ extension ClusterState {
     public var generation: UInt32 { UInt32(epoch >> 32) }
 
     var isRecovered: Bool { generation > 0 }
+
+    /// The highest epoch that a cluster of this generation can reach.
+    public static func lastEpoch(of generation: UInt32) -> UInt64 {
+        UInt64(generation) << 32 | UInt64(UInt32.max)
+    }
 }
 
 extension Record {

@@ -179,7 +179,7 @@ struct JoinCommand: ParsableCommand {
                 token.clusterID = nil
                 standardError(
                     "the token is from before the recovery of this cluster; if that was a mistake, "
-                        + "run \(command: "electctl leave --force") first"
+                        + "see 'Undo a mistaken recovery' in electd-troubleshooting(7)"
                 )
             }
         }

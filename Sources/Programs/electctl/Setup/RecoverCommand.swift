@@ -73,12 +73,13 @@ struct RecoverCommand: ParsableCommand {
         {
             throw Failure(.refused, objection)
         }
-        if !yes {
-            try ask(
-                "\(record.riskOfRecovering(keeping: names)) \(record.limitsOfRecovery)",
-                "recover"
-            )
+        var limits: String = record.limitsOfRecovery
+        if let earlier = earlierSurvivor(at: path) {
+            limits +=
+                " Keep \(earlier) off until you have wiped it: it was recovered before, and never "
+                + "gives way."
         }
+        if !yes { try ask("\(record.riskOfRecovering(keeping: names)) \(limits)", "recover") }
         let root: Decree
         do { root = try recover(at: path, keeping: names, above: above ?? 0) } catch {
             throw Failure(error)
@@ -111,8 +112,10 @@ struct RecoverCommand: ParsableCommand {
                     + "before you start electd"
             )
         }
-        // Do not ask if the state is unreadable or the member was removed, since no vote is lost.
-        if !yes, let record = try? readRecord(at: path), let risk = record.riskOfFollowing {
+        // Do not ask if the state is unreadable or the host no longer votes, since no vote is lost.
+        if !yes, earlierSurvivor(at: path) == nil, let record = try? readRecord(at: path),
+            let risk = record.riskOfFollowing
+        {
             try ask(risk, "recover --follow")
         }
         let ending: String?
