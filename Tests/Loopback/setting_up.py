@@ -15,7 +15,7 @@ import textwrap
 
 import pytest
 
-from harness.electctl import advised, does, hears, result, started
+from harness.electctl import hears, result, started
 from harness.injection import injecting
 from harness.setting_up import files, new_hosts, refused, reinstall, run, set_up, start
 from harness.waiting import eventually
@@ -334,26 +334,3 @@ def init_ignores_an_empty_credential():
         host.configuration.write_text(f"[Cluster]\nName=prod\n[Node]\nName={host.name}\n")
         assert json.loads(run(host, f"init --json --member {host.name}={host.endpoint}").stdout)["key_made"]
         start(host)
-
-
-@pytest.mark.case
-@pytest.mark.slow
-def a_recovered_witness_is_told_how_to_become_one_again() -> None:
-    """a recovery makes the witness the leader, and the command that it prints moves the leadership to a server"""
-    with new_hosts() as (first, second, witness):
-        token = set_up(first, "create prod").stdout
-        set_up(second, "join", token)
-        set_up(witness, "join --witness", token)
-        eventually("the witness votes", lambda: witness.status()["quorum"]["voters"] == 3)
-        for host in first, second, witness:
-            host.kill()
-        said = run(witness, f"recover --keep {first.name},{second.name} --yes").stdout
-        assert advised(said)[-1] == f"set {witness.name} role=witness"
-        witness.start()
-        does(witness, "wait-leader")
-        for host in first, second:
-            run(host, "join --yes", run(witness, "token").stdout)
-            host.start()
-        eventually("the servers vote", lambda: witness.status()["quorum"]["voters"] == 3)
-        eventually("the advice works", lambda: witness.electctl(*advised(said)[-1].split())[0] == 0)
-        eventually("a server leads", lambda: witness.status()["leader"] in (first.name, second.name))

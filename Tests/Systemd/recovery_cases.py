@@ -76,11 +76,11 @@ def lose_majority(h1, h2, h3, watch):
     return said
 
 
-def gives_way(machine):
+def gives_way(machine, to="h1"):
     eventually(f"{machine.name} stops", lambda: machine.show("electd", "ExecMainStatus")["ExecMainStatus"] == "77", 30)
     assert (machine.root / "var/lib/electd/record").exists(), "the record is gone"
     said = electctl(machine, "status", code=69)
-    assert "run 'electctl token' on h1 and 'electctl join' here" in said, said
+    assert f"run 'electctl token' on {to} and 'electctl join' here" in said, said
 
 
 def fails_over(leader, watch):

@@ -33,6 +33,21 @@ struct ClusterFindingTests {
         #expect(problems.map(\.kind) == [.noLeader, .split])
     }
 
+    @Test("a recovered witness advises joining one server, and then waiting for its vote")
+    mutating func recoveredWitness() {
+        status.quorum.voters = 1
+        status.members[0].waitsFor = .witness
+        for index in [1, 2] {
+            status.members[index].role = .observer
+            status.members[index].waitsFor = .voter
+            status.members[index].up = false
+        }
+        #expect(problems.map(\.kind) == [.noFailover])
+        #expect(problems[0].remedy.contains("'electctl join' on a server, which then takes over"))
+        status.members[2].up = true
+        #expect(problems[0].remedy.hasPrefix("wait until db3 has a vote"))
+    }
+
     @Test("an abandoned lock and another problem share the headline")
     mutating func lockSharesHeadline() throws {
         let key = "electd.lock.deploy.5f0c19a2b7e4"

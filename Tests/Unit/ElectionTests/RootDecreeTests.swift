@@ -62,6 +62,18 @@ struct RootDecreeTests {
         #expect(root.members.count == 1 && root.members[0].mayLead)
     }
 
+    @Test("only a witness waits for its role, also after a second recovery")
+    func waitingWitness() throws {
+        #expect(try root().members[0].asked == nil)
+        var state = decided.state
+        state.members[0].role = .witness
+        for _ in 0..<2 {
+            let decree = Decree(state, digest: ToyDigest.self)
+            state = try record().root(keeping: [], after: decree, wallClock: 0)
+            #expect(state.members[0].role == .voter && state.members[0].asked == .witness)
+        }
+    }
+
     @Test("its name is its own digest, and its epoch is above every earlier one")
     func identity() throws {
         let one = Decree(try root(wallClock: 0), digest: ToyDigest.self)

@@ -20,7 +20,8 @@ public struct Member: Hashable, Sendable, Decodable {
     /// The time of its last message on `CLOCK_BOOTTIME`, in nanoseconds; nil for none, and for this
     /// host.
     public var lastHeard: UInt64?
-    /// The role that this observer has asked for and gets when a vote is free; nil for none.
+    /// The role that this observer has asked for and gets when a vote is free; nil for none. A
+    /// witness that leads after a recovery also waits for its role.
     public var waitsFor: MemberRole?
     /// The last sign of life of a member that is not reachable, on the clock of `lastHeard`. Unlike
     /// that time, it includes what the leader has heard. Nil if this host does not know it.

@@ -14,6 +14,8 @@ public enum MoveReason: Hashable, Sendable {
     /// not failed.
     case shutdown
     case steppedDown(String)
+    /// The leader is a witness, which has led only because the cluster was recovered on it.
+    case witness
     /// A reason that only a newer release knows.
     case other(String)
 
@@ -29,18 +31,25 @@ public enum MoveReason: Hashable, Sendable {
         case .unready(let detail): detail.isEmpty ? "unready" : "unready: \(detail)"
         case .shutdown: Self.unready(UnreadyReason.shutdown.text).text
         case .steppedDown(let detail): detail.isEmpty ? "abdicated" : "abdicated: \(detail)"
+        case .witness: "witness"
         case .other(let text): text
         }
     }
 
     /// `text` for people.
-    package var displayText: String { self == .shutdown ? "planned stop" : text }
+    package var displayText: String {
+        switch self {
+        case .shutdown: "planned stop"
+        case .witness: "the witness steps down"
+        default: text
+        }
+    }
 
     package init(text: String) {
         let detail = String(text.drop { $0 != ":" }.dropFirst(2))
         let known: [Self] = [
             .priority, .noJob, .lostUnit, .missedRenewals, .shutdown, .unready(detail),
-            .steppedDown(detail),
+            .steppedDown(detail), .witness,
         ]
         self = known.first { $0.text == text } ?? .other(text)
     }

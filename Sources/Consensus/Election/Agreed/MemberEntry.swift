@@ -50,7 +50,8 @@ public struct MemberEntry: Hashable, Sendable {
     public var isUp: Bool
     public var isDrained = false
     /// The role that this observer is waiting for, usually the one that it asked for when it
-    /// joined. Nil once it has that role, or an operator has set one.
+    /// joined. Nil once it has that role, or an operator has set one. Of the voters, only a
+    /// recovered witness waits for a role.
     public var asked: VotingRole?
     /// The observed source address of the member's messages, if `addresses` does not list it.
     public var learnedAddress: String?

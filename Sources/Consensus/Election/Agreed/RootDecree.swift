@@ -73,8 +73,9 @@ extension Record {
         guard highest < Ballot.receivedNumberLimit else { throw .noEpochLeft }
         let epoch = Self.firstEpoch(above: highest, wallClock: wallClock)
         guard epoch < Ballot.receivedNumberLimit else { throw .noEpochLeft }
+        // A witness leads only until a server has returned; see `RecoveredWitness.swift`.
+        survivor.asked = (survivor.asked ?? survivor.role) == .witness ? .witness : nil
         survivor.role = .voter
-        survivor.asked = nil
         survivor.isUp = true
         survivor.isDrained = false
         survivor.priority = max(1, survivor.priority)

@@ -91,6 +91,7 @@ extension Replica {
     {
         var state = nextState(after: decided)
         if updateLiveness(&state, at: now) { return state }
+        if let state = state.restoringWitness { return state }
         if let state = newMembers(state, after: decided, at: now) { return state }
         if let state = forgetMember(state, after: decided, at: now) { return state }
         if shouldGiveWay(at: now) {

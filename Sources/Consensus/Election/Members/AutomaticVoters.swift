@@ -33,11 +33,19 @@ extension ClusterState {
     }
 
     /// The indices of the one or two members whose promotion gives the next odd number of voters.
-    /// Empty if too few are fit, or if the settings forbid it.
+    /// Empty if too few are fit, or if the settings forbid it. A recovered witness does not wait for
+    /// a second server, because the job needs the first one.
     fileprivate func promotion(where isFit: (MemberEntry) -> Bool) -> [Int] {
         let count = voters.count
+        guard settings.autoPromote, count < Int(settings.maxVoters) else { return [] }
+        if count == 1, members.contains(where: \.isRecoveredWitness) {
+            let server = waiting.first {
+                members[$0].asked == .voter && members[$0].priority > 0 && isFit(members[$0])
+            }
+            if let server { return [server] }
+        }
         let size = count.isMultiple(of: 2) ? 1 : 2
-        guard settings.autoPromote, count + size <= Int(settings.maxVoters) else { return [] }
+        guard count + size <= Int(settings.maxVoters) else { return [] }
         let allowsEphemeral = count < 3 || size == 1
         let able = waiting.filter {
             (allowsEphemeral || !members[$0].isEphemeral) && isFit(members[$0])

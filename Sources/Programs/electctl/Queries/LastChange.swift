@@ -36,6 +36,7 @@ extension HistoryEntry {
         case .unready(let detail): "the previous leader was not ready" + Self.clause(detail)
         case .shutdown: "the job was told to stop on the previous leader"
         case .steppedDown(let detail): "the previous leader stepped down" + Self.clause(detail)
+        case .witness: "the previous leader was a witness, which leads only after a recovery"
         case .other: "the previous leader handed over: \(reason)"
         }
     }

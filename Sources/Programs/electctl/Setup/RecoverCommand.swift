@@ -95,13 +95,18 @@ struct RecoverCommand: ParsableCommand {
             "if this host has missed a change of the settings or of the cluster key, repeat it; see "
                 + "'A majority is lost' in electd-troubleshooting(7)",
         ])
-        if record.decided?.state.member(record.node)?.role == .witness {
+        if root.state.member(record.node)?.isRecoveredWitness ?? false {
             standardOutput(
-                "\(record.node) was a witness, and now leads; once the other hosts vote again, run "
-                    + "\(command: "electctl set \(record.node) role=witness")"
+                "\(record.node) is a witness, so it leads only until the first server has joined"
             )
         }
-        if yes { standardError(record.limitsOfRecovery) }
+        if yes { standardError(limits) }
+    }
+
+    /// The recovered host to which this one has given way, if any.
+    private func earlierSurvivor(at path: String) -> String? {
+        guard let directory = try? Directory.open(path) else { return nil }
+        return (try? Tombstone(in: directory))?.survivor
     }
 
     private func followRecovered(_ configuration: Configuration) throws(Failure) {

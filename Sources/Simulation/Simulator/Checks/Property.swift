@@ -37,7 +37,7 @@ package enum Property: String, Sendable {
 
     // Recoveries.
     case recoveriesAreApart, tokensAreNeverShared, otherClustersGetNoWord
-    case mistakesStopNoMajority, returningHostsGiveWay
+    case mistakesStopNoMajority, returningHostsGiveWay, witnessHandsBack
 
     // The progress of elections.
     case boundedElection, leadershipIsStable, readyHostLeads, resumeBringsLeader, bestHostTakesOver

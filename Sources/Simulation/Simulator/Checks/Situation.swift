@@ -24,4 +24,5 @@ package enum Situation: String, CaseIterable, Sendable {
     case releasedBallot = "R18  a request arrives after the Release of its ballot"
     case removedVoter = "R22  a voter learns of its removal"
     case futureVoter = "R24  a future voter is asked for a grant"
+    case witnessHandsBack = "R25  a recovered witness hands over to a server"
 }

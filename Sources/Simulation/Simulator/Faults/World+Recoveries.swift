@@ -121,9 +121,12 @@ extension World {
         }
     }
 
-    /// Empties the state directory of a host, so that it joins the recovered cluster as a new node.
     mutating func joinSurvivor(_ host: Int) {
-        guard injectsFaults, !hosts[host].isStarting else { return }
+        if injectsFaults, !hosts[host].isStarting { joinAsNewHost(host) }
+    }
+
+    /// Empties the state directory of a host, so that it joins the recovered cluster as a new node.
+    mutating func joinAsNewHost(_ host: Int) {
         crash(host, losingPower: false)
         hosts[host].staysDown = false
         createIdentity(on: host)

@@ -29,6 +29,8 @@ struct RecoveryTrial {
     var round = 0
     /// A host that gives way before this moment has not waited for a new leader.
     var waitsUntil = Moment.zero
+    /// Set once a server has begun to join a survivor that was a witness.
+    var handsBackBy: Moment?
 
     /// Whether the others may elect a leader. After a mistake their cluster is intact, and hosts
     /// whose clocks stood still cannot know of the outage before they reach the survivor.

@@ -39,6 +39,9 @@ extension World {
         } else if plan.stopsClocksInTrial {
             pause(members, except: survivor, stopsClocks: true, newest: newest)
         } else {
+            // Witnesses are rare, so one that is there is the survivor of a lost majority.
+            let witness = voters.first { newest.state.member(hosts[$0].node)?.role == .witness }
+            let survivor = kind == .lostMajority ? witness ?? survivor : survivor
             let others = members.filter { $0 != survivor }
             recover(survivor, for: RecoveryTrial(kind: kind, others: others, newest: newest))
         }
@@ -92,9 +95,10 @@ extension World {
     /// Plays the next round. After a mistake, each round checks the others and restarts one of
     /// them. A lost majority returns in round 0. With a paused majority, the survivor is recovered
     /// in round 0, and the others continue in round 1. In both cases, one more round checks the
-    /// outcome.
+    /// outcome. If the survivor was a witness, a server then joins it.
     mutating func playRecoveryTrialRound() {
         guard let trial = recoveryTrial else { return }
+        if let deadline = trial.handsBackBy { return witnessHandsBack(by: deadline) }
         recoveryTrial?.round += 1
         switch (trial.kind, round: trial.round) {
         case (.mistaken, let round):
@@ -111,7 +115,7 @@ extension World {
             resume(trial.others, pausedSince: since, stopsClocks: stopsClocks)
         case (.lostMajority, _), (.pausedMajority, _):
             returningHostsGiveWay(trial)
-            isOver = true
+            joinRecoveredWitness(after: trial)
         }
     }
 

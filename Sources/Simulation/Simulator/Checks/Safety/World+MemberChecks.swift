@@ -29,12 +29,13 @@ extension World {
     }
 
     /// No automatic change removes or demotes a permanent host, or leaves fewer than three voters
-    /// where there were three.
+    /// where there were three. A recovered witness only gets back the role that it waits for.
     private func permanentVotesStay(in new: Decree, after old: Decree) {
         for member in old.state.members where !member.isEphemeral {
             let newRole = new.state.member(named: member.id.name)?.role
             let isPromotion = newRole != nil && !member.role.votes
-            guard newRole != member.role, !isPromotion else { continue }
+            let isWitnessAgain = newRole == .witness && member.asked == .witness
+            guard newRole != member.role, !isPromotion, !isWitnessAgain else { continue }
             violate(.permanentVotesStay, "\(member.id) loses its role in slot \(new.slot)")
         }
         let count = new.quorum.voters.count
