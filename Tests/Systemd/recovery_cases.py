@@ -11,6 +11,7 @@ from harness.releases import previous_package
 from harness.systemd.daemon import electctl
 from harness.systemd.effects import Effects, process
 from harness.systemd.fleet import fleet, status
+from harness.systemd.instances import create
 from harness.systemd.lab import Machine, at_once
 from harness.systemd.setting_up import purge
 from harness.waiting import eventually
@@ -104,6 +105,55 @@ def hosts_return_after_a_recovery():
             electctl(machine, "join --yes", token_of(h1))
         assert job_process(h1) == job, "the job was interrupted"
         fails_over(h1, watch)
+
+
+@pytest.mark.case
+def witness_is_recovered() -> None:
+    """both servers are lost; the first one that joins the recovered witness gets the job, and the status says so"""
+    h1, h2, h3 = fleet.machines
+    for machine in fleet.machines:
+        install(machine)
+    h3.run("systemctl", "disable", "one-job", check=True)
+    electctl(h1, "create prod")
+    electctl(h2, "join", token_of(h1))
+    electctl(h3, "join --witness", token_of(h1))
+    with Effects([*fleet.machines, fleet.client], {"job": process("the-one-job")}) as watch:
+        runs_on(watch, h1)
+        at_once(Machine.cut, (h1, h2))
+        recover(h3)
+        electctl(h3, "wait-leader")
+        assert advised(h3.run("electctl", "status").stdout) == ["token", "join"], "the status gives other advice"
+        for machine in (h1, h2):
+            machine.boot()
+            gives_way(machine, to="h3")
+            electctl(machine, "join --yes", token_of(h3))
+            runs_on(watch, h1)
+        assert [member["role"] for member in status(h1)["members"]] == ["voter", "voter", "witness"], "other roles"
+        fails_over(h1, watch)
+    assert not watch.overlaps, f"the job ran twice: {watch.overlaps}"
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("backup", ["etc/electd* etc/systemd/system", "etc/electd*"], ids=["whole", "without units"])
+def instance_is_restored(backup: str) -> None:
+    """the first host of an instance is reinstalled and joins again; the instance then starts at each boot"""
+    h1, h2, _ = fleet.machines
+    for machine in fleet.machines:
+        install(machine)
+    create()
+    h1.run("sh", "-c", f"cd / && tar cf /root/backup.tar {backup}", check=True)
+    archive = (h1.root / "root/backup.tar").read_bytes()
+    h1.erase()
+    h1.boot()
+    fleet.install(h1)
+    (h1.root / "root/backup.tar").write_bytes(archive)
+    h1.run("sh", "-c", "tar -C / -xpf /root/backup.tar && systemctl daemon-reload", check=True)
+    token = h2.run("electctl", "--instance", "web", "token", check=True).stdout
+    electctl(h1, "--instance web join --timeout 3s", token, code=124)
+    replace = ["electctl", "--instance", "web", "replace", "h1", "--by", "h1"]
+    eventually("h1 gets its place", lambda: h2.run(*replace).returncode == 0, within=40)
+    h1.reboot()
+    electctl(h1, "--instance web wait-ready --timeout 30s")
 
 
 @pytest.mark.case
