@@ -30,7 +30,7 @@ package enum NoLeaderCause: String, CaseIterable {
             )
         case .removed:
             problem(
-                "electd is not running here: this host was removed from the cluster",
+                "electd is not running here: this host was removed from the cluster, or has given way to a recovery",
                 "to have it join again, run \(command: "electctl token") on a member and \(command: "electctl join") here"
             )
         case .silent:

@@ -116,7 +116,8 @@ struct History: ~Copyable {
         guard newest.map({ $0.decree < decided.slot }) ?? true else {
             return needsRewriting ? rewrite() : nil
         }
-        return record(decided, isLate: true, at: WallClock.seconds)
+        // A recovery was made on this host, and takes effect with this start.
+        return record(decided, isLate: decided.state.cause != .recovered, at: WallClock.seconds)
     }
 
     /// Corrects the timestamps written since the daemon started if the wall clock has been set
