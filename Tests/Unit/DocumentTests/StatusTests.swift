@@ -10,11 +10,9 @@ import Testing
 @Suite("the documents about the status, the lease page and the replies")
 struct StatusTests {
     private let manual: Page
-    private let monitoring: Page
 
     init() throws {
         manual = try Page("man/electd-status.5.adoc")
-        monitoring = try Page("docs/monitoring.adoc")
     }
 
     /// The keys of a value's JSON. A key can be left out if its property is nil or empty, so a new
@@ -115,19 +113,24 @@ struct StatusTests {
         #expect(decoded.json == status.json)
     }
 
-    @Test("each key of status.json is in its Varlink type")
-    func varlink() throws {
+    /// Expects that the JSON of each sample has exactly the fields that the interface declares in
+    /// the parentheses after the given text.
+    private func expectDeclared(_ samples: KeyValuePairs<String, any JSONWritable>) throws {
         let lines = try Page("Sources/API/Control/io.electd.varlink").lines
         let interface = lines.map { $0.prefix { $0 != "#" } }.joined()
-        let samples: KeyValuePairs<String, any JSONWritable> = [
-            "Status": status, "Member": member, "Job": job, "Outage": outage,
-        ]
-        for (type, sample) in samples {
-            let start = try #require(interface.firstRange(of: "type \(type) (")).upperBound
+        for (head, sample) in samples {
+            let start = try #require(interface.firstRange(of: "\(head) (")).upperBound
             let fields = interface[start...].prefix { $0 != ")" }.split(separator: ",")
             let names = fields.map { String($0.drop { $0 == " " }.prefix { $0 != ":" }) }
-            expectSame(page: Set(names), code: try keys(sample), "\(type)")
+            expectSame(page: Set(names), code: try keys(sample), "\(head)")
         }
+    }
+
+    @Test("each key of status.json is in its Varlink type")
+    func varlink() throws {
+        try expectDeclared([
+            "type Status": status, "type Member": member, "type Job": job, "type Outage": outage,
+        ])
     }
 
     @Test("each variable of status.env has its row")
@@ -150,28 +153,29 @@ struct StatusTests {
         expectSame(page: try manual.keys(of: "causes"), code: Cause.allCases.map(\.description))
     }
 
-    @Test("each key of `members --json` that status.json lacks has its row")
+    @Test("each key of `members --json` is in the interface")
     func members() throws {
         var reply = Samples.members
         reply.pauseLeft = 1
         reply.membersUntil = 1
         reply.unready = ["db3"]
-        let own = Set(try keys(reply) + keys(reply.members[1])).subtracting(try keys(member))
-        expectSame(page: try monitoring.keys(of: "members"), code: own)
+        var detail = reply.members[1]
+        detail.member = member
+        try expectDeclared(["method ListMembers() ->": reply, "type MemberDetail": detail])
     }
 
-    @Test("each key of `history --json` and `timing --json` has its row")
+    @Test("each key of `history --json` and `timing --json` is in the interface")
     func historyAndTiming() throws {
         var entry = Samples.history[0]
         entry.reason = "priority"
         entry.wasLearnedLate = true
-        expectSame(page: try monitoring.keys(of: "history"), code: try keys(entry))
-
         let job = JobTiming(silence: 1, timeToStop: 1, delay: 1)
         var timing = Samples.timing
         timing.job = job
-        let all = try keys(timing) + keys(timing.measured[0]) + keys(timing.bounds[0]) + keys(job)
-        expectSame(page: try monitoring.keys(of: "timing"), code: all.filter { $0 != "name" })
+        try expectDeclared([
+            "type HistoryEntry": entry, "method GetTiming() ->": timing, "type JobTiming": job,
+            "type Measured": timing.measured[0], "type Bound": timing.bounds[0],
+        ])
     }
 
     @Test("each field of the lease page is at the offset of its row")
