@@ -15,7 +15,7 @@ from harness.systemd.lab import Machine
 
 # Seconds for a failover, a restart of the job, the next run of the timer, and each host's turn with the lock.
 LIMIT = 30
-# Seconds for which a host stays unready at most, after its cable was pulled several times; see docs/supervision.adoc.
+# Seconds for which a host stays unready at most, after its cable was pulled several times; see Sources/Job/README.md.
 RECOVERY_DELAY = 60
 # The diagnosis mentions these problems for a while after the fault, on purpose.
 REMINDERS = ("missed-renewals", "job-run-interrupted", "move-delayed")
